@@ -1,7 +1,4 @@
-#!/usr/bin/python3 -B
-# test: clients/the_django_app_works_as_any_other nodes=0 needs=clients
-"""Runs the wheel's app in a project with the Django guide's code, including the guide's test.
-An argument names another interpreter, which has another Django."""
+"""Runs the wheel's app in a project with the Django guide's code, including the guide's test."""
 import os
 import re
 import shutil
@@ -9,13 +6,15 @@ import subprocess
 import sys
 from contextlib import chdir
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
-from harness import cases_of, passes, report
+import pytest
+
 from postgres import postgres
 
+pytestmark = [pytest.mark.group("clients/the_django_app_works_as_any_other"),
+              pytest.mark.needs("clients")]
+
 ROOT = Path(__file__).resolve().parents[2]
-PYTHON = sys.argv[1] if sys.argv[1:] else sys.executable
 MODELS = """
 from django.contrib.auth.base_user import AbstractBaseUser
 from django.db import models
@@ -37,11 +36,18 @@ def _write_project():
             file.write(code)
 
 
+@pytest.fixture(scope="module", autouse=True)
+def project(tmp_path_factory):
+    with chdir(tmp_path_factory.mktemp("project")):
+        _write_project()
+        yield
+
+
 def _manage(*words, code=0, **variables):
     """The command gets none of Rollcall's variables."""
     variables |= {name: value for name, value in os.environ.items() if name.startswith("PG")}
     variables |= {"ROOT": ROOT, "PYTHONPATH": "site", "DJANGO_SETTINGS_MODULE": "settings"}
-    done = subprocess.run([PYTHON, "-m", "django", *words], env=variables, text=True,
+    done = subprocess.run([sys.executable, "-m", "django", *words], env=variables, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     if done.returncode != code:
         print(done.stdout)
@@ -49,27 +55,22 @@ def _manage(*words, code=0, **variables):
     return done.stdout
 
 
-def the_tests_pass_on_sqlite():
+def test_the_tests_pass_on_sqlite():
     assert "Ran 14 tests" in _manage("test")
 
 
-def the_tests_pass_on_postgresql():
+def test_the_tests_pass_on_postgresql():
     with postgres():
         assert "Ran 14 tests" in _manage("test", ENGINE="postgresql")
         output = _manage("test", "second_database", ENGINE="postgresql", SECOND_DATABASE="yes")
         assert "Ran 11 tests" in output
 
 
-def the_guides_test_passes_with_migrations_switched_off():
+def test_the_guides_test_passes_with_migrations_switched_off():
     assert "Ran 1 test" in _manage("test", "shop", NO_MIGRATIONS="yes")
 
 
-def only_the_timer_fails_without_the_variables():
+def test_only_the_timer_fails_without_the_variables():
     assert "lacks these arguments: url, token, secret." in _manage("check")
     assert "0 static files" in _manage("collectstatic", "--no-input")
     assert _manage("rollcall_catch_up", code=1) == "CommandError: Rollcall's URL is not set.\n"
-
-
-with TemporaryDirectory() as folder, chdir(folder):
-    _write_project()
-    report([passes(case, list) for case in cases_of(globals())])

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: clients/the_test_of_the_express_guide_passes needs=clients nodes=0
 """Runs the guide's own test and express_cases.mjs on the guide's callbacks, without Rollcall.
 Then strict TypeScript checks all code of the guide, with the types of `pg` and Express."""
 import re
@@ -7,10 +5,14 @@ import shutil
 import subprocess
 from contextlib import chdir
 from pathlib import Path
-from tempfile import TemporaryDirectory
+
+import pytest
 
 from packages import install
 from postgres import postgres, query
+
+pytestmark = [pytest.mark.group("clients/the_test_of_the_express_guide_passes"),
+              pytest.mark.needs("clients")]
 
 HERE = Path(__file__).resolve().parent
 PAGE = (HERE.parents[1] / "docs/guides/express.md").read_text()
@@ -40,7 +42,27 @@ new Members({
 });"""
 
 
-def check_types() -> None:
+@pytest.fixture(scope="module", autouse=True)
+def project(tmp_path_factory):
+    with chdir(tmp_path_factory.mktemp("project")):
+        install("typescript", "new")
+        for name, code in re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", PAGE, re.S):
+            with Path("new", name).open("a") as file:
+                file.write(code)
+        Path("new/db.js").write_text("import pg from 'pg'; export const pool = new pg.Pool();")
+        shutil.copy(HERE / "express_cases.mjs", "new")
+        yield
+
+
+def test_the_callbacks_pass_their_tests() -> None:
+    with postgres():
+        query(Path("new/schema.sql").read_text())
+        for script in "members.test.js", "express_cases.mjs":
+            subprocess.run(["node", script], cwd="new", check=True)
+        assert query("SELECT email FROM logins ORDER BY id")[0] == "ann@maple.example"
+
+
+def test_the_types_fit() -> None:
     types = Path("new/node_modules/@types")
     types.mkdir()
     for name in "express", "node", "pg":
@@ -50,18 +72,3 @@ def check_types() -> None:
     options = "--strict --allowJs --checkJs --noEmit --skipLibCheck --module nodenext".split()
     files = ["host.d.ts", "inferred.ts", "members.js", "members.test.js", "server.js"]
     subprocess.run([TOOLS / ".bin/tsc", *options, *files], cwd="new", check=True)
-
-
-with TemporaryDirectory() as folder, chdir(folder), postgres():
-    install("typescript", "new")
-    for name, code in re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", PAGE, re.S):
-        with Path("new", name).open("a") as file:
-            file.write(code)
-    Path("new/db.js").write_text("import pg from 'pg'; export const pool = new pg.Pool();")
-    shutil.copy(HERE / "express_cases.mjs", "new")
-    query(Path("new/schema.sql").read_text())
-    for script in "members.test.js", "express_cases.mjs":
-        subprocess.run(["node", script], cwd="new", check=True)
-    assert query("SELECT email FROM logins ORDER BY id")[0] == "ann@maple.example"
-    check_types()
-    print("passed")

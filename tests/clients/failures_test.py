@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: clients/admit_nobody_without_an_answer nodes=0 needs=npm
 """Both libraries against a server that fails. It also plays an issuer as strict as AD FS."""
 import base64
 import hmac
@@ -9,13 +7,18 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Iterator
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from unittest import TestCase
+
+import pytest
 
 HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "app/clients/python"))
 import rollcall_client as library  # noqa: E402
+
+pytestmark = pytest.mark.group("clients/admit_nobody_without_an_answer")
 
 # By the first part of the path: the status, the body, and the error that they must cause.
 FAILURES = {"silent": (0, "", "Unavailable"), "gateway": (502, "<html>", "Unavailable"),
@@ -31,6 +34,7 @@ class Handler(BaseHTTPRequestHandler):
                              f"Retry-After: 99\r\n\r\n{body}".encode())
 
     def do_GET(self):
+        url = self.server.url
         issuer = {"issuer": url, "authorization_endpoint": url, "token_endpoint": url,
                   "scopes_supported": ["openid", "allatclaims"]}
         self.answer(*FAILURES.get(self.path.split("/")[1], (200, json.dumps(issuer)))[:2])
@@ -39,40 +43,66 @@ class Handler(BaseHTTPRequestHandler):
         self.rfile.read(int(self.headers["Content-Length"]))
         if self.headers["Authorization"] != "Basic " + base64.b64encode(b"example:secret").decode():
             return self.answer(401, '{"error":"invalid_client"}')
-        claims = {"iss": url, "aud": "example", "sub": "s1", "iat": 1, "exp": 1 << 40}
+        claims = {"iss": self.server.url, "aud": "example", "sub": "s1", "iat": 1, "exp": 1 << 40}
         token = ".".join(base64.urlsafe_b64encode(json.dumps(part).encode()).decode().rstrip("=")
                          for part in ({"alg": "RS256"}, claims, ""))
         tokens = {"access_token": "a", "token_type": "bearer", "id_token": token}
         self.answer(200, json.dumps(tokens))
 
 
-server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-threading.Thread(target=server.serve_forever, daemon=True).start()
-url, db = f"http://127.0.0.1:{server.server_port}", sqlite3.connect(":memory:")
-raises = TestCase().assertRaises
-for name, (*_, error) in FAILURES.items():
-    rollcall = library.Rollcall(f"{url}/{name}", "t", secret="whsec_a2V5", timeout=60,
+@pytest.fixture(scope="module")
+def url() -> Iterator[str]:
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.url = f"http://127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
+        yield server.url
+        server.shutdown()
+
+
+@pytest.fixture
+def db() -> Iterator[sqlite3.Connection]:
+    with closing(sqlite3.connect(":memory:")) as connection:
+        yield connection
+
+
+def _client_with_an_account(url: str, db: sqlite3.Connection) -> library.Rollcall:
+    rollcall = library.Rollcall(url, "t", secret="whsec_a2V5", timeout=60,
                                 create=None, end_sessions=None)
     rollcall.migrate(db)
     rollcall.adopt(db, "acme", issuer="i", provider="okta")
     rollcall.add(db, "acme", 1, issuer="i", subject="s1")
-    raises(getattr(library, error), rollcall.admit, db, "acme", {"iss": "i", "sub": "s1"})
-    raises(getattr(library, error), rollcall.check, db, "acme", 1)
+    return rollcall
 
 
-def deliver(key, age):
-    body, sent = b'{"type":"webhook.test"}', int(time.time()) - age
-    signature = base64.b64encode(hmac.digest(key, b"id.%d.%s" % (sent, body), "sha256")).decode()
-    rollcall.receive(db, body, {"Webhook-Id": "id", "Webhook-Timestamp": str(sent),
-                                "Webhook-Signature": f"v1,former v1,{signature}"})
+@pytest.mark.parametrize("failure", FAILURES)
+def test_python_admits_nobody(url, db, failure):
+    rollcall = _client_with_an_account(f"{url}/{failure}", db)
+    error = getattr(library, FAILURES[failure][-1])
+    pytest.raises(error, rollcall.admit, db, "acme", {"iss": "i", "sub": "s1"})
+    pytest.raises(error, rollcall.check, db, "acme", 1)
 
 
-deliver(b"key", 0)
-raises(library.BadSignature, deliver, b"other", 0)
-raises(library.BadSignature, deliver, b"key", 600)
-db.commit()
-db.isolation_level = None
-raises(RuntimeError, rollcall.exempt, db, "acme", 1)
-subprocess.run(["env", "DATABASE=:memory:", "node", HERE / "failures.mjs", url,
-                json.dumps(FAILURES)], check=True)
-print("passed")
+def test_python_refuses_a_wrong_or_old_signature(url, db):
+    def deliver(key, age):
+        body, sent = b'{"type":"webhook.test"}', int(time.time()) - age
+        signature = base64.b64encode(hmac.digest(key, b"id.%d.%s" % (sent, body), "sha256"))
+        rollcall.receive(db, body, {"Webhook-Id": "id", "Webhook-Timestamp": str(sent),
+                                    "Webhook-Signature": f"v1,former v1,{signature.decode()}"})
+
+    rollcall = _client_with_an_account(f"{url}/gone", db)
+    deliver(b"key", 0)
+    pytest.raises(library.BadSignature, deliver, b"other", 0)
+    pytest.raises(library.BadSignature, deliver, b"key", 600)
+
+
+def test_python_refuses_to_write_outside_a_transaction(url, db):
+    rollcall = _client_with_an_account(f"{url}/gone", db)
+    db.commit()
+    db.isolation_level = None
+    pytest.raises(RuntimeError, rollcall.exempt, db, "acme", 1)
+
+
+@pytest.mark.needs("npm")
+def test_typescript_admits_nobody(url):
+    subprocess.run(["env", "DATABASE=:memory:", "node", HERE / "failures.mjs", url,
+                    json.dumps(FAILURES)], check=True)

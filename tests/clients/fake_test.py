@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: clients/the_fakes_answer_as_a_node_does needs=npm
 """Both fakes must give a node's answers and events, in its order. SEED chooses the stories."""
 import json
 import os
@@ -9,9 +7,13 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+import pytest
+
 from fake.story import ROLES, Story
-from harness import cases_of, passes, report
 from scim import Object, request
+
+pytestmark = [pytest.mark.group("clients/the_fakes_answer_as_a_node_does"),
+              pytest.mark.needs("npm")]
 
 HERE = Path(__file__).resolve().parent
 SEED = int(os.environ.get("SEED") or 1)
@@ -65,14 +67,15 @@ def _compare(name: str, **settings: object) -> None:
             assert fake == real, f"{player[-1].name}, SEED={SEED}, {step}: {fake}, not {real}"
 
 
-def where_leavers_lose_their_groups() -> None:
+@pytest.fixture(scope="module", autouse=True)
+def roles(cluster: Path) -> None:
+    for role in [*ROLES, "member"]:
+        request("POST", "/roles", {"name": role})
+
+
+def test_where_leavers_lose_their_groups() -> None:
     _compare("okta", leavers_lose_groups=True)
 
 
-def with_a_default_role() -> None:
+def test_with_a_default_role() -> None:
     _compare("entra", default_role="member")
-
-
-for role in [*ROLES, "member"]:
-    request("POST", "/roles", {"name": role})
-report([passes(case, list) for case in cases_of(globals())])

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: examples/send_roles_and_find_their_past_holders
 """provider.py sends roles under rules, and holders.py must repeat what the access list once had."""
 import json
 import subprocess
@@ -7,12 +5,17 @@ import sys
 from datetime import datetime, timezone
 from pathlib import Path
 
-from scim import FRONT, events, run, same, wait_until
+import pytest
+
+from scim import FRONT, events, same
 from vendor import access, ask, bearer, configure, shown
+from waiting import wait_until
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "deploy/examples"
 sys.path.append(str(EXAMPLES))
 from provider import Entra, Okta  # noqa: E402
+
+pytestmark = pytest.mark.group("examples/send_roles_and_find_their_past_holders")
 
 URL = f"http://127.0.0.1:{FRONT}"
 
@@ -54,7 +57,7 @@ def _holders(d, *words, code=0):
         one["id"]: one["roles"] for one in map(json.loads, done.stdout.splitlines())}
 
 
-def each_form_gives_roles_and_only_entras_add_keeps_them(d):
+def test_each_form_gives_roles_and_only_entras_add_keeps_them(d):
     _add_rules(d)
     keeping = [[Entra, "add-roles"], [Entra, "no-flag"]]
     for number, form in enumerate([[Okta], [Okta, "typed-roles"], [Entra], *keeping]):
@@ -68,7 +71,7 @@ def each_form_gives_roles_and_only_entras_add_keeps_them(d):
         provider.leave(person)
 
 
-def every_past_review_is_repeated(d):
+def test_every_past_review_is_repeated(d):
     entra = _connect(d)
     ann, bob, cy, di = (_join(entra, name, "a") for name in ("ann", "bob", "cy", "di"))
     early, _ = _review(d)
@@ -88,7 +91,7 @@ def every_past_review_is_repeated(d):
     assert "past day" in _holders(d, "2999-01-01", code=1)
 
 
-def expired_events_hide_nobody(d):
+def test_expired_events_hide_nobody(d):
     _add_rules(d)
     entra = _connect(d)
     _, bob, cy, di, ed = (_join(entra, name, "a") for name in ("ann", "bob", "cy", "di", "ed"))
@@ -111,6 +114,3 @@ def expired_events_hide_nobody(d):
     ask(204, "DELETE", f"{d.root}/users/1?erase=true")
     same(_holders(d, moment, code=3)["1"], "unknown")
     assert "events.lost" in _holders(d, early, code=1)
-
-
-run(globals())

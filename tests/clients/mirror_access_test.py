@@ -1,6 +1,4 @@
-#!/usr/bin/python3 -B
-# test: mirror/the_guide_asks_at_each_request needs=mirror
-"""Runs "Ask at each request" in docs/guides/mirror.md. The last two cases stop the cluster."""
+"""Runs "Ask at each request" in docs/guides/mirror.md."""
 
 import json
 import os
@@ -8,9 +6,14 @@ import re
 import subprocess
 from pathlib import Path
 
-from harness import down, passes, report, shell, up
+import pytest
+
+from harness import down, shell, up
 from scim import same
 from vendor import ask
+
+pytestmark = [pytest.mark.group("mirror/the_guide_asks_at_each_request"),
+              pytest.mark.needs("mirror")]
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs/guides/mirror.md"
 CODE = re.search(r"<\?php // access.php\n(.*?)```", GUIDE.read_text(), re.S)[1]
@@ -37,61 +40,61 @@ def user(key, active):
     return {"schemas": schemas, "userName": key, "externalId": key, "active": active}
 
 
-def assign(key):
-    return ask(201, "POST", f"{BIRCH}/scim/v2/Users", user(key, True), PROVIDER)
+def assign(provider, key):
+    return ask(201, "POST", f"{BIRCH}/scim/v2/Users", user(key, True), provider)
 
 
-def set_active(who, active):
-    ask(200, "PUT", f"{BIRCH}/scim/v2/Users/{who['id']}", user(who["externalId"], active), PROVIDER)
+def set_active(provider, who, active):
+    ask(200, "PUT", f"{BIRCH}/scim/v2/Users/{who['id']}", user(who["externalId"], active), provider)
 
 
-def only_an_assigned_person_enters():
+@pytest.fixture(scope="module")
+def provider(cluster):
+    """Connects the customer, and returns the headers of its identity provider."""
+    ask(201, "POST", "/roles", {"name": "editor"})
+    ask(201, "POST", "/directories",
+        {"name": "birch", "match": "externalId", "default_role": "editor"})
+    os.environ["ROLLCALL_URL"] = f"http://127.0.0.1:{os.environ['P']}"
+    os.environ["ROLLCALL_READ_TOKEN"] = token(role="read")
+    return {"Authorization": "Bearer " + token(role="write", directory="birch")}
+
+
+def test_only_an_assigned_person_enters(provider):
     key = "auth0|a+b&c=é"
     same(access(key), "refused")
-    assign(key)
+    assign(provider, key)
     same(access(key), ["editor"])
     same([access(key.upper()), access(key, "unknown")], ["refused", "refused"])
 
 
-def a_leaver_is_refused_although_the_status_is_200():
-    leaver = assign("leaver")
-    set_active(leaver, False)
+def test_a_leaver_is_refused_although_the_status_is_200(provider):
+    leaver = assign(provider, "leaver")
+    set_active(provider, leaver, False)
     same(ask(200, "GET", f"{BIRCH}/access?externalId=leaver")["allowed"], False)
     same(access("leaver"), "refused")
-    set_active(leaver, True)
+    set_active(provider, leaver, True)
     same(access("leaver"), ["editor"])
 
 
-def a_restore_readmits_only_those_whom_the_provider_sends_again():
-    stayer = assign("stayer")
-    leaver = assign("late")
+def test_a_restore_readmits_only_those_whom_the_provider_sends_again(provider):
+    stayer = assign(provider, "stayer")
+    leaver = assign(provider, "late")
     shell('"$ROLLCALL_BIN"/rollcallctl backup $D/backup --socket $D/node-1/raft.sock')
-    set_active(leaver, False)
+    set_active(provider, leaver, False)
 
     down()
     shell("mv $D/node-1 $D/lost && mkdir $D/node-1")
     shell('"$ROLLCALL_BIN"/rollcallctl restore $D/backup --dir $D/node-1/wal --cluster restored')
     up("NODES=1;")
     same(access("stayer"), "refused")
-    set_active(stayer, True)
+    set_active(provider, stayer, True)
     same([access("stayer"), access("late")], [["editor"], "refused"])
 
 
-def an_outage_admits_nobody():
-    assign("patient")
+def test_an_outage_admits_nobody(provider):
+    assign(provider, "patient")
     down()
-    same(access("patient"), "unavailable")
-
-
-ask(201, "POST", "/roles", {"name": "editor"})
-ask(201, "POST", "/directories", {"name": "birch", "match": "externalId", "default_role": "editor"})
-os.environ["ROLLCALL_URL"] = f"http://127.0.0.1:{os.environ['P']}"
-os.environ["ROLLCALL_READ_TOKEN"] = token(role="read")
-PROVIDER = {"Authorization": "Bearer " + token(role="write", directory="birch")}
-CASES = [
-    only_an_assigned_person_enters,
-    a_leaver_is_refused_although_the_status_is_200,
-    a_restore_readmits_only_those_whom_the_provider_sends_again,
-    an_outage_admits_nobody,
-]
-report([passes(case, list) for case in CASES])
+    try:
+        same(access("patient"), "unavailable")
+    finally:
+        up()

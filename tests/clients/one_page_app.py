@@ -1,13 +1,10 @@
-"""The application of a guide for `Members`, on PostgreSQL.
-
-The test's first argument names the guide. If RELEASE is set, the guide is that release's."""
+"""The application of a guide for `Members`, on PostgreSQL."""
 import json
 import os
 import re
 import shutil
 import socket
 import subprocess
-import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, chdir, closing, contextmanager
 from http.client import HTTPConnection
@@ -16,25 +13,17 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from packages import RELEASE_TREE, install
+from packages import LANGUAGES, ROOT, install, tree_of
 from postgres import postgres, query
-from scim import FRONT, same, wait_until
+from scim import FRONT, same
 from vendor import ask
-from webhooks import ROOT
+from waiting import wait_until
 
-KIND = sys.argv[1]
 PORT = FRONT + 50
-LANGUAGE, *SERVE = {
-    "django": ["python", "venv/bin/python", "manage.py", "runserver", "--noreload", str(PORT)],
-    "express": ["typescript", "node", "server.js"],
-}[KIND]
-TREE = RELEASE_TREE if "RELEASE" in os.environ else ROOT
-WAKES_ENDPOINT = os.environ.get("RELEASE") == "0.9.0"
-PAGE = Path(TREE, f"docs/guides/{KIND}.md").read_text()
-BLOCKS = re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", PAGE, re.S)
-COMMANDS = re.findall(r"(?:^    .*\n)+", re.sub(r"```.*?```", "", PAGE, flags=re.S), re.M)
-_, PREPARE, *MIGRATE, ASSIGN, GO_LIVE, LEAVE = COMMANDS
-HOSTS = Path(TREE, "tests/clients/one_page")
+SERVE = {
+    "django": ["venv/bin/python", "manage.py", "runserver", "--noreload", str(PORT)],
+    "express": ["node", "server.js"],
+}
 DJANGO_MODELS = """
 from django.contrib.auth.base_user import AbstractBaseUser
 from django.db import models
@@ -56,6 +45,22 @@ DJANGO_VIEWS = """
     CREATE VIEW domains AS SELECT domain, org FROM shop_domain"""
 
 
+class Guide:
+    """The page of a framework, in a release or in the checkout."""
+
+    def __init__(self, framework: str, release: str | None) -> None:
+        self.framework = framework
+        self.release = release
+        self.language = LANGUAGES[framework]
+        self.wakes_endpoint = release == "0.9.0"
+        self.hosts = tree_of(release) / "tests/clients/one_page"
+        self.page = (tree_of(release) / f"docs/guides/{framework}.md").read_text()
+        self.blocks = re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", self.page, re.S)
+        prose = re.sub(r"```.*?```", "", self.page, flags=re.S)
+        commands = re.findall(r"(?:^    .*\n)+", prose, re.M)
+        _, self.prepare, *self.migrate, self.assign, self.go_live, self.leave = commands
+
+
 def shell(commands: str) -> None:
     """Runs commands as in one terminal, which keeps its variables and functions."""
     commands = re.sub(r":[38]000\b", f":{PORT}", commands).replace(":8080", f":{FRONT}")
@@ -64,34 +69,36 @@ def shell(commands: str) -> None:
     os.environ.update(line.split("=", 1) for line in variables.split("\0") if line)
 
 
-def _write(before: dict[str, str], after: dict[str, str]) -> None:
-    for name, text in [*before.items(), *BLOCKS, *after.items()]:
+def _write(guide: Guide, before: dict[str, str], after: dict[str, str]) -> None:
+    for name, text in [*before.items(), *guide.blocks, *after.items()]:
         Path(name).parent.mkdir(exist_ok=True)
         with open(name, "a") as file:
             print(text, file=file)
 
 
-def _deploy_express(creates_tables: bool) -> None:
-    shutil.copy(HOSTS / "host.js", ".")
-    _write({"db.js": "import pg from 'pg'; export const pool = new pg.Pool();",
+def _deploy_express(guide: Guide, creates_tables: bool) -> None:
+    shutil.copy(guide.hosts / "host.js", ".")
+    _write(guide,
+           {"db.js": "import pg from 'pg'; export const pool = new pg.Pool();",
             "server.js": "import { app, requireOwner } from './host.js';"},
            {"server.js": f"app.listen({PORT}, '127.0.0.1');",
-            "schema.sql": re.findall(r"`(CREATE TABLE invited .*?)`", PAGE)[0]})
+            "schema.sql": re.findall(r"`(CREATE TABLE invited .*?)`", guide.page)[0]})
     if creates_tables:
         query(Path("schema.sql").read_text())
     Path("schema.sql").write_text("")  # The host runs this file at each start.
 
 
-def _deploy_django(creates_tables: bool) -> None:
-    shutil.copy(HOSTS / "manage.py", ".")
-    _write({"shop/__init__.py": "", "shop/models.py": DJANGO_MODELS,
+def _deploy_django(guide: Guide, creates_tables: bool) -> None:
+    shutil.copy(guide.hosts / "manage.py", ".")
+    _write(guide,
+           {"shop/__init__.py": "", "shop/models.py": DJANGO_MODELS,
             "settings.py": "INSTALLED_APPS = ['shop']",
             "urls.py": "from __main__ import owned_org, path, urlpatterns"},
            {"urls.py": DJANGO_STATUS})
     if not creates_tables:
         return
     shell(". venv/bin/activate; python manage.py migrate --run-syncdb")
-    shell(*MIGRATE)
+    shell(*guide.migrate)
     query(DJANGO_VIEWS)
 
 
@@ -103,7 +110,7 @@ class _NotYetRunning(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
-        answer = b"410 Gone" if WAKES_ENDPOINT else b"404 Not Found\r\nRetry-After: 3600"
+        answer = b"410 Gone" if self.server.pauses else b"404 Not Found\r\nRetry-After: 3600"
         self.wfile.write(b"HTTP/1.0 %s\r\n\r\n" % answer)
 
 
@@ -123,8 +130,9 @@ def request(method: str, path: str, form: str | None = None) -> Any:
         return answer.getheader("Location") or json.loads(body)
 
 
-def status(org: str) -> Any:
-    return request("GET", f"/{org}" if KIND == "django" else f"/orgs/{org}/provisioning")
+def status(guide: Guide, org: str) -> Any:
+    path = f"/{org}" if guide.framework == "django" else f"/orgs/{org}/provisioning"
+    return request("GET", path)
 
 
 def add_login(email: str, verified: bool = True, **roles: str) -> int:
@@ -149,27 +157,29 @@ def roles(org: str = "maple") -> dict[str, str]:
 
 
 @contextmanager
-def deployed(*libraries: str) -> Iterator[None]:
+def deployed(guide: Guide, *libraries: str) -> Iterator[None]:
     """Gives each library a folder with the application. The first one creates the tables."""
     with TemporaryDirectory() as folder, chdir(folder), postgres():
         os.environ["PYTHONPATH"] = ""
         with HTTPServer(("127.0.0.1", PORT), _NotYetRunning) as placeholder:
-            shell(PREPARE)
+            placeholder.pauses = guide.wakes_endpoint
+            shell(guide.prepare)
             placeholder.handle_request()
-        deploy = _deploy_django if KIND == "django" else _deploy_express
+        deploy = _deploy_django if guide.framework == "django" else _deploy_express
         for library in libraries:
-            install(LANGUAGE, library)
+            install(guide.language, library, guide.release)
             with chdir(library):
-                deploy(creates_tables=library == libraries[0])
+                deploy(guide, creates_tables=library == libraries[0])
         yield
 
 
 @contextmanager
-def serving(library: str) -> Iterator[None]:
+def serving(guide: Guide, library: str) -> Iterator[None]:
     with ExitStack() as stack:
         errors = stack.enter_context(open("errors", "w"))
         stack.callback(lambda: print(Path("errors").read_text(), end=""))
-        server = subprocess.Popen(SERVE, cwd=library, stdout=subprocess.DEVNULL, stderr=errors)
+        server = subprocess.Popen(SERVE[guide.framework], cwd=library, stdout=subprocess.DEVNULL,
+                                  stderr=errors)
         stack.enter_context(server)
         stack.callback(server.kill)
         wait_until(lambda: _is_listening(server))

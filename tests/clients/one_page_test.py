@@ -1,27 +1,15 @@
-#!/usr/bin/python3 -B
-# test: clients/one_page_takes_express_to_a_live_customer needs=clients express
-# test: clients/one_page_takes_django_to_a_live_customer needs=clients django
-# test: clients/the_express_guide_of_0_9_0_runs_unchanged needs=clients
-#   needs=0.9.0 RELEASE=0.9.0 express
-# test: clients/the_django_guide_of_0_9_0_runs_unchanged needs=clients
-#   needs=0.9.0 RELEASE=0.9.0 django
-# test: clients/the_express_guide_of_0_10_0_runs_unchanged needs=clients
-#   needs=0.10.0 RELEASE=0.10.0 express
-# test: clients/the_django_guide_of_0_10_0_runs_unchanged needs=clients
-#   needs=0.10.0 RELEASE=0.10.0 django
 """Runs the code and the commands of a guide for `Members`, on PostgreSQL.
-The cases follow one customer, so their order matters."""
-import os
+The steps follow one customer, so their order matters."""
+import pytest
 
-from harness import cases_of, passes, report
-from one_page_app import ASSIGN, GO_LIVE, LEAVE
-from one_page_app import add_login, deployed, members, request, roles, serving, shell, status
+from one_page_app import Guide, add_login, deployed, members, request, roles, serving, shell, status
 from postgres import query
-from scim import same, wait_until
+from scim import same
 from vendor import ask
+from waiting import wait_until
 
 
-def the_commands_take_a_customer_live() -> None:
+def the_commands_take_a_customer_live(guide: Guide) -> None:
     query("INSERT INTO domains VALUES ('maple.example', 'maple'), ('oak.example', 'oak')")
     add_login("owner@maple.example", maple="owner")
     add_login("bob@maple.example", maple="admin")
@@ -31,21 +19,21 @@ def the_commands_take_a_customer_live() -> None:
     link = request("POST", "/orgs/maple/provisioning", "provider=okta")
     assert "/setup/#" in link
     same(ask(200, "GET", "/directories/maple")["display_name"], "Maple Ltd")
-    if os.environ.get("RELEASE") == "0.9.0":
+    if guide.wakes_endpoint:
         wait_until(lambda: ask(200, "GET", "/webhooks")[0]["paused"])
     else:
         secret = link.partition("#")[2]
         shown = ask(200, "GET", "/whoami", headers={"Authorization": f"Bearer {secret}"})
         assert shown["return_url"].startswith("http") and "@" in shown["contact"], shown
-    shell(ASSIGN + "okta join bob bob@maple.example")
+    shell(guide.assign + "okta join bob bob@maple.example")
     same(members(), before)
 
-    shell(GO_LIVE)
+    shell(guide.go_live)
     staying = {"owner@maple.example": "owner", "bob@maple.example": "member",
                "unverified@maple.example": "member"}
     same(members(), staying | {"ann@maple.example": "admin"})
     same(request("GET", "/orgs/maple/provisioning")["state"], "live")
-    shell(LEAVE)
+    shell(guide.leave)
     same(members(), staying)
 
 
@@ -91,11 +79,12 @@ def a_provider_renames_only_logins_that_are_its_own() -> None:
     same(sorted(members().keys() ^ before.keys()), ["bob@maple.example", "robert@maple.example"])
 
 
-def a_forgotten_member_returns_without_an_invitation() -> None:
+def a_forgotten_member_returns_without_an_invitation(guide: Guide) -> None:
     email = "forgotten@maple.example"
     shell(f"okta join forgotten {email} --groups Admins")
     assert email not in members()
-    [login] = [one["former"] for one in status("maple")["waiting"] if one["email"] == email]
+    waiting = status(guide, "maple")["waiting"]
+    [login] = [one["former"] for one in waiting if one["email"] == email]
     query("INSERT INTO memberships VALUES ('maple', %s, 'member')", login)
     request("POST", "/timer")
     same(members()[email], "admin")
@@ -120,5 +109,24 @@ def a_leaver_stays_a_member_of_another_customer() -> None:
     same(query("SELECT count(*) FROM memberships WHERE org = 'oak'"), [2])
 
 
-with deployed("new"), serving("new"):
-    report([passes(case, list) for case in cases_of(globals())])
+CURRENT = pytest.mark.group("clients/one_page_takes_{framework}_to_a_live_customer")
+RELEASED = pytest.mark.group("clients/the_{framework}_guide_of_{release}_runs_unchanged")
+
+
+@pytest.mark.needs("clients")
+@pytest.mark.parametrize("release", [
+    pytest.param(None, marks=CURRENT, id="current"),
+    pytest.param("0.9.0", marks=[RELEASED, pytest.mark.needs("0.9.0")]),
+    pytest.param("0.10.0", marks=[RELEASED, pytest.mark.needs("0.10.0")]),
+])
+@pytest.mark.parametrize("framework", ["django", "express"])
+def test_the_guide_serves_a_customer(own_cluster, framework: str, release: str | None) -> None:
+    guide = Guide(framework, release)
+    with deployed(guide, "new"), serving(guide, "new"):
+        the_commands_take_a_customer_live(guide)
+        only_verified_logins_in_proved_domains_are_joined()
+        waiting_people_are_invited_once()
+        a_provider_renames_only_logins_that_are_its_own()
+        a_forgotten_member_returns_without_an_invitation(guide)
+        a_member_is_matched_after_verifying_the_email()
+        a_leaver_stays_a_member_of_another_customer()

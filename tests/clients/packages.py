@@ -5,10 +5,9 @@ import re
 import subprocess
 from pathlib import Path
 
-RELEASE = os.environ.get("RELEASE", "0.7.0")
-RELEASED = Path(__file__).resolve().with_name("released") / RELEASE
-RELEASE_TREE = RELEASED.parents[3] / "build/upgrade" / RELEASE
-OLD_LIBRARIES = RELEASED if RELEASE == "0.7.0" else RELEASE_TREE / "deploy/clients"
+ROOT = Path(__file__).resolve().parents[2]
+RELEASED = ROOT / "tests/clients/released"
+LANGUAGES = {"django": "python", "express": "typescript"}
 
 PYTHON = """
     /usr/bin/python3 -m venv --system-site-packages --without-pip venv
@@ -43,28 +42,36 @@ TYPESCRIPT = """
     test -e node_modules/rollcall-client/dist/index.d.ts"""
 
 
-def admit_guide(framework: str, tree: Path = RELEASED.parents[3]) -> str:
+def tree_of(release: str | None) -> Path:
+    """Returns the sources that tests/upgrade/build has unpacked, or the checkout for None."""
+    return ROOT / "build/upgrade" / release if release else ROOT
+
+
+def admit_guide(framework: str, tree: Path = ROOT) -> str:
     """Returns a framework's section of the guide for `admit`."""
     page = (tree / "docs/guides/admit.md").read_text()
     return page.split(f"\n## {framework}\n")[1].split("\n## ")[0]
 
 
-def record_tables(language: str) -> None:
+def record_tables(language: str, release: str) -> None:
     """Stores the library's tables among the release's files."""
     dump = subprocess.check_output(["pg_dump", "--inserts", "-O", "-t", "rollcall_*"], text=True)
     statements = re.findall(r"^(?:CREATE|INSERT|ALTER) .*?;\n", dump, re.M | re.S)
-    (RELEASED / f"{language}.sql").write_text("".join(statements))
+    (RELEASED / release / f"{language}.sql").write_text("".join(statements))
 
 
-def install(language, library):
+def install(language: str, library: str, release: str | None = None) -> Path | str:
     """Creates a folder named `library`, and returns the interpreter for programs in it.
 
     `installed` is the package of `make clients`, installed by pip or npm. `new` is the same
-    package, only unpacked, which is faster. `old` is the released library.
+    package, only unpacked, which is faster. `old` is the library of `release`.
     """
     folder = Path(library).resolve()
     folder.mkdir()
     script = PYTHON if language == "python" else TYPESCRIPT
-    variables = os.environ | {"LIBRARY": library, "RELEASED": OLD_LIBRARIES}
+    variables = os.environ | {"LIBRARY": library}
+    if release:
+        old = RELEASED / release if release == "0.7.0" else tree_of(release) / "deploy/clients"
+        variables |= {"RELEASE": release, "RELEASED": str(old)}
     subprocess.check_output(["bash", "-ec", script], cwd=folder, env=variables)
     return folder / "venv/bin/python" if language == "python" else "node"

@@ -1,24 +1,19 @@
-#!/usr/bin/python3 -B
-# test: clients/members_in_django_shares_its_rows_with_0_9_0 needs=clients
-#   needs=0.9.0 RELEASE=0.9.0 django
-# test: clients/members_in_express_shares_its_rows_with_0_9_0 needs=clients
-#   needs=0.9.0 RELEASE=0.9.0 express
-# test: clients/members_in_django_shares_its_rows_with_0_10_0 needs=clients
-#   needs=0.10.0 RELEASE=0.10.0 django
-# test: clients/members_in_express_shares_its_rows_with_0_10_0 needs=clients
-#   needs=0.10.0 RELEASE=0.10.0 express
 """Upgrades the library under a released guide for `Members`, and goes back.
 
 Cy, Dee and Eve each have a second login, whose email is their userName. A comparison has seen Cy's.
 Dee is deactivated and Eve is deleted before any has seen theirs, and then the library changes."""
-import sys
+import os
 
-from harness import cases_of, passes, report
-from one_page_app import LANGUAGE, add_login, deployed, members, request, roles, serving, status
-from packages import RELEASE, RELEASED, record_tables
+import pytest
+
+from one_page_app import Guide, add_login, deployed, members, request, roles, serving, status
+from packages import RELEASED, record_tables
 from postgres import query
 from scim import patch_body, same
 from vendor import ask, bearer
+
+pytestmark = [pytest.mark.needs("clients"),
+              pytest.mark.parametrize("framework", ["django", "express"])]
 
 SETTLED = {"owner": "owner", "ann": "admin", "cy": "member", "cy2": "member", "joiner": "member"}
 UNSETTLED = SETTLED | {"dee2": "member", "eve2": "member"}
@@ -97,13 +92,13 @@ def _deliver(is_on):
     ask(200, "PATCH", f"/webhooks/{endpoint['id']}", {"paused": not is_on})
 
 
-def _settle(org):
+def _settle(guide, org):
     """The unseen login of a deleted person may stay, but then `status` must name it."""
     request("POST", "/timer")
     found = _by_name(roles(org))
     unmanaged = ["cy2", "eve2"] if found.pop("eve2", None) else ["cy2"]
     same(found, SETTLED)
-    shown = status(org)
+    shown = status(guide, org)
     names = "SELECT split_part(email, '@', 1) FROM logins WHERE id::text = ANY(%s) ORDER BY 1"
     same(query(names, shown["unmanaged"]), unmanaged)
     same([shown["state"], shown["failing"], shown["pending"]], ["live", [], []])
@@ -111,53 +106,53 @@ def _settle(org):
     query("DELETE FROM memberships USING logins WHERE id = login AND email LIKE 'eve2@%'")
 
 
-def _lacks_an_owner(org):
-    return any("last owner" in warning for warning in status(org)["warnings"])
+def _lacks_an_owner(guide, org):
+    return any("last owner" in warning for warning in status(guide, org)["warnings"])
 
 
-def _hand_over(org, first, second):
+def _hand_over(guide, org, first, second):
     customer = _Customer(org)
-    with serving(first):
+    with serving(guide, first):
         _deliver(True)
         customer.fill()
-    with serving(second):
-        _settle(org)
+    with serving(guide, second):
+        _settle(guide, org)
         customer.connect()
-        same([customer.members(), _lacks_an_owner(org)], [SETTLED, False])
+        same([customer.members(), _lacks_an_owner(guide, org)], [SETTLED, False])
         customer.change("bob", "active", True)
         customer.change("ann", "emails", [{"value": customer.email("anna")}])
         customer.assign("late")
         for name in "cy", "owner", "joiner":
             customer.change(name, "active", False)
         staying = {"anna": "admin", "bob": "member", "late": "member"}
-        same([customer.members(), _lacks_an_owner(org)], [staying, True])
-    with serving(first):
+        same([customer.members(), _lacks_an_owner(guide, org)], [staying, True])
+    with serving(guide, first):
         request("POST", "/timer")
-        same([customer.members(), _lacks_an_owner(org)], [staying, True])
+        same([customer.members(), _lacks_an_owner(guide, org)], [staying, True])
         customer.change("late", "active", False)
         customer.change("joiner", "active", True)
         same(sorted(customer.members()), ["anna", "bob", "joiner"])
 
 
-def the_new_library_continues_on_the_released_rows():
-    _hand_over("oak", "old", "new")
+def the_new_library_continues_on_the_released_rows(guide):
+    _hand_over(guide, "oak", "old", "new")
 
 
-def the_released_library_continues_on_the_new_rows():
-    _hand_over("elm", "new", "old")
+def the_released_library_continues_on_the_new_rows(guide):
+    _hand_over(guide, "elm", "new", "old")
 
 
-def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed():
+def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide):
     customer = _Customer("ash")
-    with serving("new"):
+    with serving(guide, "new"):
         customer.fill()
-        _settle("ash")
+        _settle(guide, "ash")
         _deliver(False)
         for name in "ann", "joiner":
             customer.change(name, "active", False)
         request("POST", "/timer")
         same(sorted(_by_name(roles("ash"))), ["cy", "cy2", "owner"])
-    with serving("old"):
+    with serving(guide, "old"):
         request("POST", "/timer")
         same(sorted(_by_name(roles("ash"))), ["cy", "cy2", "owner"])
         customer.change("ann", "active", True)
@@ -165,27 +160,38 @@ def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed
         same(sorted(customer.members()), ["ann", "cy", "cy2", "owner"])
 
 
-def the_stored_databases_of_both_languages_open_without_their_directory():
-    with serving("new"):
+def the_stored_databases_of_both_languages_open_without_their_directory(guide):
+    with serving(guide, "new"):
         for writer in "python", "typescript":
             query("DELETE FROM memberships; DELETE FROM logins; DROP TABLE rollcall_customers, "
                   "rollcall_accounts, rollcall_items, rollcall_memberships")
             for name in writer, "members":
-                query((RELEASED / f"{name}.sql").read_text())
+                query((RELEASED / guide.release / f"{name}.sql").read_text())
             same(_by_name(roles("birch")), UNSETTLED)
-            if RELEASE == "0.9.0":  # No later release writes such rows.
+            if guide.release == "0.9.0":  # No later release writes such rows.
                 assert query("SELECT id FROM rollcall_items WHERE kind = 'departure'")
-            _settle("birch")
+            _settle(guide, "birch")
 
 
-def _record():
-    with serving("old"):
-        _deliver(True)
-        _Customer("birch").fill()
-    record_tables(LANGUAGE)
-    (RELEASED / "members.sql").write_text("\n".join([*query(APPLICATION_ROWS), ""]))
+@pytest.mark.group("clients/members_in_{framework}_shares_its_rows_with_{release}")
+@pytest.mark.parametrize("release", [
+    pytest.param(release, marks=pytest.mark.needs(release)) for release in ("0.9.0", "0.10.0")])
+def test_both_libraries_share_the_rows(own_cluster, framework: str, release: str) -> None:
+    guide = Guide(framework, release)
+    with deployed(guide, "old", "new"):
+        the_new_library_continues_on_the_released_rows(guide)
+        the_released_library_continues_on_the_new_rows(guide)
+        the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide)
+        the_stored_databases_of_both_languages_open_without_their_directory(guide)
 
 
-with deployed("old", "new"):
-    cases = [_record] if "record" in sys.argv else cases_of(globals())
-    report([passes(case, list) for case in cases])
+def write_released_tables(own_cluster, framework: str) -> None:
+    """released/README.md shows how to run this for a new release."""
+    guide = Guide(framework, os.environ["RELEASE"])
+    with deployed(guide, "old"):
+        with serving(guide, "old"):
+            _deliver(True)
+            _Customer("birch").fill()
+        record_tables(guide.language, guide.release)
+        rows = "\n".join([*query(APPLICATION_ROWS), ""])
+        (RELEASED / guide.release / "members.sql").write_text(rows)

@@ -1,42 +1,23 @@
-#!/usr/bin/python3 -B
-# test: clients/python_keeps_the_released_rows_and_exports nodes=0 needs=clients python
-# test: clients/typescript_keeps_the_released_rows_and_exports nodes=0 needs=clients typescript
-# test: clients/python_keeps_the_rows_and_exports_of_0_8_0 nodes=0 needs=clients
-#   needs=0.8.0 RELEASE=0.8.0 python
-# test: clients/typescript_keeps_the_rows_and_exports_of_0_8_0 nodes=0 needs=clients
-#   needs=0.8.0 RELEASE=0.8.0 typescript
-# test: clients/python_keeps_the_rows_and_exports_of_0_9_0 nodes=0 needs=clients
-#   needs=0.9.0 RELEASE=0.9.0 python
-# test: clients/typescript_keeps_the_rows_and_exports_of_0_9_0 nodes=0 needs=clients
-#   needs=0.9.0 RELEASE=0.9.0 typescript
-# test: clients/python_keeps_the_rows_and_exports_of_0_10_0 nodes=0 needs=clients
-#   needs=0.10.0 RELEASE=0.10.0 python
-# test: clients/typescript_keeps_the_rows_and_exports_of_0_10_0 nodes=0 needs=clients
-#   needs=0.10.0 RELEASE=0.10.0 typescript
 """Compares a package of `make clients` with a release, on the databases of that release."""
 
 import json
-import os
 import re
 import shutil
 import subprocess
-import sys
+from contextlib import chdir
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
-from harness import cases_of, passes, report
-from packages import RELEASE, RELEASED, install
+import pytest
+
+from packages import RELEASED, ROOT, install
 from postgres import postgres, query
 from scim import same
 from scripted import Scripted
 
-LANGUAGE = sys.argv[1]
-SUFFIX = "py" if LANGUAGE == "python" else "mjs"
-HOST = Path(__file__).resolve().with_name(f"released_host.{SUFFIX}")
-TOOLS = HOST.parents[2] / "deploy/examples/app/node_modules"
-PROVISIONS = RELEASE != "0.7.0"
-HAS_MEMBERS = RELEASE not in ("0.7.0", "0.8.0")
-TABLES = ["customers", "accounts"] + (["items", "memberships"] if PROVISIONS else [])
+pytestmark = pytest.mark.needs("clients")
+
+RELEASES = ["0.7.0", "0.8.0", "0.9.0", "0.10.0"]
+TOOLS = ROOT / "deploy/examples/app/node_modules"
 # This compiles if the new types accept what an application passed, and give what it received.
 TYPES = """
     import type * as Old from './old/node_modules/rollcall-client/dist/index.js';
@@ -69,9 +50,7 @@ MEMBERS_TYPES = """
         Fits<Old.MembersConnectOptions, New.MembersConnectOptions>,
         Fits<New.Members<Db>, Omit<Old.Members<Db>, 'rollcall'>>,
     ];"""
-if HAS_MEMBERS:
-    TYPES += MEMBERS_TYPES
-    EXACT_TYPES += "MembersStatus PolisOptions PolisProfile Row Waiting".split()
+EXACT_MEMBERS_TYPES = "MembersStatus PolisOptions PolisProfile Row Waiting".split()
 AROUND_CASTS = """
     declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
 LATER_FIELDS = """
@@ -84,19 +63,57 @@ def _without_unused_fields(account):
     return {name: value for name, value in account.items() if value or name not in LATER_FIELDS}
 
 
-def _run(library, *calls):
-    command = [runners[library], HOST.name, server.url, json.dumps(PROVISIONS)]
-    output = subprocess.check_output(command, cwd=library, input=json.dumps(calls), text=True)
-    return json.loads(output, object_hook=_without_unused_fields)
-
-
 def _rows(table):
     rows = query(f"SELECT to_json(t) FROM rollcall_{table} t ORDER BY t")
     return [row | {"data": json.loads(row.get("data", "null"))} for row in rows]
 
 
-def _tables():
-    return [_rows(table) for table in TABLES]
+class Pair:
+    """A released library and the new one, in the folders `old` and `new`."""
+
+    def __init__(self, language: str, release: str, url: str) -> None:
+        self.language = language
+        self.release = release
+        self.url = url
+        self.provisions = release != "0.7.0"
+        self.suffix = "py" if language == "python" else "mjs"
+        self.host = ROOT / f"tests/clients/released_host.{self.suffix}"
+        self.runners = {library: install(language, library, release) for library in ("old", "new")}
+        for library in self.runners:
+            shutil.copy(self.host, library)
+
+    def run(self, library: str, *calls: list) -> list:
+        command = [self.runners[library], self.host.name, self.url, json.dumps(self.provisions)]
+        output = subprocess.check_output(command, cwd=library, input=json.dumps(calls), text=True)
+        return json.loads(output, object_hook=_without_unused_fields)
+
+    def tables(self) -> list:
+        names = ["customers", "accounts"] + (["items", "memberships"] if self.provisions else [])
+        return [_rows(name) for name in names]
+
+
+@pytest.fixture(scope="module")
+def servers():
+    with postgres(), Scripted() as server:
+        yield server.url
+
+
+@pytest.fixture
+def pair(language, release, servers, tmp_path):
+    with chdir(tmp_path):
+        yield Pair(language, release, servers)
+
+
+def _for_pairs(languages=("python", "typescript"), releases=RELEASES):
+    def marks(release):
+        if release == "0.7.0":  # The tree has a copy of this release's libraries.
+            return pytest.mark.group("clients/{language}_keeps_the_released_rows_and_exports")
+        return [pytest.mark.group("clients/{language}_keeps_the_rows_and_exports_of_{release}"),
+                pytest.mark.needs(release)]
+
+    return pytest.mark.parametrize("language, release", [
+        pytest.param(language, release, marks=marks(release))
+        for language in languages for release in releases])
 
 
 def _comparable(value):
@@ -115,10 +132,10 @@ def _empty():
     query("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
 
 
-def _restore(writer):
+def _restore(pair, writer):
     """Loads the tables that the released library of this language wrote. Returns the accounts."""
     _empty()
-    query((RELEASED / f"{writer}.sql").read_text())
+    query((RELEASED / pair.release / f"{writer}.sql").read_text())
     accounts = [row["data"] for row in _rows("accounts") if not row["data"].get("removed")]
     assert accounts
     return accounts
@@ -128,76 +145,68 @@ def _for_each(accounts, call):
     return [[call, account["customer"], account["id"]] for account in accounts]
 
 
-def the_stored_databases_open_whole_before_and_after_a_migration():
+@_for_pairs()
+def test_the_stored_databases_open_whole_before_and_after_a_migration(pair):
     for writer in "python", "typescript":
-        accounts = _restore(writer)
-        before = _tables()
+        accounts = _restore(pair, writer)
+        before = pair.tables()
         assert all(before)
-        if PROVISIONS:
+        if pair.provisions:
             reads = _for_each(accounts, "get")
             reads += [["valid", one["ticket"]] for one in accounts if one.get("ticket")]
-            accounts = _run("old", *reads)
+            accounts = pair.run("old", *reads)
             assert all(accounts)
         else:
             reads = _for_each(accounts, "add")  # Without details, it returns the stored account.
-        same(_run("new", *reads, ["migrate"], *reads), [*accounts, None, *accounts])
-        same(_tables(), before)
+        same(pair.run("new", *reads, ["migrate"], *reads), [*accounts, None, *accounts])
+        same(pair.tables(), before)
 
 
-def both_libraries_rewrite_the_stored_rows_alike():
+@_for_pairs()
+def test_both_libraries_rewrite_the_stored_rows_alike(pair):
     outcomes = []
     for library in "new", "old":
-        accounts = _restore(LANGUAGE)
-        if RELEASE == "0.8.0":  # It wrongly emptied `groups` at this step, so both begin after it.
-            _run("old", ["disconnect", "birch"])
+        accounts = _restore(pair, pair.language)
+        # It wrongly emptied `groups` at this step, so both begin after it.
+        if pair.release == "0.8.0":
+            pair.run("old", ["disconnect", "birch"])
         calls = [["disconnect", "birch"], ["add", "cedar", "1"]]
         calls += _for_each(accounts, "check") + _for_each(accounts, "exempt")
-        results = _run(library, *calls)
-        read_by_old = _run("old", *_for_each(accounts, "check"))
-        outcomes.append(_comparable([results, read_by_old, *_tables()]))
+        results = pair.run(library, *calls)
+        read_by_old = pair.run("old", *_for_each(accounts, "check"))
+        outcomes.append(_comparable([results, read_by_old, *pair.tables()]))
     for new, old in zip(*outcomes):
         same(new, old)
 
 
-def all_released_exports_exist():
-    [old] = _run("old", ["exports"])
-    [new] = _run("new", ["exports"])
+@_for_pairs()
+def test_all_released_exports_exist(pair):
+    [old] = pair.run("old", ["exports"])
+    [new] = pair.run("new", ["exports"])
     assert "Rollcall" in old
     same(sorted(set(old) - set(new)), [])
 
 
-def _in_typescript(case):
-    return case if LANGUAGE == "typescript" else None
-
-
-def _since_0_8_0(case):
-    return case if PROVISIONS else None
-
-
-@_in_typescript
-def the_released_types_fit_and_the_casts_of_the_manual_compile():
-    manual = (HOST.parents[2] / "docs/reference/libraries.md").read_text()
+@_for_pairs(languages=["typescript"])
+def test_the_released_types_fit_and_the_casts_of_the_manual_compile(pair):
+    manual = (ROOT / "docs/reference/libraries.md").read_text()
     [casts] = re.findall(r"written for 0.7.0.*?```ts(.*?)```", manual, re.S)
-    pairs = [f"Fits<Old.{name}, New.{name}>, Fits<New.{name}, Old.{name}>" for name in EXACT_TYPES]
-    exact = f"type Exact = [{', '.join(pairs)}];" if PROVISIONS else ""
-    Path("types.mts").write_text(TYPES + AROUND_CASTS + casts + exact)
+    has_members = pair.release not in ("0.7.0", "0.8.0")
+    types = TYPES + (MEMBERS_TYPES if has_members else "")
+    names = EXACT_TYPES + (EXACT_MEMBERS_TYPES if has_members else [])
+    checks = [f"Fits<Old.{name}, New.{name}>, Fits<New.{name}, Old.{name}>" for name in names]
+    exact = f"type Exact = [{', '.join(checks)}];" if pair.provisions else ""
+    Path("types.mts").write_text(types + AROUND_CASTS + casts + exact)
     _compile("types.mts")
 
 
-@_since_0_8_0
-def a_program_that_uses_every_export_runs_on_both_libraries():
-    source = RELEASED / ("program.py" if LANGUAGE == "python" else "program.mts")
-    copies = [shutil.copy(source, library) for library in runners]
-    if LANGUAGE == "typescript":
+@_for_pairs(releases=RELEASES[1:])
+def test_a_program_that_uses_every_export_runs_on_both_libraries(pair):
+    name = "program.py" if pair.language == "python" else "program.mts"
+    source = RELEASED / pair.release / name
+    copies = [shutil.copy(source, library) for library in pair.runners]
+    if pair.language == "typescript":
         _compile(*copies)
-    for library, runner in runners.items():
+    for library, runner in pair.runners.items():
         _empty()
-        subprocess.run([runner, f"program.{SUFFIX}"], cwd=library, check=True)
-
-
-with TemporaryDirectory() as folder, postgres(), Scripted() as server:
-    os.chdir(folder)
-    runners = {library: install(LANGUAGE, library) for library in ("old", "new")}
-    for library in runners:
-        shutil.copy(HOST, library)
-    report([passes(case, list) for case in cases_of(globals())])
+        subprocess.run([runner, f"program.{pair.suffix}"], cwd=library, check=True)
