@@ -5,8 +5,10 @@ import subprocess
 from example import HERE, first_migration
 from postgres import postgres, query
 
-# Each adapter must choose READ COMMITTED itself.
-with postgres(default_transaction_isolation="serializable"):
-    query(first_migration())
-    for script in "databases.js", "pools.js", "failures.js":
-        subprocess.run(["node", "--test-reporter", "spec", HERE / script], check=True)
+
+def test_the_adapters_pass_their_scripts() -> None:
+    # Each adapter must choose READ COMMITTED itself.
+    with postgres(default_transaction_isolation="serializable"):
+        query(first_migration())
+        for script in "databases.js", "pools.js", "failures.js":
+            subprocess.run(["node", "--test-reporter", "spec", HERE / script], check=True)

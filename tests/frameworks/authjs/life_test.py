@@ -11,8 +11,9 @@ from example import APP, HERE, ROOT, first_migration
 from life import CUSTOMER, Adapter, Browser, Customer, Member, Page, Person, Unavailable
 from life import live, person
 from postgres import query
-from scim import same, wait_until
+from scim import same
 from vendor import ask
+from waiting import wait_until
 
 OTHER = "oak"
 PROVIDER = "boxyhq-saml"
@@ -106,7 +107,6 @@ class AuthJs(Adapter):
             self.the_browser_may_choose_a_listed_connection,
             self.the_tile_admits_a_member_and_no_leaver,
             self.a_database_error_keeps_the_cookie,
-            self.the_guide_shows_the_examples_code,
         ]
 
     def join(self, who: Person) -> str:
@@ -185,13 +185,15 @@ class AuthJs(Adapter):
         assert "session-token=;" not in str(page.headers)
         wait_until(lambda: self.member(browser))
 
-    def the_guide_shows_the_examples_code(self) -> None:
-        guide = (ROOT / "docs/guides/authjs.md").read_text()
-        excerpts = re.findall(r"```ts\n// (\S+)\n(.*?)```", guide, re.DOTALL)
-        assert len(excerpts) == guide.count("```ts") > 0
-        for path, code in excerpts:
-            source = (ROOT / "deploy/examples/authjs" / path).read_text()
-            assert " ".join(code.split()) in " ".join(source.split()), code
+
+def test_the_guide_shows_the_examples_code() -> None:
+    guide = (ROOT / "docs/guides/authjs.md").read_text()
+    excerpts = re.findall(r"```ts\n// (\S+)\n(.*?)```", guide, re.DOTALL)
+    assert len(excerpts) == guide.count("```ts") > 0
+    for path, code in excerpts:
+        source = (ROOT / "deploy/examples/authjs" / path).read_text()
+        assert " ".join(code.split()) in " ".join(source.split()), code
 
 
-live(AuthJs)
+def test_the_life(cluster) -> None:
+    live(AuthJs)

@@ -6,8 +6,8 @@ import subprocess
 import psycopg2
 
 from example import HERE
-from postgres import postgres, query
-from scim import wait_until
+from postgres import Server, postgres, query
+from waiting import wait_until
 from web import bearer, send
 
 USERS = "/directories/maple/scim/v2/Users"
@@ -24,7 +24,7 @@ def await_members(*names: str) -> None:
     wait_until(lambda: query(members) == list(names))
 
 
-def play() -> None:
+def play(server: Server) -> None:
     token = call("POST", "/tokens", {"name": "idp", "role": "write", "directory": "maple"})["token"]
     ids = {}
     for name in "ann", "bad", "bob", "eve":
@@ -52,13 +52,16 @@ def play() -> None:
     await_members("eve")
 
 
-with postgres() as server:
-    query("""CREATE TABLE people (id serial PRIMARY KEY, email text CHECK (email !~ '^bad'));
-        INSERT INTO people (email) VALUES ('ann@maple.example'), ('unassigned@maple.example')""")
-    with subprocess.Popen(["node", HERE / "starter.js"], stdout=subprocess.PIPE) as application:
-        try:
-            assert application.stdout.readline() == b"ready\n"
-            play()
-            assert application.poll() is None
-        finally:
-            application.kill()
+def test_the_application_outlasts_two_restarts(cluster) -> None:
+    with postgres() as server:
+        query("""CREATE TABLE people (id serial PRIMARY KEY, email text CHECK (email !~ '^bad'));
+            INSERT INTO people (email)
+            VALUES ('ann@maple.example'), ('unassigned@maple.example')""")
+        command = ["node", HERE / "starter.js"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as application:
+            try:
+                assert application.stdout.readline() == b"ready\n"
+                play(server)
+                assert application.poll() is None
+            finally:
+                application.kill()

@@ -48,7 +48,6 @@ class Cases(BetterAuth):
             self.a_removed_member_keeps_the_login_until_an_erasure,
             self.the_last_owner_leaves_a_notice,
             self.an_organization_has_more_than_100_members,
-            self.the_guide_quotes_the_example,
         ]
 
     def assign(self, who: Person) -> str:
@@ -161,13 +160,15 @@ class Cases(BetterAuth):
         everybody = {"organizationId": ORGANIZATION, "membersLimit": "1000"}
         assert len(ok(read(session, "get-full-organization", **everybody))["members"]) > 101
 
-    def the_guide_quotes_the_example(self) -> None:
-        guide = (ROOT / "docs/guides/better-auth.md").read_text()
-        excerpts = re.findall(r"```ts\n// (\S+)\n(.*?)```", guide, re.DOTALL)
-        assert 0 < len(excerpts) == guide.count("```ts")
-        for name, code in excerpts:
-            source = (EXAMPLE / name).read_text()
-            assert " ".join(code.split()) in " ".join(source.split()), f"{name} lacks:\n{code}"
+
+def test_the_guide_quotes_the_example() -> None:
+    guide = (ROOT / "docs/guides/better-auth.md").read_text()
+    excerpts = re.findall(r"```ts\n// (\S+)\n(.*?)```", guide, re.DOTALL)
+    assert 0 < len(excerpts) == guide.count("```ts")
+    for name, code in excerpts:
+        source = (EXAMPLE / name).read_text()
+        assert " ".join(code.split()) in " ".join(source.split()), f"{name} lacks:\n{code}"
 
 
-live(Cases)
+def test_the_life(cluster) -> None:
+    live(Cases)

@@ -1,12 +1,11 @@
-#!/usr/bin/python3 -B
 """Installs the library with pip, from its wheel and from the last commit, and runs its app."""
 import os
 import subprocess
 from pathlib import Path
-from tempfile import TemporaryDirectory
+
+import pytest
 
 ROOT = Path(__file__).resolve().parents[3]
-[WHEEL] = ROOT.glob("build/clients/*.whl")
 SETTINGS = """
 from rollcall_client import Members
 SECRET_KEY = "test"
@@ -23,10 +22,13 @@ STEPS = """
     python -m django migrate
     python -m django rollcall_catch_up"""
 
-for source in WHEEL, f"git+file://{ROOT}#subdirectory=app/clients/python":
-    with TemporaryDirectory() as folder:
-        Path(folder, "settings.py").write_text(SETTINGS)
-        variables = {"SOURCE": source, "PYTHONPATH": "", "DJANGO_SETTINGS_MODULE": "settings"}
-        output = subprocess.check_output(["bash", "-ec", STEPS], cwd=folder, text=True,
-                                         env=os.environ | variables)
-        assert output.endswith("Applying rollcall_client.0001_initial... OK\n"), output
+
+@pytest.mark.parametrize("origin", ["wheel", "git"])
+def test_the_installed_app_runs(origin: str, tmp_path: Path) -> None:
+    [wheel] = ROOT.glob("build/clients/*.whl")
+    source = wheel if origin == "wheel" else f"git+file://{ROOT}#subdirectory=app/clients/python"
+    Path(tmp_path, "settings.py").write_text(SETTINGS)
+    variables = {"SOURCE": source, "PYTHONPATH": "", "DJANGO_SETTINGS_MODULE": "settings"}
+    output = subprocess.check_output(["bash", "-ec", STEPS], cwd=tmp_path, text=True,
+                                     env=os.environ | variables)
+    assert output.endswith("Applying rollcall_client.0001_initial... OK\n"), output

@@ -1,11 +1,18 @@
-#!/usr/bin/python3 -B
 """Runs the cases of the installed app and of the drivers with the newest Django and Psycopg 3."""
+import os
 import subprocess
 from pathlib import Path
+
+import pytest
 
 ROOT = Path(__file__).resolve().parents[3]
 PYTHON = ROOT / "build/frameworks/django/bin/python"
 
-subprocess.run([ROOT / "tests/clients/django_app_test.py", PYTHON], check=True)
-subprocess.run([PYTHON, "-B", ROOT / "tests/clients/drivers_test.py", "django", "psycopg"],
-               check=True)
+
+@pytest.mark.parametrize("file", ["django_app_test.py", "drivers_test.py"])
+def test_the_cases_pass(file: str) -> None:
+    command = [PYTHON, "-B", "-m", "pytest", "-q", ROOT / "tests/clients" / file]
+    done = subprocess.run(command, env=os.environ | {"DRIVERS": "django psycopg"},
+                          stdout=subprocess.PIPE, text=True)
+    print(done.stdout)
+    assert done.returncode == 0 and "skipped" not in done.stdout

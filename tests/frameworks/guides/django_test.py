@@ -37,4 +37,5 @@ class Django(Hosted):
         assert not self.admits_plain_login(locked_out, is_staff=True)
 
 
-live(Django)
+def test_the_life(cluster) -> None:
+    live(Django)

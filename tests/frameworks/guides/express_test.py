@@ -17,4 +17,5 @@ class Express(Hosted):
         return {}
 
 
-live(Express)
+def test_the_life(cluster) -> None:
+    live(Express)

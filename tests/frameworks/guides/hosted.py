@@ -5,10 +5,9 @@ import shutil
 from pathlib import Path
 
 from life import CUSTOMER, Adapter, Browser, Member, Person, Unavailable
-from packages import admit_guide, install
+from packages import ROOT, admit_guide, install
 from postgres import query
 from scim import same
-from webhooks import ROOT
 
 
 class Hosted(Adapter):

@@ -1,13 +1,14 @@
 """One customer's life, which the application of every guide must pass.
 
-A test is a `*_test.py` in a folder beside this one. tests/frameworks/run gives it a cluster:
+A test is a `*_test.py` in a folder beside this one:
 
     from life import Adapter, live
 
     class Shop(Adapter):
         ...
 
-    live(Shop)
+    def test_the_life(cluster):
+        live(Shop)
 
 adapter.py has the interface, stage.py what an adapter may use, and story.py the cases.
 """

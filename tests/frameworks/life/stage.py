@@ -14,8 +14,9 @@ from tempfile import TemporaryDirectory
 from typing import Any, NamedTuple
 
 from postgres import postgres
-from scim import FRONT, patch_body, refs, wait_until
+from scim import FRONT, patch_body, refs
 from vendor import ask, bearer
+from waiting import wait_until
 from web import CLOSE, connections, send
 from webhooks import Endpoint, reserve_port
 
@@ -72,6 +73,7 @@ class Stage:
         self.folder = Path(cleanup.enter_context(TemporaryDirectory()))
         cleanup.enter_context(chdir(self.folder))
         self.log = cleanup.enter_context(open(self.folder / "servers.log", "ab"))
+        cleanup.callback(lambda: print(self.logged()))  # pytest shows this after a failure.
         self.postgres = cleanup.enter_context(postgres())
         self.port = self.free_port()
         self.url = f"http://127.0.0.1:{self.port}"

@@ -1,15 +1,15 @@
 """The cases of the life. The first one goes live, and each of the others has its own people."""
 
 import os
-import traceback
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from typing import Callable
 
-from harness import down, report, up
+from harness import down, up
 from postgres import query
-from scim import patch_body, refs, same, wait_until
+from scim import patch_body, refs, same
 from vendor import ask
+from waiting import wait_until
 from web import connections
 
 from .adapter import Adapter, Session, Unavailable
@@ -247,20 +247,8 @@ class Life:
         same(announce(10_003, "directory.warning_ended", "cut_off"), [])
 
 
-def passes(case: Callable[[], None], stage: Stage) -> bool:
-    stage.log.truncate(0)
-    try:
-        case()
-    except Exception:
-        print(f"  FAIL  {case.__name__}\n{traceback.format_exc()}{stage.logged()}", flush=True)
-        vars(connections).clear()
-        return False
-    print(f"  ok    {case.__name__}", flush=True)
-    return True
-
-
 def live(adapter: type[Adapter]) -> None:
-    """Runs all cases, and ends the script if one has failed."""
+    """Runs all cases in order, on the cluster of the calling test."""
     with ExitStack() as cleanup:
         stage = Stage(cleanup, adapter.webhook_path)
         ask(201, "POST", "/roles", {"name": adapter.role})
@@ -269,4 +257,5 @@ def live(adapter: type[Adapter]) -> None:
         vars(connections).clear()  # nginx may have closed them during a slow start.
         stage.customer.configure(default_role=app.role)
         stage.endpoint.patch(paused=False)
-        report([passes(case, stage) for case in Life(app).cases()])
+        for case in Life(app).cases():
+            case()

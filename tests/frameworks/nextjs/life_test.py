@@ -9,9 +9,8 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable
 
-from harness import down, report, up
+from harness import down, up
 from life import Browser, Person, Stage, person
-from life.story import passes
 from postgres import query
 from scim import patch_body, same
 from vendor import ask
@@ -234,15 +233,12 @@ class Life:
         same(members_of("birch"), before)
 
 
-def main() -> None:
+def test_the_life(cluster) -> None:
     with ExitStack() as cleanup:
         stage = Stage(cleanup)
         start(stage)
         life = Life(stage)
         vars(connections).clear()  # nginx may have closed them during a slow start.
         stage.endpoint.patch(paused=False)
-        report([passes(case, stage) for case in life.cases()])
-
-
-if __name__ == "__main__":
-    main()
+        for case in life.cases():
+            case()

@@ -6,7 +6,8 @@ import secrets
 from pathlib import Path
 
 from life import Browser, Page, Stage
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 
 
 class Visitor(Browser):

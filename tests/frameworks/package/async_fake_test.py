@@ -1,23 +1,39 @@
-#!/usr/bin/python3 -B
 """Runs the wheel's AsyncRollcall against its fake."""
+import asyncio
 import sys
-import unittest
+from collections.abc import Iterator
 from functools import partial
+from importlib import import_module
 from pathlib import Path
+from types import ModuleType
 
+import pytest
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
-
-sys.path.extend(map(str, Path(__file__).resolve().parents[3].glob("build/clients/*.whl")))
-from rollcall_client import AsyncRollcall  # noqa: E402
-from rollcall_client.testing import FakeServer  # noqa: E402
+from sqlalchemy.pool import NullPool
 
 
-class Application(unittest.IsolatedAsyncioTestCase):
-    async def test_a_leaver_is_signed_out(self) -> None:
-        fake = FakeServer()
-        rollcall = AsyncRollcall(**fake.options, tickets=True, create=lambda db, account: 1)
-        engine = create_async_engine("sqlite+aiosqlite://")
-        self.addAsyncCleanup(engine.dispose)
+@pytest.fixture
+def library(monkeypatch: pytest.MonkeyPatch) -> Iterator[ModuleType]:
+    """The wheel's package, although other tests of this process may import the checkout's."""
+    def unload() -> dict[str, ModuleType]:
+        names = [name for name in sys.modules if name.startswith("rollcall_client")]
+        return {name: sys.modules.pop(name) for name in names}
+
+    [wheel] = Path(__file__).resolve().parents[3].glob("build/clients/*.whl")
+    monkeypatch.syspath_prepend(wheel)
+    former = unload()
+    assert Path(import_module("rollcall_client.testing").__file__).is_relative_to(wheel)
+    yield import_module("rollcall_client")
+    unload()
+    sys.modules.update(former)
+
+
+def test_a_leaver_is_signed_out(library: ModuleType) -> None:
+    fake = library.testing.FakeServer()
+    rollcall = library.AsyncRollcall(**fake.options, tickets=True, create=lambda db, account: 1)
+    engine = create_async_engine("sqlite+aiosqlite://", poolclass=NullPool)
+
+    async def play() -> None:
         async with AsyncSession(engine) as db, db.begin():
             await rollcall.migrate(db)
             await rollcall.connect(db, "acme", **fake.sign_in)
@@ -26,10 +42,10 @@ class Application(unittest.IsolatedAsyncioTestCase):
             ann.leave()
 
             receive = partial(rollcall.receive, db)
-            self.assertRaisesRegex(TypeError, "deliver_async", fake.deliver, receive)
-            self.assertTrue(await rollcall.valid(db, account.ticket))
+            with pytest.raises(TypeError, match="deliver_async"):
+                fake.deliver(receive)
+            assert await rollcall.valid(db, account.ticket)
             await fake.deliver_async(receive)
-            self.assertIsNone(await rollcall.valid(db, account.ticket))
+            assert await rollcall.valid(db, account.ticket) is None
 
-
-unittest.main()
+    asyncio.run(play())

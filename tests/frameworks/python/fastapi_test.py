@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """The life of deploy/examples/fastapi, with Debian's packages."""
 import re
 import runpy
@@ -68,8 +67,7 @@ class FastApi(Adapter):
         self.manage("remove", account)
 
     def extra_cases(self) -> list[Callable[[], None]]:
-        return [self.bad_requests_are_refused, alembic_keeps_the_librarys_tables,
-                the_guide_quotes_the_example]
+        return [self.bad_requests_are_refused, alembic_keeps_the_librarys_tables]
 
     def bad_requests_are_refused(self) -> None:
         browser = Browser(self.stage.url)
@@ -91,7 +89,7 @@ def alembic_keeps_the_librarys_tables() -> None:
     same(proposals(include_name=tables["include_name"]), [])
 
 
-def the_guide_quotes_the_example() -> None:
+def test_the_guide_quotes_the_example() -> None:
     guide = (ROOT / "docs/guides/fastapi.md").read_text()
     excerpts = re.findall(r"```python\n# (\S+)\n(.*?)```", guide, re.S)
     assert excerpts and len(excerpts) == guide.count("```python")
@@ -99,4 +97,5 @@ def the_guide_quotes_the_example() -> None:
         assert excerpt in (EXAMPLE / name).read_text(), excerpt
 
 
-live(FastApi)
+def test_the_life(cluster) -> None:
+    live(FastApi)

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Checks the examples' types against FastAPI and SQLAlchemy 2."""
 import os
 import subprocess
@@ -10,5 +9,7 @@ MYPY = [CONDA_PYTHON, "-m", "mypy", "--strict", "--allow-subclassing-any",
         "--ignore-missing-imports", "--follow-imports=silent",
         "--cache-dir", ROOT / "build/frameworks/mypy"]
 
-subprocess.run([*MYPY, EXAMPLES / "fastapi", EXAMPLES / "jupyterhub"], check=True,
-               env=os.environ | {"MYPYPATH": str(LIBRARY), "PYTHONPATH": ""})
+
+def test_the_types_fit() -> None:
+    subprocess.run([*MYPY, EXAMPLES / "fastapi", EXAMPLES / "jupyterhub"], check=True,
+                   env=os.environ | {"MYPYPATH": str(LIBRARY), "PYTHONPATH": ""})

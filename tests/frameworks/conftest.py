@@ -1,0 +1,11 @@
+"""Lets a test import the package `life`, and the modules of its own folder."""
+import sys
+from pathlib import Path
+
+import pytest
+
+HERE = Path(__file__).resolve().parent
+FOLDERS = {HERE} | {test.parent for test in HERE.glob("*/*_test.py")}
+
+sys.path[:0] = sorted(map(str, FOLDERS))
+pytest.register_assert_rewrite("life")
