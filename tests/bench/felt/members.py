@@ -58,7 +58,7 @@ def deactivate(stack: Stack, meter: Meter, tables: Tables, users: list[str]) -> 
         for number, user in enumerate(users[:LEAVERS]):
             login = ids[okta.claims_of(number)["email"]]
             response = provider.submit(okta.deactivate, stack.scim, user)
-            stack.wait_until("a removal", lambda: not stack.query(find, login))
+            stack.poll("a removal", lambda: not stack.query(find, login))
             removed = time.monotonic()
             response.result()
             excluded.seconds += time.monotonic() - removed

@@ -77,7 +77,7 @@ class MembersStack(Stack):
         return self.provider_of(customer)
 
     def await_webhooks(self) -> None:
-        self.wait_until("webhooks", lambda: self.admin.ask("GET", self.endpoint)["waiting"] == 0)
+        self.poll("webhooks", lambda: self.admin.ask("GET", self.endpoint)["waiting"] == 0)
 
     def _start_application(self, side: Side, port: int) -> Path:
         if side.kind == "typescript":

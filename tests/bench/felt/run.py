@@ -34,7 +34,7 @@ COPY_ROWS = """
 
 def await_rows(stack: Stack, table: str, rows: int) -> None:
     count = f"SELECT count(*) FROM {table}"
-    stack.wait_until(table, lambda: stack.query(count) == [(rows,)], 60 + rows / 10)
+    stack.poll(table, lambda: stack.query(count) == [(rows,)], 60 + rows / 10)
 
 
 def first_sync(stack: Stack, meter: Meter, people: int) -> list[str]:

@@ -18,6 +18,9 @@ import psycopg2
 
 from client import Client
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e"))
+from waiting import wait_until  # noqa: E402
+
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 CUSTOMER = "birch"
@@ -84,17 +87,19 @@ class Stack:
             cursor.execute(statement, values or None)
             return cursor.fetchall() if cursor.description else []
 
-    def wait_until(self, what: str, holds: Callable[[], object], seconds: float = 300) -> None:
-        """The pauses grow with the wait, so that they add at most 1 ms and 2 % to it."""
-        began = time.monotonic()
-        while not holds():
+    def poll(self, what: str, holds: Callable[[], object], seconds: float = 300) -> None:
+        """The wait is measured, so it has its own pauses, which add at most 1 ms and 2 % to it."""
+        def check_or_pause() -> bool:
+            if holds():
+                return True
             for process in self.processes:
                 if process.poll() is not None:
                     raise RuntimeError(f"{process.args} has ended.")
-            waited = time.monotonic() - began
-            if waited > seconds:
-                raise TimeoutError(f"Waited {seconds} s for {what}.")
-            time.sleep(0.001 + waited / 50)
+            time.sleep(0.001 + (time.monotonic() - began) / 50)
+            return False
+
+        began = time.monotonic()
+        wait_until(check_or_pause, what, seconds=seconds, pause_s=0)
 
     def connect(self, customer: str) -> Client:
         """Connects a customer to Rollcall, takes it live, and returns its SCIM client."""
@@ -106,7 +111,7 @@ class Stack:
     def go_live(self, customer: str) -> None:
         self.admin.ask("PATCH", f"/directories/{customer}", {"live": True})
         live = "SELECT 1 FROM rollcall_customers WHERE CAST(data AS jsonb) -> 'live' = 'true'"
-        self.wait_until("going live", lambda: self.query(f"{live} AND name = %s", customer))
+        self.poll("going live", lambda: self.query(f"{live} AND name = %s", customer))
 
     def provider_of(self, customer: str) -> Client:
         request = {"name": customer, "role": "write", "directory": customer}
@@ -148,7 +153,7 @@ class Stack:
             with socket.socket() as probe:
                 return probe.connect_ex(("127.0.0.1", port)) == 0
 
-        self.wait_until(f"the {part}", listens)
+        self.poll(f"the {part}", listens)
 
     def _start_postgres(self, port: int) -> None:
         folder = self._folder()
@@ -166,7 +171,7 @@ class Stack:
             "--pg_stat_statements.track_planning=on",
         ]
         self._serve("database", [*command, *settings, "-p{port}"], port, **options)
-        self.wait_until("PostgreSQL", lambda: "ready" in (folder / "postmaster.pid").read_text())
+        self.poll("PostgreSQL", lambda: "ready" in (folder / "postmaster.pid").read_text())
         self.monitor = psycopg2.connect(host="127.0.0.1", port=port, user="postgres")
         self.cleanup.callback(self.monitor.close)
         self.monitor.autocommit = True
