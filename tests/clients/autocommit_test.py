@@ -1,23 +1,19 @@
-#!/usr/bin/python3 -B
-# test: database/python_leaves_no_transaction_open nodes=0 needs=clients
 """In autocommit mode, Python's library begins a transaction itself, and must always end it."""
 import sqlite3
-import sys
-from pathlib import Path
-from unittest import TestCase
+from typing import Any
 
-import psycopg2
-import sqlalchemy
+import pytest
 
-from harness import cases_of, passes, report
-from postgres import postgres, query
+from postgres import query
+from rollcall_client import Rollcall
+from rollcall_client.testing import FakeServer
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "app/clients/python"))
-from rollcall_client import Rollcall  # noqa: E402
-from rollcall_client.testing import FakeServer  # noqa: E402
+pytestmark = [
+    pytest.mark.group("database/python_leaves_no_transaction_open"),
+    pytest.mark.needs("clients"),
+    pytest.mark.usefixtures("database"),
+]
 
-rollcall = Rollcall(**FakeServer().options, tickets=True, create=lambda *_: None)
-raises = TestCase().assertRaisesRegex
 FAILS_AT_COMMIT = """
     PRAGMA foreign_keys = ON;
     CREATE TABLE orphans (id PRIMARY KEY, parent REFERENCES orphans DEFERRABLE INITIALLY DEFERRED);
@@ -25,11 +21,17 @@ FAILS_AT_COMMIT = """
         BEGIN INSERT INTO orphans VALUES (random(), 0); END"""
 
 
-def _engine(url: str, driver: object, **options: str) -> sqlalchemy.engine.Engine:
+@pytest.fixture
+def rollcall() -> Rollcall:
+    return Rollcall(**FakeServer().options, tickets=True, create=lambda *_: None)
+
+
+def _engine(url: str, driver: object, **options: str) -> Any:
+    import sqlalchemy
     return sqlalchemy.create_engine(url, creator=lambda: driver, **options)
 
 
-def a_failed_commit_of_sqlite_is_rolled_back() -> None:
+def test_a_failed_commit_of_sqlite_is_rolled_back(rollcall: Rollcall) -> None:
     for wrap in (lambda db: db,
                  lambda db: _engine("sqlite://", db, isolation_level="AUTOCOMMIT").connect()
                  .connection):
@@ -40,13 +42,15 @@ def a_failed_commit_of_sqlite_is_rolled_back() -> None:
         driver.executescript(FAILS_AT_COMMIT)
         driver.isolation_level = None
         db = wrap(driver)
-        with raises(Exception, "FOREIGN KEY"):
+        with pytest.raises(Exception, match="FOREIGN KEY"):
             rollcall.check(db, "acme", "kim", lock=False)  # It writes the first ticket.
         assert not driver.in_transaction
 
 
-def _interrupted(before: str = "", after: str = "") -> psycopg2.extensions.connection:
+def _interrupted(before: str = "", after: str = "") -> Any:
     """Returns a connection that raises around these statements, as a signal's handler would."""
+    import psycopg2
+
     class Cursor(psycopg2.extensions.cursor):
         def execute(self, sql: str, values: object = None) -> None:
             if sql not in before.split():
@@ -59,22 +63,18 @@ def _interrupted(before: str = "", after: str = "") -> psycopg2.extensions.conne
     return db
 
 
-def the_next_write_is_stored_after_an_interrupted_begin_or_commit() -> None:
+def test_the_next_write_is_stored_after_an_interrupted_begin_or_commit(rollcall: Rollcall) -> None:
     for table, db in ("one", _interrupted(after="BEGIN")), ("two", _interrupted(before="COMMIT")):
-        with raises(TimeoutError, "BEGIN|COMMIT"):
+        with pytest.raises(TimeoutError, match="BEGIN|COMMIT"):
             rollcall.migrate(db)
         db.cursor().execute(f"CREATE TABLE {table} ()")
         assert query("SELECT to_regclass(%s)", table) == [table]
 
 
-def a_connection_that_cannot_roll_back_is_closed() -> None:
+def test_a_connection_that_cannot_roll_back_is_closed(rollcall: Rollcall) -> None:
     for wrap in lambda db: db, lambda db: _engine("postgresql+psycopg2://", db).raw_connection():
         driver = _interrupted(before="COMMIT ROLLBACK")
         db = wrap(driver)
-        with raises(TimeoutError, "COMMIT"):
+        with pytest.raises(TimeoutError, match="COMMIT"):
             rollcall.migrate(db)
         assert driver.closed
-
-
-with postgres():
-    report([passes(case, list) for case in cases_of(globals())])

@@ -1,13 +1,19 @@
-#!/usr/bin/python3 -B
-# test: database/batches_are_cheap_and_exact_in_python needs=clients python
-# test: database/batches_are_cheap_and_exact_in_typescript needs=clients typescript
 """A batch needs few statements, and ends in the same rows as its repetition account by account."""
 import os
 import random
 
+import pytest
+
+import rig
 from postgres import pgbouncer, query
-from rig import LANGUAGE, OKTA, PROVISIONING, Application, calls, claims, failing, run
+from rig import OKTA, PROVISIONING, Application, calls, claims, failing
 from scim import refs, same
+
+pytestmark = [
+    pytest.mark.group("database/batches_are_cheap_and_exact_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(records=True, **PROVISIONING),
+]
 
 PEOPLE = 40
 STORY_STEPS = 120
@@ -49,7 +55,7 @@ def _rolled_back():
     return query("SELECT max(number) - count(*) FROM calls")[0]
 
 
-def a_first_sync_adds_less_than_one_statement_a_person(app, customer):
+def test_a_first_sync_adds_less_than_one_statement_a_person(app, customer):
     """The callbacks here take six more: two in `create`, and two in each of two `changed`."""
     customer.go_live()
     app.receive(customer)
@@ -61,7 +67,7 @@ def a_first_sync_adds_less_than_one_statement_a_person(app, customer):
     same(calls("changed", "groups"), [[]] * len(users) + [[group]] * len(users))
 
 
-def going_live_and_catching_up_are_batched(app, customer):
+def test_going_live_and_catching_up_are_batched(app, customer):
     users = _assign(customer, 2 * PEOPLE)
     app.receive(customer)
     customer.go_live()
@@ -75,19 +81,19 @@ def going_live_and_catching_up_are_batched(app, customer):
     same(calls("changed", "groups").count([group]), len(users))
 
 
-def a_lone_deactivation_takes_few_statements(app, customer):
+def test_a_lone_deactivation_takes_few_statements(app, customer):
     """Python runs in the application's transaction, so it needs a savepoint and a check."""
     customer.go_live()
     [user] = _assign(customer, 1)
     customer.group(user)
     app.receive(customer)
     customer.deactivate(user)
-    limit = 12 if LANGUAGE == "python" else 9
+    limit = 12 if rig.language == "python" else 9
     assert _own_statements(app, "receive", *customer.webhook()) <= limit
     same(calls("changed", "open"), [True, False])
 
 
-def a_failed_batch_spares_the_applications_transaction(app, customer):
+def test_a_failed_batch_spares_the_applications_transaction(app, customer):
     query("ALTER TABLE accounts ADD UNIQUE (customer) DEFERRABLE INITIALLY DEFERRED")
     customer.go_live()
     users = _assign(customer, 3)
@@ -98,7 +104,7 @@ def a_failed_batch_spares_the_applications_transaction(app, customer):
     same([one["user_id"] for one in app.call("accounts", customer.name)], [users[0], None])
 
 
-def an_id_in_use_is_noticed_though_the_batch_has_not_read_it(app, customer):
+def test_an_id_in_use_is_noticed_though_the_batch_has_not_read_it(app, customer):
     app.call("exempt", customer.name, "7")
     query("ALTER TABLE accounts ALTER id SET DEFAULT 7")
     customer.go_live()
@@ -109,7 +115,7 @@ def an_id_in_use_is_noticed_though_the_batch_has_not_read_it(app, customer):
     same(app.call("get", customer.name, "7")["guest"], True)
 
 
-def a_callback_reads_the_latest_accounts_and_stays_in_its_batch(_, customer):
+def test_a_callback_reads_the_latest_accounts_and_stays_in_its_batch(customer):
     app = Application(records=True, nests="reads", **PROVISIONING)
     customer.go_live()
     users = _assign(customer, 3)
@@ -120,7 +126,7 @@ def a_callback_reads_the_latest_accounts_and_stays_in_its_batch(_, customer):
     same(_rolled_back(), 0)
 
 
-def a_callback_may_write_through_the_library(_, customer):
+def test_a_callback_may_write_through_the_library(customer):
     app = Application(records=True, nests="writes", **PROVISIONING)
     customer.go_live()
     _assign(customer, 3)
@@ -156,7 +162,7 @@ def _tell_story(customer, dice):
     yield customer.webhook()
 
 
-def both_ways_end_in_the_same_rows_and_calls(app, customer):
+def test_both_ways_end_in_the_same_rows_and_calls(app, customer):
     def replay(next_attempt):
         query("""TRUNCATE rollcall_customers, rollcall_accounts, rollcall_items,
                  rollcall_memberships, accounts, calls RESTART IDENTITY""")
@@ -178,7 +184,7 @@ def both_ways_end_in_the_same_rows_and_calls(app, customer):
     same(app.call("failures"), [])
 
 
-def valid_works_behind_pgbouncer(app, customer):
+def test_valid_works_behind_pgbouncer(app, customer):
     """Both processes share one session, where a prepared statement exists already or is gone."""
     customer.assign("ann")
     ticket = app.call("admit", customer.name, claims("ann"))["ticket"]
@@ -187,7 +193,7 @@ def valid_works_behind_pgbouncer(app, customer):
         second = Application(**PROVISIONING)
         same(first.call("valid", ticket)["id"], "1")
         prepared = query("SELECT count(*) FROM pg_prepared_statements")
-        same(prepared, [1 if LANGUAGE == "typescript" else 0])  # Psycopg 2 cannot prepare.
+        same(prepared, [1 if rig.language == "typescript" else 0])  # Psycopg 2 cannot prepare.
         with second.transaction() as own:
             same(own.call("valid", ticket)["id"], "1")
         same(second.call("valid", ticket)["id"], "1")
@@ -196,6 +202,3 @@ def valid_works_behind_pgbouncer(app, customer):
         same([check.result()["id"] for check in checks], ["1"] * 20)
         first.call("remove", customer.name, "1")
         same(second.call("valid", ticket), None)
-
-
-run(globals(), records=True, **PROVISIONING)

@@ -1,12 +1,18 @@
-#!/usr/bin/python3 -B
-# test: database/work_is_bounded_in_python needs=clients python
-# test: database/work_is_bounded_in_typescript needs=clients typescript
 """A large customer delays no leaver, and makes no webhook or idle `catch_up` larger."""
+import pytest
+
 from postgres import query
 from rig import (OKTA, PROVISIONING, Application, Customer, after, calls, claims, creating, failing,
-                 is_blocked, run, sessions, signed)
+                 is_blocked, sessions, signed)
 from scim import events, request, same
 from staff import Staff
+
+pytestmark = [
+    pytest.mark.group("database/work_is_bounded_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(records=True, **PROVISIONING),
+    pytest.mark.usefixtures("customer"),
+]
 
 
 def _called():
@@ -45,24 +51,24 @@ def _close_everybody(app, staff, close):
     _assert_idle(app, staff)
 
 
-def a_deleted_directory_voids_all_tickets_and_calls_back_in_portions(app, customer):
+def test_a_deleted_directory_voids_all_tickets_and_calls_back_in_portions(app, customer):
     staff = _signed_in(app, customer, 250)
     _close_everybody(app, staff, lambda: staff.send(("directory.deleted", {})))
 
 
-def a_sync_that_names_nobody_calls_back_in_portions(app, customer):
+def test_a_sync_that_names_nobody_calls_back_in_portions(app, customer):
     staff = _signed_in(app, customer)
     _close_everybody(app, staff, lambda: staff.sync([]))
     same(query("SELECT id FROM rollcall_items WHERE kind = 'user'"), [])
 
 
-def going_live_ends_unproven_sessions_in_portions(app, customer):
+def test_going_live_ends_unproven_sessions_in_portions(app, customer):
     staff = _signed_in(app, customer)
     query("""UPDATE rollcall_accounts SET data = data::jsonb || '{"unproven": true}'""")
     _close_everybody(app, staff, staff.go_live)
 
 
-def lost_directories_share_one_portion(app, customer):
+def test_lost_directories_share_one_portion(app, customer):
     both = [_signed_in(app, one, 60) for one in (customer, Customer(app))]
     lost = [{"type": "directory.lost", "directory": one.name, "sequence": 10**7} for one in both]
     app.call("receive", *signed(lost))
@@ -72,7 +78,7 @@ def lost_directories_share_one_portion(app, customer):
     same([_called(), len(sessions())], [20, 120])
 
 
-def without_provision_one_webhook_ends_all_sessions(app, customer):
+def test_without_provision_one_webhook_ends_all_sessions(app, customer):
     staff = _signed_in(app, customer)
     staff.app = Application()
     staff.send(("directory.deleted", {}))
@@ -83,7 +89,7 @@ def _without_tickets():
     return Application(records=True, **PROVISIONING | {"tickets": False})
 
 
-def without_tickets_one_webhook_ends_all_sessions(app, _):
+def test_without_tickets_one_webhook_ends_all_sessions(app):
     for close in lambda: staff.send(("directory.deleted", {})), lambda: staff.sync([]):
         staff = _signed_in(app, Customer(app))
         staff.app = _without_tickets()
@@ -91,7 +97,7 @@ def without_tickets_one_webhook_ends_all_sessions(app, _):
         same([len(sessions()), _called()], [0, 150])
 
 
-def without_tickets_any_catch_up_ends_the_sessions_that_a_slow_webhook_left(app, customer):
+def test_without_tickets_any_catch_up_ends_the_sessions_that_a_slow_webhook_left(app, customer):
     """An application may catch up only with its present customers."""
     other = Customer(app)
     staff = _signed_in(app, customer)
@@ -104,7 +110,7 @@ def without_tickets_any_catch_up_ends_the_sessions_that_a_slow_webhook_left(app,
     same([len(sessions()), _called()], [0, 150])
 
 
-def a_postponed_ending_spares_a_later_session(app, customer):
+def test_a_postponed_ending_spares_a_later_session(app, customer):
     staff = _signed_in(app, customer, 101)
     query("""UPDATE rollcall_accounts SET data = data::jsonb || '{"unproven": true}'""")
     staff.go_live()
@@ -115,7 +121,7 @@ def a_postponed_ending_spares_a_later_session(app, customer):
     same(sessions(), [last])
 
 
-def a_postponed_callback_that_fails_is_reported_once(app, customer):
+def test_a_postponed_callback_that_fails_is_reported_once(app, customer):
     staff = _signed_in(app, customer, 101)
     with failing("changed"):
         staff.send(("directory.deleted", {}))
@@ -126,7 +132,7 @@ def a_postponed_callback_that_fails_is_reported_once(app, customer):
     same(calls("changed", "open"), [False] * 101)
 
 
-def a_script_without_callbacks_leaves_them_postponed(app, customer):
+def test_a_script_without_callbacks_leaves_them_postponed(app, customer):
     staff = _signed_in(app, customer, 101)
     staff.send(("directory.deleted", {}))
     _called()
@@ -136,7 +142,7 @@ def a_script_without_callbacks_leaves_them_postponed(app, customer):
     same([calls("changed", "open"), sessions()], [[False], []])
 
 
-def a_team_closes_after_the_postponed_callbacks_of_its_members(app, customer):
+def test_a_team_closes_after_the_postponed_callbacks_of_its_members(app, customer):
     staff = _signed_in(app, customer)
     staff.push("g1", staff.ids)
     staff.send(("directory.deleted", {}))
@@ -145,7 +151,7 @@ def a_team_closes_after_the_postponed_callbacks_of_its_members(app, customer):
     same(query("SELECT callback FROM calls ORDER BY number")[-1], "group")
 
 
-def connecting_again_begins_with_the_postponed_callbacks(app, customer):
+def test_connecting_again_begins_with_the_postponed_callbacks(app, customer):
     staff = _signed_in(app, customer, 101)
     staff.send(("directory.deleted", {}))
     app.call("add", customer.name, "new", email="new@x.example")
@@ -154,7 +160,7 @@ def connecting_again_begins_with_the_postponed_callbacks(app, customer):
     same(calls("changed", "open"), [False, True])
 
 
-def a_leaver_overtakes_each_act_on_a_group(app, customer):
+def test_a_leaver_overtakes_each_act_on_a_group(app, customer):
     def assert_overtakes(number):
         ticket = app.call("admit", customer.name, claims(number))["ticket"]
         customer.deactivate(users[number])
@@ -175,7 +181,7 @@ def a_leaver_overtakes_each_act_on_a_group(app, customer):
     assert_overtakes(2)
 
 
-def a_leaver_does_none_of_a_nested_groups_work(app, customer):
+def test_a_leaver_does_none_of_a_nested_groups_work(app, customer):
     staff = _signed_in(app, customer, 250)
     staff.push("g1", staff.ids)
     with app.counting() as usual:
@@ -191,7 +197,7 @@ def a_leaver_does_none_of_a_nested_groups_work(app, customer):
     same(groups, [["g1", "g2"]] * 248)
 
 
-def deleting_a_group_reads_no_other_group(app, customer):
+def test_deleting_a_group_reads_no_other_group(app, customer):
     staff = Staff(app, customer, 0)
     staff.send(*[("group.created", {"group": staff.group(f"g{n}")}) for n in range(200)])
     with app.counting() as cost:
@@ -199,7 +205,7 @@ def deleting_a_group_reads_no_other_group(app, customer):
     assert cost["rows"] <= 20, cost
 
 
-def a_portion_of_a_backlog_reads_few_rows(app, customer):
+def test_a_portion_of_a_backlog_reads_few_rows(app, customer):
     """The users in this backlog were deleted meanwhile, and the copy has lower ids."""
     staff = Staff(app, customer, 0)
     query("""INSERT INTO rollcall_items
@@ -225,20 +231,20 @@ def _assert_takes_one_portion(app, customer):
     same(query("SELECT count(*) FROM rollcall_items WHERE kind = 'unprovided'"), [3900])
 
 
-def a_portion_reads_few_rows_without_statistics(app, customer):
+def test_a_portion_reads_few_rows_without_statistics(app, customer):
     """In a table of this size, PostgreSQL expects a backlog of three rows, which it would sort."""
     _insert_items("other", "user", 9000, width=1800)
     _assert_takes_one_portion(app, customer)
 
 
-def a_portion_reads_few_rows_with_outdated_statistics(app, customer):
+def test_a_portion_reads_few_rows_with_outdated_statistics(app, customer):
     """PostgreSQL expects that all ids of the table are in the range of the first portion."""
     _insert_items(customer.name, "unprovided", 80)
     query("ANALYZE rollcall_items")
     _assert_takes_one_portion(app, customer)
 
 
-def an_idle_catch_up_reads_few_rows_and_writes_none(app, customer):
+def test_an_idle_catch_up_reads_few_rows_and_writes_none(app, customer):
     staff = _signed_in(app, customer, 30)
     staff.push("g1", staff.ids)
     staff.deactivate(staff.ids[0])
@@ -249,7 +255,7 @@ def an_idle_catch_up_reads_few_rows_and_writes_none(app, customer):
     _assert_idle(app, customer)
 
 
-def a_declined_person_is_retried_without_reading_the_others(app, customer):
+def test_a_declined_person_is_retried_without_reading_the_others(app, customer):
     staff = _signed_in(app, customer, 100)
     with creating(None):
         staff.send(("user.created", staff.person("9999")))
@@ -261,7 +267,7 @@ def a_declined_person_is_retried_without_reading_the_others(app, customer):
     _assert_idle(app, customer)
 
 
-def catching_up_with_all_customers_outlasts_a_locked_one(app, customer):
+def test_catching_up_with_all_customers_outlasts_a_locked_one(app, customer):
     locked, free = sorted([customer, Customer(app)], key=lambda one: one.name)
     with creating(None):
         for one in locked, free:
@@ -272,7 +278,7 @@ def catching_up_with_all_customers_outlasts_a_locked_one(app, customer):
     same(calls("create", "customer"), [free.name])
 
 
-def forgetting_voids_the_tickets_of_one_customer(app, customer):
+def test_forgetting_voids_the_tickets_of_one_customer(app, customer):
     for one in customer, Customer(app):
         _signed_in(app, one, 1)
     with app.transaction() as transaction:
@@ -282,7 +288,7 @@ def forgetting_voids_the_tickets_of_one_customer(app, customer):
     same([adding.result()["id"], len(_tickets()), _called()], ["new", 1, 0])
 
 
-def a_person_waits_idly_until_the_other_account_closes(app, customer):
+def test_a_person_waits_idly_until_the_other_account_closes(app, customer):
     app.call("add", customer.name, "old", email=claims("1000")["email"], issuer="i", subject="s")
     Staff(app, customer, 1).provision()
     _assert_idle(app, customer)
@@ -292,7 +298,7 @@ def a_person_waits_idly_until_the_other_account_closes(app, customer):
     same(calls("create", "user_id"), ["1000"])
 
 
-def a_user_who_loses_its_account_gets_another(app, customer):
+def test_a_user_who_loses_its_account_gets_another(app, customer):
     customer.go_live()
     ann = customer.assign("ann")
     app.receive(customer)
@@ -301,7 +307,7 @@ def a_user_who_loses_its_account_gets_another(app, customer):
     same(calls("create", "user_id"), [ann, ann])
 
 
-def what_an_older_release_has_left_is_found(app, customer):
+def test_what_an_older_release_has_left_is_found(app, customer):
     """Release 0.8.0 keeps the customer's `survey` as it is, and writes neither list."""
     staff = _signed_in(app, customer, 1)
     staff.push("g1", [])
@@ -319,6 +325,3 @@ def what_an_older_release_has_left_is_found(app, customer):
     app.call("catch_up", customer.name)
     same(calls("changed", "user_id"), ["1000", "9999"])
     _assert_idle(app, customer)
-
-
-run(globals(), records=True, **PROVISIONING)

@@ -8,11 +8,9 @@ from contextlib import suppress
 from http.server import BaseHTTPRequestHandler
 
 import rig
-from rig import HERE, LANGUAGE, Application, Customer, after, claims, numbers, serve
+from rig import Application, Customer, after, claims, numbers, serve, tokens
 from scim import Directory, request, same
 from web import CLOSE, connections
-
-SUPPORT = request("POST", "/tokens", {"name": "members", "role": "support"}).json["token"]
 
 
 def sql(statement, *values):
@@ -70,7 +68,7 @@ class Gateway:
 
             do_POST = do_PATCH = do_GET
 
-        self.app = Application(members=True, token=SUPPORT, url=serve(Handler))
+        self.app = Application(members=True, token=tokens["support"], url=serve(Handler))
 
 
 class Company(Customer):
@@ -79,7 +77,7 @@ class Company(Customer):
     def __init__(self, app):
         vars(connections).clear()  # nginx may have closed an idle connection meanwhile.
         self.app = app
-        self.name = f"{LANGUAGE}{os.getpid()}-{next(numbers):05}"
+        self.name = f"{rig.language}{os.getpid()}-{next(numbers):05}"
         self.root = f"/directories/{self.name}"
         self.cursor = ""
         self.bearer = None
@@ -197,14 +195,3 @@ class Company(Customer):
                 UNION SELECT customer FROM rollcall_items
                 UNION SELECT customer FROM rollcall_memberships) found
             WHERE name = %s""", self.name)
-
-
-def _prepare(app):
-    sql((HERE / "members.sql").read_text())
-    return Company(app)
-
-
-def run(module):
-    """Gives each case an application, and a company that is not yet connected."""
-    assert request("POST", "/roles", {"name": "baker"}).status in (201, 409)
-    rig.run(module, _prepare, members=True, token=SUPPORT)

@@ -1,10 +1,15 @@
-#!/usr/bin/python3 -B
-# test: database/connect_respects_what_happens_meanwhile_in_python needs=clients python
-# test: database/connect_respects_what_happens_meanwhile_in_typescript needs=clients typescript
 """`connect` commits account by account, so the application and the customer act meanwhile."""
+import pytest
+
 from postgres import query
-from rig import OKTA, Application, Customer, claims, relay, run
+from rig import OKTA, Application, Customer, claims, relay
 from scim import request, same
+
+pytestmark = [
+    pytest.mark.group("database/connect_respects_what_happens_meanwhile_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.usefixtures("customer"),
+]
 
 
 def _connect(app, meanwhile):
@@ -19,7 +24,7 @@ def _connect(app, meanwhile):
     return left_out
 
 
-def closed_erased_and_exempt_accounts_stay_so(app, _):
+def test_closed_erased_and_exempt_accounts_stay_so(app):
     def change(customer):
         app.call("add", customer.name, "a", open=False)
         app.call("erase", customer.name, "b")
@@ -32,14 +37,11 @@ def closed_erased_and_exempt_accounts_stay_so(app, _):
          [[False, False, False], [False, True, False], [False, False, False], [True, False, True]])
 
 
-def a_disconnected_customer_gets_no_more_users(app, _):
+def test_a_disconnected_customer_gets_no_more_users(app):
     _connect(app, lambda customer: app.call("disconnect", customer.name))
     same(query("SELECT id FROM rollcall_accounts WHERE user_id IS NOT NULL"), [])
 
 
-def a_directory_that_goes_live_gets_no_more_users(app, _):
+def test_a_directory_that_goes_live_gets_no_more_users(app):
     left_out = _connect(app, lambda customer: request("PATCH", customer.root, {"live": True}))
     same(left_out, dict.fromkeys("bcd", "the directory is live"))
-
-
-run(globals())

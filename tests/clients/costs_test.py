@@ -1,14 +1,19 @@
-#!/usr/bin/python3 -B
-# test: database/costs_are_bounded_in_python needs=clients python
-# test: database/costs_are_bounded_in_typescript needs=clients typescript
 """What calls cost in PostgreSQL. ACCOUNTS is the size of the larger customer that connects."""
 import os
 from concurrent.futures import wait
 
+import pytest
+
 from postgres import query
-from rig import OKTA, Customer, claims, run, sessions
+from rig import OKTA, Customer, claims, sessions
 from scim import request, same
 from web import CLOSE, connections
+
+pytestmark = [
+    pytest.mark.group("database/costs_are_bounded_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.usefixtures("customer"),
+]
 
 ACCOUNTS = int(os.environ.get("ACCOUNTS", 100))
 
@@ -89,15 +94,15 @@ def _receive(app, customer):
     return cost
 
 
-def connecting_is_linear_while_people_sign_in(app, _):
+def test_connecting_is_linear_while_people_sign_in(app):
     _assert_linear(app, _connect_among_sign_ins)
 
 
-def connecting_is_linear_in_one_transaction(app, _):
+def test_connecting_is_linear_in_one_transaction(app):
     _assert_linear(app, _connect_in_one_transaction)
 
 
-def a_new_customers_sign_in_reads_few_rows(app, customer):
+def test_a_new_customers_sign_in_reads_few_rows(app, customer):
     """Long emails make their index one level higher than the primary key, as many accounts do.
     A planner that expects one row from either index then prefers the primary key."""
     _analyse_older_customers()
@@ -137,19 +142,19 @@ def _erase_each_kind(app, customer):
     same(stored("guest", "open"), [False])
 
 
-def an_erasure_reads_few_rows_of_a_new_customer(app, customer):
+def test_an_erasure_reads_few_rows_of_a_new_customer(app, customer):
     _analyse_older_customers()
     _fill([customer.name], 1000)
     _erase_each_kind(app, customer)
 
 
-def an_erasure_reads_few_rows_of_an_analysed_customer(app, customer):
+def test_an_erasure_reads_few_rows_of_an_analysed_customer(app, customer):
     _fill([customer.name], 1000)
     query("ANALYZE rollcall_accounts")
     _erase_each_kind(app, customer)
 
 
-def a_batch_locks_its_customer_once(app, customer):
+def test_a_batch_locks_its_customer_once(app, customer):
     customer.assign("ann")
     one = _receive(app, customer)
     for number in range(30):
@@ -160,7 +165,7 @@ def a_batch_locks_its_customer_once(app, customer):
     assert many["statements"] <= one["statements"] + 29, (one, many)
 
 
-def group_events_cost_no_statement(app, customer):
+def test_group_events_cost_no_statement(app, customer):
     users = [customer.assign(f"p{number}") for number in range(30)]
     app.call("receive", *customer.webhook())
     for person in "p0", "p1":
@@ -171,6 +176,3 @@ def group_events_cost_no_statement(app, customer):
     customer.deactivate(users[1])
     same(_receive(app, customer)["statements"], alone["statements"])
     same(sessions(), [])
-
-
-run(globals())

@@ -1,18 +1,34 @@
 """The kinds of `db` on PostgreSQL. Each is kept across calls, as by an application's timer."""
 import asyncio
 import inspect
-from collections.abc import Callable
-from functools import partial
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import cache, partial
 from importlib import import_module
 from typing import Any
 
 #: If this one connection leaks, the next call fails.
 POOL = {"pool_size": 1, "max_overflow": 0}
-loop = asyncio.new_event_loop()
+
+
+@cache
+def loop() -> asyncio.AbstractEventLoop:
+    return asyncio.new_event_loop()
 
 
 def wait(result: Any) -> Any:
-    return loop.run_until_complete(result) if inspect.isawaitable(result) else result
+    return loop().run_until_complete(result) if inspect.isawaitable(result) else result
+
+
+@contextmanager
+def transaction(db: Any) -> Iterator[None]:
+    begun = wait(db.begin())
+    try:
+        yield
+        wait(begun.commit())
+    except Exception:
+        wait(begun.rollback())
+        raise
 
 
 class Kind:
@@ -91,7 +107,3 @@ KINDS: dict[str, Callable[[], Kind]] = {
     "asyncpg AsyncSession": partial(SqlAlchemy, is_async=True, is_session=True),
     "asyncpg AsyncConnection": partial(SqlAlchemy, is_async=True, is_session=False),
 }
-
-
-def kinds_of(packages: list[str]) -> dict[str, Callable[[], Kind]]:
-    return {label: kind for label, kind in KINDS.items() if label.split()[0] in packages}

@@ -1,27 +1,28 @@
-#!/usr/bin/python3 -B
-# test: database/python_survives_failures_with_each_driver nodes=0 needs=clients
-#   psycopg2 django sqlalchemy
 """One set of cases for each kind of `db`: only the call fails, and the pool loses nothing.
 
-The arguments name the packages to try. tests/frameworks adds `psycopg`, `asyncpg` and new versions.
+DRIVERS names the packages to try. tests/frameworks adds `psycopg`, `asyncpg` and new versions.
 """
-import sys
-from collections.abc import Callable
-from contextlib import suppress
+import os
+from collections.abc import Callable, Iterator
+from contextlib import closing, suppress
 from functools import partial
-from itertools import count, product
-from pathlib import Path
+from itertools import count
 from typing import Any
 
-from driver_kinds import Kind, kinds_of, wait
+import pytest
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "app/clients/python"))
-from harness import cases_of, passes, report  # noqa: E402
-from postgres import postgres, query  # noqa: E402
-from rollcall_client import AsyncMembers, Members  # noqa: E402
-from rollcall_client.testing import FakeServer  # noqa: E402
-from scim import same  # noqa: E402
+from driver_kinds import KINDS, Kind, wait
+from postgres import postgres, query
+from rollcall_client import AsyncMembers, Members
+from rollcall_client.testing import FakeServer
+from scim import same
 
+pytestmark = [
+    pytest.mark.group("database/python_survives_failures_with_each_driver"),
+    pytest.mark.needs("clients"),
+]
+
+DRIVERS = os.environ.get("DRIVERS", "psycopg2 django sqlalchemy").split()
 TABLES = """
     CREATE TABLE members (id text PRIMARY KEY);
     CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''No.''; END'"""
@@ -70,6 +71,19 @@ class _Application:
             self.kind.run(db, f"DELETE FROM members WHERE id = '{account.id}'")
 
 
+@pytest.fixture(scope="module")
+def database() -> Iterator[None]:
+    with postgres(lock_timeout="30s"):
+        query(TABLES)
+        yield
+
+
+@pytest.fixture(params=[label for label in KINDS if label.split()[0] in DRIVERS])
+def app(request: pytest.FixtureRequest, database: None) -> Iterator[_Application]:
+    with closing(KINDS[request.param]()) as kind:
+        yield _Application(kind)
+
+
 def _has(*names: str) -> None:
     same(query("SELECT split_part(id, '@', 1) FROM members ORDER BY 1"), list(names))
     same(query("SELECT query FROM pg_stat_activity WHERE state ~ 'in transaction'"), [])
@@ -108,15 +122,15 @@ def _fails_only_for_bob(app: _Application, fault: Callable[[Any], object]) -> No
     _recovers(app, "eve")
 
 
-def a_callback_raises(app: _Application) -> None:
+def test_a_callback_raises(app: _Application) -> None:
     _fails_only_for_bob(app, lambda _: 1 / 0)
 
 
-def a_statement_of_a_callback_fails(app: _Application) -> None:
+def test_a_statement_of_a_callback_fails(app: _Application) -> None:
     _fails_only_for_bob(app, lambda db: app.kind.run(db, "SELECT 1 / 0"))
 
 
-def a_commit_fails(app: _Application) -> None:
+def test_a_commit_fails(app: _Application) -> None:
     query("""CREATE CONSTRAINT TRIGGER refuse AFTER UPDATE ON rollcall_customers
         INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION refuse()""")
     try:
@@ -127,33 +141,33 @@ def a_commit_fails(app: _Application) -> None:
     _recovers(app)
 
 
-def the_connection_breaks_at_begin(app: _Application) -> None:
+def test_the_connection_breaks_at_begin(app: _Application) -> None:
     app.join("bob")
     _terminate_backends()
     _fails(lambda: app.call("disconnect", app.name))
     _recovers(app)
 
 
-def the_connection_breaks_after_a_read(app: _Application) -> None:
+def test_the_connection_breaks_after_a_read(app: _Application) -> None:
     app.call("status", app.name)  # Without autocommit, its transaction stays open.
-    the_connection_breaks_at_begin(app)
+    test_the_connection_breaks_at_begin(app)
 
 
-def the_connection_breaks_at_a_read(app: _Application) -> None:
+def test_the_connection_breaks_at_a_read(app: _Application) -> None:
     app.join("bob")
     _terminate_backends()
     _fails(lambda: app.call("status", app.name))
     _recovers(app)
 
 
-def the_connection_breaks_in_a_callback(app: _Application) -> None:
+def test_the_connection_breaks_in_a_callback(app: _Application) -> None:
     app.fault = _terminate_backends
     app.join("bob")
     _fails(app.deliver)
     _recovers(app)
 
 
-def a_callback_hides_that_the_connection_broke(app: _Application) -> None:
+def test_a_callback_hides_that_the_connection_broke(app: _Application) -> None:
     def fault(db: Any) -> None:
         with suppress(Exception):
             app.kind.run(db, "SELECT pg_terminate_backend(pg_backend_pid())")
@@ -162,15 +176,3 @@ def a_callback_hides_that_the_connection_broke(app: _Application) -> None:
     app.join("bob")
     _fails(app.deliver)
     _recovers(app)
-
-
-results = []
-with postgres(lock_timeout="30s"):
-    query(TABLES)
-    for (label, open_kind), case in product(kinds_of(sys.argv[1:]).items(), cases_of(globals())):
-        opened = open_kind()
-        results.append(passes(case, lambda: [_Application(opened)]))
-        if not results[-1]:
-            print(f"    with {label}")
-        opened.close()
-report(results)

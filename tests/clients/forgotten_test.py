@@ -1,9 +1,15 @@
-#!/usr/bin/python3 -B
-# test: database/forgotten_people_are_reported_in_python needs=clients python
-# test: database/forgotten_people_are_reported_in_typescript needs=clients typescript
 """The application hears of people whom the provider had not assigned at going live."""
-from rig import OKTA, calls, claims, run
+import pytest
+
+from rig import OKTA, calls, claims
 from scim import same
+
+pytestmark = [
+    pytest.mark.group("database/forgotten_people_are_reported_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(provision=True, records=True,
+                            callbacks=["changed", "end_sessions", "failed", "warning"]),
+]
 
 
 def _forget(app, customer, *people):
@@ -21,7 +27,7 @@ def _warned():
             if message and kind.startswith("second_account:")]
 
 
-def a_member_from_the_rehearsal_is_closed_until_assigned(app, customer):
+def test_a_member_from_the_rehearsal_is_closed_until_assigned(app, customer):
     app.call("add", customer.name, "ann", email=claims("ann")["email"])
     app.call("check", customer.name, "ann")
     customer.go_live()
@@ -34,7 +40,7 @@ def a_member_from_the_rehearsal_is_closed_until_assigned(app, customer):
     same(app.call("admit", customer.name, claims("ann"))["id"], "ann")
 
 
-def each_second_account_has_a_warning_until_it_is_settled(app, customer):
+def test_each_second_account_has_a_warning_until_it_is_settled(app, customer):
     people = ["ann", "bob", "cy", "dee"]
     _forget(app, customer, *people)
     users = [customer.assign(person) for person in people]
@@ -49,7 +55,3 @@ def each_second_account_has_a_warning_until_it_is_settled(app, customer):
     app.call("remove", customer.name, "cy")
     same(_warned(), ["dee"])
     same(app.call("admit", customer.name, claims("ann"))["id"], "ann")
-
-
-run(globals(), provision=True, records=True,
-    callbacks=["changed", "end_sessions", "failed", "warning"])

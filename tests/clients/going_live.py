@@ -1,19 +1,14 @@
-#!/usr/bin/python3 -B
-# test: database/going_live_delays_no_leaver_in_python needs=clients python
-#   PEOPLE=250 CASES=*default_role*
-# test: database/going_live_delays_no_leaver_in_typescript needs=clients typescript
-#   PEOPLE=250 CASES=*default_role*
 """Customers go live with `provision` and the real sender. `scale` runs this with more PEOPLE."""
 import os
 from concurrent.futures import ThreadPoolExecutor, wait
 
 from postgres import query
-from rig import PROVISIONING, Customer, claims, run
+from rig import PROVISIONING, Customer, claims
 from rig_sender import Endpoint
-from scim import request, same
+from scim import same
 from web import connections
 
-PEOPLE = int(os.environ["PEOPLE"])
+PEOPLE = int(os.environ.get("PEOPLE", 250))
 LEAVERS = 3
 
 
@@ -89,21 +84,8 @@ def _go_live(connector, count, settings):
     return cost | {"waited": waited}
 
 
-def _assert_linear(app, **settings):
+def assert_linear(app, **settings):
     small, large = [_go_live(app, count, settings) for count in (PEOPLE // 10, PEOPLE)]
     ratios = {name: large[name] / small[name] for name in ("rows", "statements")}
     assert max(ratios.values()) <= 12, ratios
     return large["waited"]
-
-
-def going_live_without_roles_is_linear(app, _):
-    same(_assert_linear(app), 1)
-
-
-def going_live_with_a_default_role_is_linear(app, _):
-    assert request("POST", "/roles", {"name": "member"}).status in (201, 409)
-    # When roles begin, each user gets an event. The leaver's own event comes after all of them.
-    assert _assert_linear(app, default_role="member") <= 1
-
-
-run(globals(), **PROVISIONING)

@@ -1,15 +1,23 @@
-#!/usr/bin/python3 -B
-"""Compares the cost of each large act at PEOPLE / 10 and at PEOPLE. `scale` runs this."""
-import os
+"""Compares the cost of each large act at PEOPLE / 10 and at PEOPLE.
+
+These tests are slow, so pytest collects them only when `scale` names this file.
+"""
 import time
 from concurrent.futures import wait
 
+import pytest
+
+from going_live import PEOPLE, assert_linear
 from postgres import query
-from rig import PROVISIONING, Customer, run
+from rig import PROVISIONING, Customer
 from staff import Staff
 from web import connections
 
-PEOPLE = int(os.environ["PEOPLE"])
+pytestmark = [
+    pytest.mark.needs("clients"),
+    pytest.mark.application(**PROVISIONING),
+    pytest.mark.usefixtures("customer"),
+]
 
 
 def _costs(app, count):
@@ -40,7 +48,7 @@ def _costs(app, count):
     return costs
 
 
-def no_act_grows_faster_than_the_customer(app, _):
+def test_no_act_grows_faster_than_the_customer(app):
     small, large = [_costs(app, count) for count in (PEOPLE // 10, PEOPLE)]
     ratios = {(act, unit): large[act][unit] / max(small[act][unit], 1)
               for act in small for unit in ("rows", "statements", "writes")}
@@ -48,4 +56,5 @@ def no_act_grows_faster_than_the_customer(app, _):
     assert max(ratios.values()) <= 12, ratios
 
 
-run(globals(), **PROVISIONING)
+def test_going_live_without_roles_is_linear(app):
+    assert assert_linear(app) == 1

@@ -1,12 +1,18 @@
-#!/usr/bin/python3 -B
-# test: database/later_callbacks_in_python needs=clients python
-# test: database/later_callbacks_in_typescript needs=clients typescript
 """A callback that an application adds later gets everything at the next sync."""
-from company import Company, run, sql
+import pytest
+
+from company import Company, sql
 from rig import PROVISIONING, Application, Customer, calls, claims, failing
 from rig_sender import Endpoint
 from scim import refs, same
 from staff import Staff
+
+pytestmark = [
+    pytest.mark.group("database/later_callbacks_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+    pytest.mark.usefixtures("app"),
+]
 
 
 def _history() -> list[str]:
@@ -26,7 +32,7 @@ def _begin_without_teams(company: Company) -> list[str]:
     return groups
 
 
-def teams_get_their_members_once(app: Application, company: Company) -> None:
+def test_teams_get_their_members_once(app: Application, company: Company) -> None:
     groups = _begin_without_teams(company)
     Endpoint(company, members=True)
     same([sorted(calls("group", "id")), calls("changed", "groups")], [groups, [groups[:2]]])
@@ -35,14 +41,15 @@ def teams_get_their_members_once(app: Application, company: Company) -> None:
     same(_history(), [])
 
 
-def a_new_profile_names_no_group_before_its_team(app: Application, company: Company) -> None:
+def test_a_new_profile_names_no_group_before_its_team(app: Application, company: Company) -> None:
     _begin_without_teams(company)
     Endpoint(company, members=True, extras=["group", "profile"])
     same(calls("changed", "profile")[-1], {"badge": "BAKER", "at": company.name})
     same(_history()[:2], ["group", "group"])
 
 
-def the_timer_repeats_a_new_callback_that_has_failed(app: Application, company: Company) -> None:
+def test_the_timer_repeats_a_new_callback_that_has_failed(
+        app: Application, company: Company) -> None:
     groups = _begin_without_teams(company)
     with failing("group"):
         Endpoint(company, members=True)
@@ -51,14 +58,14 @@ def the_timer_repeats_a_new_callback_that_has_failed(app: Application, company: 
     same([sorted(calls("group", "id")), calls("changed", "groups")], [groups, [groups[:2]]])
 
 
-def a_new_team_brings_no_removed_member_back(app: Application, company: Company) -> None:
+def test_a_new_team_brings_no_removed_member_back(app: Application, company: Company) -> None:
     _begin_without_teams(company)
     company.expel("ann")
     Endpoint(company, members=True)
     same([_history(), company.members()], [["group"] * 3, {}])
 
 
-def a_sync_makes_up_for_a_process_without_teams(app: Application, company: Company) -> None:
+def test_a_sync_makes_up_for_a_process_without_teams(app: Application, company: Company) -> None:
     [ann] = company.begin("ann")
     group = company.group()
     company.deliver()
@@ -69,7 +76,7 @@ def a_sync_makes_up_for_a_process_without_teams(app: Application, company: Compa
     same(_history(), ["group", "changed"])
 
 
-def a_large_team_fills_in_portions(*_: object) -> None:
+def test_a_large_team_fills_in_portions() -> None:
     old = Application(**PROVISIONING | {"callbacks": ["changed", "failed"]})
     staff = Staff(old, Customer(old), 130)
     staff.provision()
@@ -81,7 +88,7 @@ def a_large_team_fills_in_portions(*_: object) -> None:
     same(_history(), ["changed"] * 30)
 
 
-def rollcall_gets_changed_and_warning(*_: object) -> None:
+def test_rollcall_gets_changed_and_warning() -> None:
     old = Application(callbacks=["end_sessions"])
     customer = Customer(old)
     ann = customer.assign("ann")
@@ -98,6 +105,3 @@ def rollcall_gets_changed_and_warning(*_: object) -> None:
     staff.send(("sync.page", page),
                ("sync.finished", {"from": staff.sequence, "live": True, "warnings": [warning]}))
     same([calls("changed", "user_id"), calls("warning", "kind")], [[ann], ["quota"]])
-
-
-run(globals())

@@ -1,13 +1,18 @@
-#!/usr/bin/python3 -B
-# test: database/members_begin_again_in_python needs=clients python
-# test: database/members_begin_again_in_typescript needs=clients typescript
 """A customer of `Members` returns after `disconnect`."""
 from collections.abc import Callable
 
-from company import Company, Gateway, ctl, run
+import pytest
+
+from company import Company, Gateway, ctl
 from rig import Application, signed
 from rig_sender import Endpoint
 from scim import events, same
+
+pytestmark = [
+    pytest.mark.group("database/members_begin_again_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
 
 def _give_up(company: Company) -> None:
@@ -40,8 +45,7 @@ def _assert_only_ann_leaves(company: Company) -> None:
     same(company.deliver(), ["owner"])
 
 
-def the_refusals_advice_leads_to_a_rehearsal_that_removes_the_leaver(
-        app: Application, _: Company) -> None:
+def test_the_refusals_advice_leads_to_a_rehearsal_that_removes_the_leaver(app: Application) -> None:
     ways = [("okta", "early"), ("okta", "late"), ("okta", "lost"), ("entra", "late")]
     for provider, arrival in ways:
         company = Company(app)
@@ -55,7 +59,7 @@ def the_refusals_advice_leads_to_a_rehearsal_that_removes_the_leaver(
         _assert_only_ann_leaves(company)
 
 
-def the_advice_also_serves_a_forgotten_customer(app: Application, company: Company) -> None:
+def test_the_advice_also_serves_a_forgotten_customer(app: Application, company: Company) -> None:
     _give_up(company)
     company.call("forget")
     assert "another database" in app.fails("connect", company.name, provider="okta").message
@@ -65,8 +69,7 @@ def the_advice_also_serves_a_forgotten_customer(app: Application, company: Compa
     _assert_only_ann_leaves(company)
 
 
-def a_late_deletion_removes_nobody_after_an_interrupted_connect(
-        app: Application, _: Company) -> None:
+def test_a_late_deletion_removes_nobody_after_an_interrupted_connect(app: Application) -> None:
     broken = Gateway(before=lambda path: "/access" in path and 400)
     for provider in "okta", "entra":
         company = Company(app)
@@ -78,7 +81,7 @@ def a_late_deletion_removes_nobody_after_an_interrupted_connect(
         _assert_only_ann_leaves(company)
 
 
-def the_timer_repeats_no_forbidden_enrolment(app: Application, company: Company) -> None:
+def test_the_timer_repeats_no_forbidden_enrolment(app: Application, company: Company) -> None:
     _give_up(company)
     company.release_keys()
     company.connect()
@@ -116,7 +119,7 @@ def _assert_kim_is_unmanaged(company: Company) -> None:
     same(company.waiting(), [["kim", company.login("kim"), False]])
 
 
-def a_login_with_a_leavers_email_stays_unmanaged(app: Application, _: Company) -> None:
+def test_a_login_with_a_leavers_email_stays_unmanaged(app: Application) -> None:
     for leave in Company.deactivate, Company.delete:
         company = Company(app)
         kim = _pause_with_leaver(company, leave)
@@ -135,7 +138,7 @@ def a_login_with_a_leavers_email_stays_unmanaged(app: Application, _: Company) -
         same(list(company.members()), ["ann", "bob"])
 
 
-def a_leaver_who_was_renamed_first_still_counts(app: Application, _: Company) -> None:
+def test_a_leaver_who_was_renamed_first_still_counts(app: Application) -> None:
     def rename_first(company: Company, user: str) -> None:
         company.rename(user, "gone")
         company.delete(user)
@@ -152,7 +155,7 @@ def a_leaver_who_was_renamed_first_still_counts(app: Application, _: Company) ->
         _assert_kim_is_unmanaged(company)
 
 
-def a_leaver_who_is_erased_in_the_pause_still_counts(app: Application, _: Company) -> None:
+def test_a_leaver_who_is_erased_in_the_pause_still_counts(app: Application) -> None:
     for is_deleted_first in False, True:
         company = Company(app)
         kim = _pause_with_leaver(company)
@@ -166,7 +169,8 @@ def a_leaver_who_is_erased_in_the_pause_still_counts(app: Application, _: Compan
         _assert_kim_is_unmanaged(company)
 
 
-def a_leavers_former_email_counts_without_the_user_name(app: Application, company: Company) -> None:
+def test_a_leavers_former_email_counts_without_the_user_name(
+        app: Application, company: Company) -> None:
     company.begin("ann", "bob")
     company.call("disconnect")
     kim = company.user(userName="k17", externalId="kim", emails=[{"value": "kim@x.example"}])
@@ -178,7 +182,7 @@ def a_leavers_former_email_counts_without_the_user_name(app: Application, compan
     _assert_kim_is_unmanaged(company)
 
 
-def an_heir_who_comes_after_the_pause_gets_no_owners_login(
+def test_an_heir_who_comes_after_the_pause_gets_no_owners_login(
         app: Application, company: Company) -> None:
     _pause_with_leaver(company, role="owner")
     _resume(company)
@@ -186,7 +190,8 @@ def an_heir_who_comes_after_the_pause_gets_no_owners_login(
     _assert_kim_is_unmanaged(company)
 
 
-def the_only_holder_of_the_email_returns_to_the_login(app: Application, company: Company) -> None:
+def test_the_only_holder_of_the_email_returns_to_the_login(
+        app: Application, company: Company) -> None:
     _pause_with_leaver(company, Company.delete)
     _resume(company)
     company.assign("kim")
@@ -194,7 +199,7 @@ def the_only_holder_of_the_email_returns_to_the_login(app: Application, company:
     company.assert_clean()
 
 
-def a_new_invitation_gives_the_login_to_the_heir(app: Application, company: Company) -> None:
+def test_a_new_invitation_gives_the_login_to_the_heir(app: Application, company: Company) -> None:
     _pause_with_leaver(company)
     company.assign("kim", externalId="heir")
     _resume(company)
@@ -203,6 +208,3 @@ def a_new_invitation_gives_the_login_to_the_heir(app: Application, company: Comp
     company.invite("kim")
     company.catch_up()
     company.assert_clean()
-
-
-run(globals())

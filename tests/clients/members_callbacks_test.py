@@ -1,25 +1,32 @@
-#!/usr/bin/python3 -B
-# test: database/members_callbacks_in_python needs=clients python
-# test: database/members_callbacks_in_typescript needs=clients typescript
 """How `Members` answers webhooks, and when and how often it calls the application back."""
 import os
 import time
 from concurrent.futures import wait
 
-from company import Company, attempts, run, sql
-from rig import Application, after, calls, failing
+import pytest
+
+from company import Company, attempts, sql
+from rig import Application, after, calls, failing, only_in
 from scim import same
 from staff import Staff
+
+pytestmark = [
+    pytest.mark.group("database/members_callbacks_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
 PEOPLE = int(os.environ.get("PEOPLE", 300))
 
 
-def in_python_and_django_the_view_answers(app, company):
+@only_in("python")
+def test_in_python_and_django_the_view_answers(app, company):
     company.app = Application(members=True, driver="django")
     _assert_answers(company, "django_webhook")
 
 
-def in_typescript_and_node_the_handler_answers(app, company):
+@only_in("typescript")
+def test_in_typescript_and_node_the_handler_answers(app, company):
     _assert_answers(company, "node_webhook")
     for handler in "webhook", "node_webhook":
         same(app.call(handler, " " * (4 << 20), {}), 401)
@@ -27,11 +34,12 @@ def in_typescript_and_node_the_handler_answers(app, company):
             same(app.call(handler, " " * ((4 << 20) + 1), {}, ends), 413)
 
 
-def the_handler_answers(app, company):
+def test_the_handler_answers(app, company):
     _assert_answers(company, "webhook")
 
 
-def in_python_too_long_a_body_is_refused(app, company):
+@only_in("python")
+def test_in_python_too_long_a_body_is_refused(app, company):
     same([app.call("webhook", " " * ((4 << 20) + excess), {}) for excess in (0, 1)], [401, 413])
 
 
@@ -47,7 +55,7 @@ def _assert_answers(company, handler):
     same([app.call(handler, body, headers), list(company.members())], [204, ["ann"]])
 
 
-def a_failed_callback_is_rolled_back_alone_and_repeated(app, company):
+def test_a_failed_callback_is_rolled_back_alone_and_repeated(app, company):
     for user in company.begin("ann", "bob"):
         company.deactivate(user)
     ann = company.login("ann")
@@ -59,7 +67,7 @@ def a_failed_callback_is_rolled_back_alone_and_repeated(app, company):
     same([company.members(), company.call("status")["failing"]], [{}, []])
 
 
-def a_failing_or_malformed_list_holds_up_no_leaver(app, company):
+def test_a_failing_or_malformed_list_holds_up_no_leaver(app, company):
     ann, bob = company.begin("ann", "bob")
     company.group(bob)
     company.deactivate(ann)
@@ -73,7 +81,7 @@ def a_failing_or_malformed_list_holds_up_no_leaver(app, company):
     same(list(company.members()), ["bob"])
 
 
-def going_live_is_batched_and_a_leaver_reads_few_rows(app, _):
+def test_going_live_is_batched_and_a_leaver_reads_few_rows(app):
     small, large = [_costs(app, count) for count in (PEOPLE // 2, PEOPLE)]
     # Each person needs a statement for `create`, one for `changed`, and two for the savepoint.
     assert large["live"]["statements"] <= 4.4 * PEOPLE + 100, large
@@ -101,7 +109,7 @@ def _costs(app, count):
     return {"live": live, "leaver": leaver}
 
 
-def slow_joiners_are_left_to_later_transactions_and_hold_up_no_leaver(app, company):
+def test_slow_joiners_are_left_to_later_transactions_and_hold_up_no_leaver(app, company):
     """The first `create` alone uses up the time of its transaction."""
     company.invite("ann")
     company.connect()
@@ -115,7 +123,7 @@ def slow_joiners_are_left_to_later_transactions_and_hold_up_no_leaver(app, compa
     same([company.run_timer(), attempts("creations")], [["bob", "eve", "kim"], 3])
 
 
-def slow_joiners_of_a_live_customer_hold_up_no_leaver_in_their_batch(app, company):
+def test_slow_joiners_of_a_live_customer_hold_up_no_leaver_in_their_batch(app, company):
     [ann] = company.begin("ann")
     for person in "bob", "eve", "kim":
         company.assign(person)
@@ -125,7 +133,7 @@ def slow_joiners_of_a_live_customer_hold_up_no_leaver_in_their_batch(app, compan
     same(company.catch_up(), ["bob", "eve", "kim"])
 
 
-def a_decline_repeats_nobodys_callback(app, company):
+def test_a_decline_repeats_nobodys_callback(app, company):
     company.begin("ann", "outsider1", "bob", "outsider2")
     same([attempts("creations"), attempts("admissions")], [4, 2])
     for person in "eve", "outsider3", "kim":
@@ -134,13 +142,13 @@ def a_decline_repeats_nobodys_callback(app, company):
     same([attempts("creations"), attempts("admissions")], [3, 2])
 
 
-def what_a_declining_create_has_written_is_undone(app, company):
+def test_what_a_declining_create_has_written_is_undone(app, company):
     sql("INSERT INTO logins (email, verified) VALUES ('bob@x.example', false)")
     company.begin("ann", "bob", "kim")
     same(calls("create", "email"), ["ann@x.example", "kim@x.example"])
 
 
-def changed_never_admits_a_leaver_whose_login_create_returns(app, company):
+def test_changed_never_admits_a_leaver_whose_login_create_returns(app, company):
     [ann] = company.begin("ann")
     login = company.login("ann")
     company.rename(ann, "gone")
@@ -153,12 +161,9 @@ def changed_never_admits_a_leaver_whose_login_create_returns(app, company):
     same(company.waiting(), [["ann", login, False]])
 
 
-def two_joiners_of_one_batch_cannot_share_a_login(app, company):
+def test_two_joiners_of_one_batch_cannot_share_a_login(app, company):
     sql("""INSERT INTO logins (email) VALUES ('shared@x.example');
            CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE sql
            AS 'SELECT id FROM logins'""")
     company.begin("ann", "bob")
     same([attempts("admissions"), company.waiting()], [1, [["bob", None, False]]])
-
-
-run(globals())

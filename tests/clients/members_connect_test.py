@@ -1,18 +1,23 @@
-#!/usr/bin/python3 -B
-# test: database/members_connect_in_python needs=clients python
-# test: database/members_connect_in_typescript needs=clients typescript
 """How `Members` connects a customer: after a pause, without its rows, or to another provider."""
 import itertools
 from http.server import BaseHTTPRequestHandler
 
-from company import Company, run, sql
+import pytest
+
+from company import Company, sql
 from rig import OKTA, Application, calls, claims, serve
 from rig_sender import Endpoint
 from scim import request, same
 from web import CLOSE
 
+pytestmark = [
+    pytest.mark.group("database/members_connect_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
-def connecting_again_removes_a_member_who_was_deleted_meanwhile(app, company):
+
+def test_connecting_again_removes_a_member_who_was_deleted_meanwhile(app, company):
     ann, bob, kim, _ = company.begin("ann", "bob", "kim", "lee")
     company.call("disconnect")
     company.delete(kim)
@@ -26,7 +31,7 @@ def connecting_again_removes_a_member_who_was_deleted_meanwhile(app, company):
     same([company.catch_up(), company.call("status")["unmanaged"]], [["kim", "lee"], []])
 
 
-def disconnecting_changes_nobody_and_connecting_again_finds_leavers(app, company):
+def test_disconnecting_changes_nobody_and_connecting_again_finds_leavers(app, company):
     ann, bob, *_ = company.begin("ann", "bob", "lee", "max", settings={"default_role": "baker"})
     company.group(ann)
     company.deactivate(bob)
@@ -45,7 +50,7 @@ def disconnecting_changes_nobody_and_connecting_again_finds_leavers(app, company
     same(list(company.members()), ["kim", "lee", "max"])
 
 
-def a_forgotten_customer_keeps_its_members_and_is_ignored(app, company):
+def test_a_forgotten_customer_keeps_its_members_and_is_ignored(app, company):
     [ann] = company.begin("ann")
     company.group(ann)
     company.deliver()
@@ -61,7 +66,7 @@ def a_forgotten_customer_keeps_its_members_and_is_ignored(app, company):
     same(list(company.members()), ["ann"])
 
 
-def the_step_up_keeps_every_row_and_the_providers_token(app, company):
+def test_the_step_up_keeps_every_row_and_the_providers_token(app, company):
     owner = company.invite("owner", "owner")
     ann, bob = company.begin("ann", "bob")
     company.group(ann)
@@ -84,13 +89,13 @@ def the_step_up_keeps_every_row_and_the_providers_token(app, company):
     same([company.deliver(), app.call("rollcall.valid", admitted["ticket"])], [["owner"], None])
 
 
-def the_setting_for_sign_ins_follows_the_issuer(app, company):
+def test_the_setting_for_sign_ins_follows_the_issuer(app, company):
     for options, checks in ({}, False), ({}, False), (OKTA, True), ({}, True):
         company.connect(**options)
         same(request("GET", company.root).json["checks_sign_ins"], checks)
 
 
-def connecting_goes_on_if_the_cluster_refuses_the_setting(app, company):
+def test_connecting_goes_on_if_the_cluster_refuses_the_setting(app, company):
     class OlderCluster(BaseHTTPRequestHandler):
         def do_GET(self):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -138,7 +143,7 @@ def _assert_starts_anew(company, provider="okta"):
     same(company.deliver(), list(before)[1:])
 
 
-def a_customer_that_gave_up_is_refused_until_staff_releases_the_keys(app, _):
+def test_a_customer_that_gave_up_is_refused_until_staff_releases_the_keys(app):
     ways = itertools.product([Company.deactivate, Company.delete], [True, False])
     for leave, is_delivered in ways:
         company = Company(app)
@@ -155,7 +160,7 @@ def a_customer_that_gave_up_is_refused_until_staff_releases_the_keys(app, _):
         _assert_starts_anew(company)
 
 
-def a_pause_may_cost_half_of_the_members_with_a_key_but_no_more(app, _):
+def test_a_pause_may_cost_half_of_the_members_with_a_key_but_no_more(app):
     """The owner counts. Unmanaged members, earlier leavers and people who wait do not."""
     for keyed, leavers in (1, 1), (2, 1), (2, 2), (3, 2), (4, 2):
         company = Company(app)
@@ -178,7 +183,7 @@ def a_pause_may_cost_half_of_the_members_with_a_key_but_no_more(app, _):
             same(list(company.members()), [*people[leavers:], "visitor1", "visitor2"])
 
 
-def members_whom_the_application_removed_in_the_pause_do_not_count(app, company):
+def test_members_whom_the_application_removed_in_the_pause_do_not_count(app, company):
     ann, *_ = company.begin("ann", "bob", "kim")
     company.call("disconnect")
     company.expel("bob")
@@ -187,7 +192,7 @@ def members_whom_the_application_removed_in_the_pause_do_not_count(app, company)
     _assert_refused(company)
 
 
-def a_refusal_ends_when_the_provider_assigns_the_people_again(app, company):
+def test_a_refusal_ends_when_the_provider_assigns_the_people_again(app, company):
     ann, bob, kim = company.begin("ann", "bob", "kim")
     company.call("disconnect")
     company.deactivate(ann)
@@ -201,14 +206,14 @@ def a_refusal_ends_when_the_provider_assigns_the_people_again(app, company):
     same(company.run_timer(), ["ann", "bob"])
 
 
-def without_a_pause_many_leavers_refuse_no_link(app, company):
+def test_without_a_pause_many_leavers_refuse_no_link(app, company):
     for user in company.begin("ann", "bob"):
         company.deactivate(user)
     assert company.connect()
     same(company.deliver(), [])
 
 
-def the_login_of_an_owner_who_left_in_a_pause_does_not_pass_on(app, _):
+def test_the_login_of_an_owner_who_left_in_a_pause_does_not_pass_on(app):
     for leave in Company.deactivate, Company.delete:
         company = Company(app)
         login = company.invite("ann", "owner")
@@ -221,7 +226,7 @@ def the_login_of_an_owner_who_left_in_a_pause_does_not_pass_on(app, _):
         same([company.run_timer(), company.waiting()], [["bob", "kim"], [["ann", login, False]]])
 
 
-def whoever_the_application_removed_in_a_pause_stays_out(app, company):
+def test_whoever_the_application_removed_in_a_pause_stays_out(app, company):
     company.begin("ann", "bob")
     company.call("disconnect")
     company.expel("ann")
@@ -239,7 +244,7 @@ def _forget(company):
     company.call("forget")
 
 
-def a_live_customer_without_rows_needs_the_staffs_step(app, _):
+def test_a_live_customer_without_rows_needs_the_staffs_step(app):
     for lose in _forget, _lose_rows:
         company = Company(app)
         company.invite("owner", "owner")
@@ -250,7 +255,7 @@ def a_live_customer_without_rows_needs_the_staffs_step(app, _):
         _assert_starts_anew(company)
 
 
-def a_live_customers_new_provider_needs_the_staffs_step(app, company):
+def test_a_live_customers_new_provider_needs_the_staffs_step(app, company):
     company.invite("owner", "owner")
     ann, *_ = company.begin("ann", "bob", "owner")
     _assert_refused(company, "entra")
@@ -258,14 +263,14 @@ def a_live_customers_new_provider_needs_the_staffs_step(app, company):
     _assert_starts_anew(company, "entra")
 
 
-def going_back_to_the_rehearsal_does_not_replace_the_staffs_step(app, company):
+def test_going_back_to_the_rehearsal_does_not_replace_the_staffs_step(app, company):
     company.begin("ann", "bob")
     same(request("PATCH", company.root, {"live": False}).status, 200)
     company.deliver()
     _assert_refused(company, "entra")
 
 
-def a_rehearsal_changes_its_provider_without_staff(app, company):
+def test_a_rehearsal_changes_its_provider_without_staff(app, company):
     company.invite("ann")
     company.connect()
     company.assign("ann")
@@ -275,7 +280,7 @@ def a_rehearsal_changes_its_provider_without_staff(app, company):
     same(company.deliver(), ["ann"])
 
 
-def a_rehearsal_without_rows_is_taken_over_with_a_sync(app, company):
+def test_a_rehearsal_without_rows_is_taken_over_with_a_sync(app, company):
     """Only the sync can tell the application of Kim and her group."""
     company.invite("ann")
     company.connect()
@@ -293,7 +298,7 @@ def a_rehearsal_without_rows_is_taken_over_with_a_sync(app, company):
     same([company.run_timer(), company.members()["kim"]["groups"]], [["kim"], [group]])
 
 
-def taking_over_a_rehearsal_empties_no_customer(app, company):
+def test_taking_over_a_rehearsal_empties_no_customer(app, company):
     company.invite("ann", "owner")
     company.invite("bob")
     company.connect()
@@ -311,7 +316,7 @@ def taking_over_a_rehearsal_empties_no_customer(app, company):
     same(company.run_timer(), ["ann", "bob"])
 
 
-def going_live_in_a_pause_with_nobody_assigned_empties_no_customer(app, _):
+def test_going_live_in_a_pause_with_nobody_assigned_empties_no_customer(app):
     for is_delivered in True, False:
         company = Company(app)
         company.invite("ann")
@@ -325,7 +330,7 @@ def going_live_in_a_pause_with_nobody_assigned_empties_no_customer(app, _):
         same([company.deliver(), company.run_timer()], [["ann"], ["ann"]])
 
 
-def a_directory_that_was_deleted_in_a_pause_empties_no_customer(app, company):
+def test_a_directory_that_was_deleted_in_a_pause_empties_no_customer(app, company):
     company.deactivate(*company.begin("ann"))
     company.call("disconnect")
     company.deliver()
@@ -335,7 +340,7 @@ def a_directory_that_was_deleted_in_a_pause_empties_no_customer(app, company):
     company.reports(state="rehearsal", checked=True, failing=[])
 
 
-def a_rehearsal_that_was_given_up_empties_no_customer(app, company):
+def test_a_rehearsal_that_was_given_up_empties_no_customer(app, company):
     company.invite("ann", "owner")
     company.invite("bob")
     company.connect()
@@ -347,6 +352,3 @@ def a_rehearsal_that_was_given_up_empties_no_customer(app, company):
     company.deliver()
     _assert_refused(company)
     _assert_starts_anew(company)
-
-
-run(globals())

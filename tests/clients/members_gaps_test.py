@@ -1,15 +1,21 @@
-#!/usr/bin/python3 -B
-# test: database/members_gaps_in_python needs=clients python
-# test: database/members_gaps_in_typescript needs=clients typescript
 """The application's database loses webhooks that it has acknowledged. Nobody requests a sync."""
 from contextlib import contextmanager
 from threading import Event
 
-from company import SUPPORT, Gateway, run, sql
-from rig import cleanup
+import pytest
+
+from company import Gateway, sql
+from rig import cleanup, tokens
 from rig_sender import Endpoint
-from scim import events, request, same, wait_until
+from scim import events, request, same
+from waiting import wait_until
 from web import CLOSE, PATIENCE_S
+
+pytestmark = [
+    pytest.mark.group("database/members_gaps_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
 TABLES = ["logins", "members", "rollcall_customers", "rollcall_accounts", "rollcall_items",
           "rollcall_memberships"]
@@ -49,10 +55,10 @@ def _requests(timer, part):
     return sum(part in path for path in timer.paths)
 
 
-def a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
+def test_a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
     company.invite("ann")
     company.connect()
-    endpoint = Endpoint(company, members=True, token=SUPPORT)
+    endpoint = Endpoint(company, members=True, token=tokens["support"])
     timer = Gateway()
     ann = company.assign("ann")
     _settle(endpoint)
@@ -71,7 +77,7 @@ def a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
         company.assert_clean()
 
 
-def without_a_sync_lost_leavers_go_and_can_return(app, company):
+def test_without_a_sync_lost_leavers_go_and_can_return(app, company):
     _, *leavers, again = company.begin("ann", "deactivated", "deleted", "erased", "again")
     login = company.login("deleted")
     with _undone():
@@ -88,7 +94,7 @@ def without_a_sync_lost_leavers_go_and_can_return(app, company):
     same(company.login("deleted"), login)
 
 
-def a_member_whose_assignment_and_departure_are_both_lost_goes(app, company):
+def test_a_member_whose_assignment_and_departure_are_both_lost_goes(app, company):
     company.begin()
     company.invite("ann")
     company.invite("cy", "owner")
@@ -112,7 +118,7 @@ def _lose_departure(company, user):
     company.deliver()
 
 
-def a_lost_leaver_who_was_declined_gets_no_account_later(app, company):
+def test_a_lost_leaver_who_was_declined_gets_no_account_later(app, company):
     sql("INSERT INTO logins (email, verified) VALUES ('ann@x.example', false)")
     _lose_departure(company, *company.begin("ann"))
     company.run_timer()
@@ -120,7 +126,7 @@ def a_lost_leaver_who_was_declined_gets_no_account_later(app, company):
     same(company.run_timer(), ["bob"])
 
 
-def a_leaver_whom_an_older_release_has_missed_goes(app, company):
+def test_a_leaver_whom_an_older_release_has_missed_goes(app, company):
     """Such a release stores nothing about gaps. If it has missed nobody, no sync follows."""
     _lose_departure(company, *company.begin("ann"))
     _add_bystander(company, sync=True)
@@ -131,7 +137,7 @@ def a_leaver_whom_an_older_release_has_missed_goes(app, company):
     same(_requests(timer, "/access-list"), 0)
 
 
-def a_leaver_whose_event_has_expired_goes(app, company):
+def test_a_leaver_whose_event_has_expired_goes(app, company):
     ann, bob = company.begin("ann", "bob")
     company.deactivate(ann)
     same(request("PATCH", company.root, {"quota_bytes": 100_000}).status, 200)
@@ -141,7 +147,7 @@ def a_leaver_whose_event_has_expired_goes(app, company):
     same(company.run_timer(), ["bob"])
 
 
-def a_failed_request_is_repeated_by_the_next_timer(app, company):
+def test_a_failed_request_is_repeated_by_the_next_timer(app, company):
     _lose_departure(company, *company.begin("ann"))
     _add_bystander(company, sync=True)
     for part, members in ("/access-list", ["ann", "bob"]), ("/sync", ["bob"]):
@@ -151,7 +157,7 @@ def a_failed_request_is_repeated_by_the_next_timer(app, company):
     same(_requests(Gateway(), "/sync"), 1)
 
 
-def people_who_join_or_return_after_the_listing_stay(app, company):
+def test_people_who_join_or_return_after_the_listing_stay(app, company):
     def interfere(path):
         if "/access-list" in path:
             company.reactivate(ann)
@@ -164,9 +170,9 @@ def people_who_join_or_return_after_the_listing_stay(app, company):
     same(list(company.members()), ["ann", "bob", "cy"])
 
 
-def a_selection_of_types_causes_no_sync_and_hides_no_leaver(app, company):
+def test_a_selection_of_types_causes_no_sync_and_hides_no_leaver(app, company):
     ann, bob = company.begin("ann", "bob")
-    endpoint = Endpoint(company, members=True, token=SUPPORT)
+    endpoint = Endpoint(company, members=True, token=tokens["support"])
     same(request("PATCH", endpoint.path, {"sync": False, "types": USER_TYPES}).status, 200)
     _add_bystander(company, sync=True)
     timer = Gateway()
@@ -183,7 +189,7 @@ def a_selection_of_types_causes_no_sync_and_hides_no_leaver(app, company):
     same([_requests(timer, "/sync"), list(company.members())], [0, ["ann", "cy", "di"]])
 
 
-def another_applications_selection_explains_no_loss(app, company):
+def test_another_applications_selection_explains_no_loss(app, company):
     [ann] = company.begin("ann")
     for settings in {"sync": True}, {"types": ["user.created"]}, {"types": ["user.updated"]}:
         _add_bystander(company, **settings)
@@ -195,9 +201,9 @@ def another_applications_selection_explains_no_loss(app, company):
     same(_requests(Gateway(), "/sync"), 1)
 
 
-def late_webhooks_cause_no_sync(app, company):
+def test_late_webhooks_cause_no_sync(app, company):
     [ann] = company.begin("ann")
-    endpoint = Endpoint(company, members=True, token=SUPPORT)
+    endpoint = Endpoint(company, members=True, token=tokens["support"])
     timer = Gateway()
     is_released = Event()
     endpoint.before = lambda messages: is_released.wait(PATIENCE_S)
@@ -206,6 +212,3 @@ def late_webhooks_cause_no_sync(app, company):
     is_released.set()
     _settle(endpoint)
     same(_requests(timer, "/sync"), 0)
-
-
-run(globals())

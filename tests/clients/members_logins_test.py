@@ -1,15 +1,20 @@
-#!/usr/bin/python3 -B
-# test: database/members_logins_in_python needs=clients python
-# test: database/members_logins_in_typescript needs=clients typescript
 """What `Members` does with the logins of leavers, of people who return, and with second logins."""
 import itertools
 
-from company import attempts, rows_with, run, sql
+import pytest
+
+from company import attempts, rows_with, sql
 from rig import after, calls, claims, failing, numbers
 from scim import same
 
+pytestmark = [
+    pytest.mark.group("database/members_logins_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
-def a_former_members_login_passes_on_only_by_invitation(app, company):
+
+def test_a_former_members_login_passes_on_only_by_invitation(app, company):
     users = company.begin("ann", "bob", "outsider")
     ann, bob = map(company.login, ["ann", "bob"])
     company.expel("bob")
@@ -26,7 +31,7 @@ def a_former_members_login_passes_on_only_by_invitation(app, company):
     same([company.waiting(), company.call("status")["unmanaged"]], [[], []])
 
 
-def an_invited_leaver_leaves_again_and_returns_with_the_same_id(app, company):
+def test_an_invited_leaver_leaves_again_and_returns_with_the_same_id(app, company):
     [ann] = company.begin("ann")
     login = company.login("ann")
     company.deactivate(ann)
@@ -39,7 +44,7 @@ def an_invited_leaver_leaves_again_and_returns_with_the_same_id(app, company):
     same(company.login("ann"), login)
 
 
-def a_login_with_the_email_of_two_leavers_returns_only_by_invitation(app, company):
+def test_a_login_with_the_email_of_two_leavers_returns_only_by_invitation(app, company):
     [first] = company.begin("outsider")
     company.deactivate(first)
     company.deactivate(company.assign("outsider", externalId="another"))
@@ -53,7 +58,7 @@ def a_login_with_the_email_of_two_leavers_returns_only_by_invitation(app, compan
     same([company.catch_up(), company.call("status")["unmanaged"]], [["outsider"], []])
 
 
-def an_invitation_that_nobody_has_noticed_keeps_no_leaver(app, company):
+def test_an_invitation_that_nobody_has_noticed_keeps_no_leaver(app, company):
     early, late = company.begin("outsider1", "outsider2")
     company.invite("outsider1")
     company.delete(early)
@@ -63,7 +68,7 @@ def an_invitation_that_nobody_has_noticed_keeps_no_leaver(app, company):
     same(company.catch_up(), [])
 
 
-def whoever_accepts_after_being_deleted_stays_unmanaged(app, company):
+def test_whoever_accepts_after_being_deleted_stays_unmanaged(app, company):
     deleted, erased, unseen = company.begin("outsider1", "outsider2", "outsider3")
     company.delete(deleted)
     company.erase(erased)
@@ -78,7 +83,7 @@ def whoever_accepts_after_being_deleted_stays_unmanaged(app, company):
     same(sorted(company.call("status")["unmanaged"]), logins)
 
 
-def a_login_stays_out_after_an_erasure_until_somebody_is_assigned(app, company):
+def test_a_login_stays_out_after_an_erasure_until_somebody_is_assigned(app, company):
     [zelda] = company.begin("zelda")
     company.erase(zelda)
     same([company.deliver(), company.catch_up()], [[], []])
@@ -90,7 +95,7 @@ def a_login_stays_out_after_an_erasure_until_somebody_is_assigned(app, company):
     same([company.catch_up(), company.call("status")["unmanaged"]], [["zelda"], []])
 
 
-def a_former_member_is_known_by_the_email_of_the_login(app, company):
+def test_a_former_member_is_known_by_the_email_of_the_login(app, company):
     renamed, erased, moved = company.begin("renamed", "zelda", "ann")
     company.invite("unassigned")
     company.catch_up()
@@ -108,7 +113,7 @@ def a_former_member_is_known_by_the_email_of_the_login(app, company):
     same(company.waiting(), [[person, login, False] for person, login in logins.items()])
 
 
-def a_second_login_leaves_with_its_person(app, company):
+def test_a_second_login_leaves_with_its_person(app, company):
     company.begin()
     ways = [company.deactivate, company.delete, company.erase]
     for leave, is_compared in itertools.product(ways, [True, False]):
@@ -132,7 +137,7 @@ def a_second_login_leaves_with_its_person(app, company):
         sql("DELETE FROM members")
 
 
-def a_second_login_leaves_after_a_rename(app, company):
+def test_a_second_login_leaves_after_a_rename(app, company):
     ways = [company.deactivate, company.delete, company.erase]
     for prepare, leave in itertools.product([company.connect, company.begin], ways):
         prepare()
@@ -152,7 +157,7 @@ def a_second_login_leaves_after_a_rename(app, company):
         same([company.deliver(), rows_with(f"{second}|{third}")], [[], []])
 
 
-def a_second_login_leaves_after_losing_its_email(app, company):
+def test_a_second_login_leaves_after_losing_its_email(app, company):
     [ann] = company.begin("ann")
     company.rename(ann, "anna")
     company.deliver()
@@ -164,7 +169,7 @@ def a_second_login_leaves_after_losing_its_email(app, company):
     same(company.catch_up(), [])
 
 
-def a_second_login_of_the_rehearsal_leaves_even_if_list_fails(app, company):
+def test_a_second_login_of_the_rehearsal_leaves_even_if_list_fails(app, company):
     company.invite("ann")
     company.connect()
     ann = company.assign("ann")
@@ -179,7 +184,7 @@ def a_second_login_of_the_rehearsal_leaves_even_if_list_fails(app, company):
     same([list(company.members()), company.catch_up()], [[], []])
 
 
-def a_second_login_stays_if_it_is_kept_or_may_be_anothers(app, company):
+def test_a_second_login_stays_if_it_is_kept_or_may_be_anothers(app, company):
     *leavers, heir = company.begin("ann", "bob", "kim", "heir")
     for user, person in zip(leavers, ["owner", "shared", "passed"]):
         company.patch(user, ("replace", "emails", [{"value": claims(person)["email"]}]))
@@ -196,7 +201,7 @@ def a_second_login_stays_if_it_is_kept_or_may_be_anothers(app, company):
     same([company.deliver(), company.catch_up()], [["heir", "owner", "passed", "shared"]] * 2)
 
 
-def a_leaver_with_a_second_login_reads_few_rows(app, company):
+def test_a_leaver_with_a_second_login_reads_few_rows(app, company):
     [ann] = company.begin("ann")
     for number in range(60):
         company.assign(f"colleague{number}")
@@ -211,7 +216,7 @@ def a_leaver_with_a_second_login_reads_few_rows(app, company):
     assert cost["rows"] <= 30 and None not in calls("list", "ids"), cost
 
 
-def a_removed_member_stays_out_until_invited_or_reactivated(app, company):
+def test_a_removed_member_stays_out_until_invited_or_reactivated(app, company):
     ann, bob = company.begin("ann", "bob")
     login = company.login("bob")
     inner = company.group(bob)
@@ -229,7 +234,7 @@ def a_removed_member_stays_out_until_invited_or_reactivated(app, company):
     same([company.catch_up(), company.login("bob"), company.waiting()], [["ann", "bob"], login, []])
 
 
-def a_person_whose_login_was_deleted_returns_as_a_joiner(app, company):
+def test_a_person_whose_login_was_deleted_returns_as_a_joiner(app, company):
     [ron] = company.begin("ron")
     for leave, is_compared in itertools.product([company.deactivate, company.delete],
                                                 [False, True]):
@@ -248,7 +253,7 @@ def a_person_whose_login_was_deleted_returns_as_a_joiner(app, company):
         company.assert_clean()
 
 
-def a_return_whose_callback_failed_is_checked_when_it_is_repeated(app, company):
+def test_a_return_whose_callback_failed_is_checked_when_it_is_repeated(app, company):
     [ron] = company.begin("ron")
     for callback in "changed", "list", "create":
         company.deactivate(ron)
@@ -261,7 +266,7 @@ def a_return_whose_callback_failed_is_checked_when_it_is_repeated(app, company):
         same([callback, company.run_timer()], [callback, ["ron"]])
 
 
-def a_return_goes_to_the_old_login_without_create(app, company):
+def test_a_return_goes_to_the_old_login_without_create(app, company):
     company.invite("outsider")
     users = company.begin("ann", "outsider")
     for user in users:
@@ -274,7 +279,7 @@ def a_return_goes_to_the_old_login_without_create(app, company):
     same([company.deliver(), attempts("creations")], [["ann", "outsider"], 0])
 
 
-def a_return_waits_for_a_seat_that_both_callbacks_refuse(app, company):
+def test_a_return_waits_for_a_seat_that_both_callbacks_refuse(app, company):
     ann, bob = company.begin("ann", "bob")
     login = company.login("ann")
     company.deactivate(ann)
@@ -291,6 +296,3 @@ def a_return_waits_for_a_seat_that_both_callbacks_refuse(app, company):
         company.deactivate(bob)
         company.deliver()
         same([company.run_timer(), company.login("ann")], [["ann", "kim"], login])
-
-
-run(globals())

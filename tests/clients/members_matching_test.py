@@ -1,15 +1,20 @@
-#!/usr/bin/python3 -B
-# test: database/members_matching_in_python needs=clients python
-# test: database/members_matching_in_typescript needs=clients typescript
 """How `Members` matches the application's members with the provider's people."""
 import itertools
 
-from company import Company, renaming, run, sql
+import pytest
+
+from company import Company, renaming, sql
 from rig import OKTA, numbers
 from scim import request, same
 
+pytestmark = [
+    pytest.mark.group("database/members_matching_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
-def a_rehearsal_changes_nobody_but_leavers(app, company):
+
+def test_a_rehearsal_changes_nobody_but_leavers(app, company):
     for person in "ann", "bob":
         company.invite(person, "admin")
     before = company.members()
@@ -27,7 +32,7 @@ def a_rehearsal_changes_nobody_but_leavers(app, company):
     same(company.members()["ann"], before["ann"] | {"role": "baker"})
 
 
-def going_live_removes_only_listed_members(app, _):
+def test_going_live_removes_only_listed_members(app):
     for options in {}, OKTA:
         company = Company(app)
         kept = [company.invite("owner", "owner"), company.invite("unverified", verified=False),
@@ -47,7 +52,7 @@ def going_live_removes_only_listed_members(app, _):
         same(company.deliver(), ["late", "promoted", "unverified"])
 
 
-def an_email_that_an_unmanaged_member_gave_up_finds_that_login_no_more(app, company):
+def test_an_email_that_an_unmanaged_member_gave_up_finds_that_login_no_more(app, company):
     company.begin()
     login = company.invite("ann")
     company.catch_up()
@@ -56,7 +61,7 @@ def an_email_that_an_unmanaged_member_gave_up_finds_that_login_no_more(app, comp
     same([company.deliver(), company.call("status")["unmanaged"]], [["ann", "moved"], [login]])
 
 
-def an_email_that_is_corrected_in_the_rehearsal_is_matched(app, _):
+def test_an_email_that_is_corrected_in_the_rehearsal_is_matched(app):
     notices = [Company.run_timer, Company.connect, Company.deliver]
     for notice, is_assigned_first in itertools.product(notices, [True, False]):
         company = Company(app)
@@ -80,7 +85,7 @@ def an_email_that_is_corrected_in_the_rehearsal_is_matched(app, _):
         same(company.deliver(), [])
 
 
-def a_login_does_not_go_to_the_person_with_its_former_email(app, _):
+def test_a_login_does_not_go_to_the_person_with_its_former_email(app):
     for notice in Company.run_timer, Company.deliver:
         company = Company(app)
         info, pat = f"info{next(numbers)}", f"pat{next(numbers)}"
@@ -95,7 +100,7 @@ def a_login_does_not_go_to_the_person_with_its_former_email(app, _):
         same(company.deliver(), [pat])
 
 
-def members_who_swap_emails_in_the_rehearsal_are_matched_anew(app, company):
+def test_members_who_swap_emails_in_the_rehearsal_are_matched_anew(app, company):
     first, second = company.invite("ann"), company.invite("bob")
     company.connect()
     company.deliver()
@@ -107,7 +112,7 @@ def members_who_swap_emails_in_the_rehearsal_are_matched_anew(app, company):
     same([company.deliver(), company.login("bob")], [["bob"], first])
 
 
-def a_member_with_a_key_keeps_the_match_under_another_email(app, company):
+def test_a_member_with_a_key_keeps_the_match_under_another_email(app, company):
     login = company.invite("ann")
     company.connect()
     ann = company.assign("ann")
@@ -118,7 +123,7 @@ def a_member_with_a_key_keeps_the_match_under_another_email(app, company):
     same(company.deliver(), [])
 
 
-def a_login_matched_by_user_name_keeps_it_until_that_changes(app, company):
+def test_a_login_matched_by_user_name_keeps_it_until_that_changes(app, company):
     def set_email(email):
         company.patch(user, ("replace", "emails", [{"value": email}]))
 
@@ -139,7 +144,7 @@ def a_login_matched_by_user_name_keeps_it_until_that_changes(app, company):
         same([company.deliver(), company.login("moved")], [["moved"], login])
 
 
-def an_invited_login_keeps_its_user_name_and_a_created_one_follows_the_email(app, company):
+def test_an_invited_login_keeps_its_user_name_and_a_created_one_follows_the_email(app, company):
     [ann] = company.begin("ann")
     company.assign("tq123", emails=[{"value": "outsider@x.example"}])
     company.patch(ann, ("replace", "emails", [{"value": "anna@x.example"}]))
@@ -150,7 +155,7 @@ def an_invited_login_keeps_its_user_name_and_a_created_one_follows_the_email(app
     company.assert_clean()
 
 
-def a_new_link_removes_nobody_who_once_had_keep(app, company):
+def test_a_new_link_removes_nobody_who_once_had_keep(app, company):
     carl = company.invite("carl")
     company.connect()
     company.deliver()
@@ -164,13 +169,10 @@ def a_new_link_removes_nobody_who_once_had_keep(app, company):
     company.reports(unmanaged=[carl], failing=[])
 
 
-def a_member_who_gets_keep_before_the_first_webhook_stays(app, company):
+def test_a_member_who_gets_keep_before_the_first_webhook_stays(app, company):
     company.invite("carl")
     company.connect()
     company.set_role("carl", "owner")
     company.run_timer()
     company.go_live()
     same(company.deliver(), ["carl"])
-
-
-run(globals())

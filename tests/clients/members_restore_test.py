@@ -1,13 +1,19 @@
-#!/usr/bin/python3 -B
-# test: database/members_restore_in_python needs=clients python
-# test: database/members_restore_in_typescript needs=clients typescript
 """`Members` after a restore or a load, with the node's own sender. Nobody requests a sync."""
-from company import SUPPORT, Company, ctl, run, sql
+import pytest
+
+from company import Company, ctl, sql
 from harness import STACK, down, kill, shell, up
-from rig import claims, cleanup, numbers
+from rig import claims, cleanup, numbers, tokens
 from rig_sender import Endpoint
-from scim import request, same, wait_until
+from scim import request, same
+from waiting import wait_until
 from web import CLOSE
+
+pytestmark = [
+    pytest.mark.group("database/members_restore_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
 # The key of each "named" person is the email.
 STAYERS = ["ann", "named", "owner"]
@@ -25,7 +31,8 @@ class _Incident:
             company.invite("contractor", "owner")
             company.connect()
             cleanup.callback(company.delete_directory)
-        self.endpoint = Endpoint(companies[0], is_bound=False, members=True, token=SUPPORT)
+        self.endpoint = Endpoint(companies[0], is_bound=False, members=True,
+                                 token=tokens["support"])
         for company in companies:
             company.users = {one: _assign(company, one) for one in STAYERS + LEAVERS + REMOVED}
             company.go_live()
@@ -118,7 +125,8 @@ def _restore_after_deletions(app, untouched):
     return incident
 
 
-def a_load_brings_back_all_but_the_leavers_although_the_sender_restarts(app, deleted):
+def test_a_load_brings_back_all_but_the_leavers_although_the_sender_restarts(app):
+    deleted = Company(app)
     reconnected = Company(app)
     incident = _Incident(deleted, reconnected)
     incident.delete(deleted, reconnected)
@@ -143,7 +151,7 @@ def a_load_brings_back_all_but_the_leavers_although_the_sender_restarts(app, del
     incident.assert_undone()
 
 
-def a_restore_brings_back_all_but_the_leavers(app, company):
+def test_a_restore_brings_back_all_but_the_leavers(app, company):
     incident = _restore_after_deletions(app, company)
     incident.pause(False)
     incident.settle()
@@ -153,12 +161,9 @@ def a_restore_brings_back_all_but_the_leavers(app, company):
     incident.assert_undone()
 
 
-def the_endpoint_may_be_resumed_after_the_dismissal(app, company):
+def test_the_endpoint_may_be_resumed_after_the_dismissal(app, company):
     incident = _restore_after_deletions(app, company)
     ctl("dismiss-restored")
     incident.await_dismissal()
     incident.pause(False)
     incident.assert_undone()
-
-
-run(globals())

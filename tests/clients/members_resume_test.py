@@ -1,13 +1,18 @@
-#!/usr/bin/python3 -B
-# test: database/members_resume_in_python needs=clients python
-# test: database/members_resume_in_typescript needs=clients typescript
 """`Members` while other work is unfinished: late webhooks, or an owed `changed`."""
-from company import Company, Gateway, run, sql
+import pytest
+
+from company import Company, Gateway, sql
 from rig import failing
 from scim import same
 
+pytestmark = [
+    pytest.mark.group("database/members_resume_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
-def an_owed_removal_rests_in_a_pause_and_ends_with_a_release(app, company):
+
+def test_an_owed_removal_rests_in_a_pause_and_ends_with_a_release(app, company):
     login = company.invite("ann", "owner")
     [ann] = company.begin("ann")
     company.deactivate(ann)
@@ -22,7 +27,7 @@ def an_owed_removal_rests_in_a_pause_and_ends_with_a_release(app, company):
     company.assert_clean()
 
 
-def going_live_after_a_release_keeps_the_owner_although_webhooks_are_late(app, _):
+def test_going_live_after_a_release_keeps_the_owner_although_webhooks_are_late(app):
     for first in Company.run_timer, Company.deliver:
         company = Company(app)
         login = company.invite("ann", "owner")
@@ -35,7 +40,7 @@ def going_live_after_a_release_keeps_the_owner_although_webhooks_are_late(app, _
         company.reports(unmanaged=[login], failing=[])
 
 
-def members_who_were_invited_in_the_pause_count_for_the_refusal(app, company):
+def test_members_who_were_invited_in_the_pause_count_for_the_refusal(app, company):
     _, *users = company.begin("ann", "outsider1", "outsider2")
     company.call("disconnect")
     for number, user in enumerate(users, 1):
@@ -45,7 +50,7 @@ def members_who_were_invited_in_the_pause_count_for_the_refusal(app, company):
     assert "2 of its 3" in app.fails("connect", company.name, provider="okta").message
 
 
-def a_person_who_was_deleted_in_the_pause_stays_out_although_the_webhook_is_late(app, company):
+def test_a_person_who_was_deleted_in_the_pause_stays_out_although_the_webhook_is_late(app, company):
     ann, *_ = company.begin("ann", "bob", "kim")
     company.call("disconnect")
     company.delete(ann)
@@ -53,7 +58,7 @@ def a_person_who_was_deleted_in_the_pause_stays_out_although_the_webhook_is_late
     same(list(company.members()), ["bob", "kim"])
 
 
-def a_new_link_does_not_go_live_ahead_of_the_webhooks(app, company):
+def test_a_new_link_does_not_go_live_ahead_of_the_webhooks(app, company):
     company.connect()
     wrong = company.assign("ann", externalId="wrong")
     company.deliver()
@@ -64,7 +69,7 @@ def a_new_link_does_not_go_live_ahead_of_the_webhooks(app, company):
     same([company.members(), company.deliver()], [{}, ["ann"]])
 
 
-def a_pause_loses_nothing_if_the_keys_are_names(app, company):
+def test_a_pause_loses_nothing_if_the_keys_are_names(app, company):
     company.connect()
     bob, *_ = [company.assign(one, externalId=one) for one in ("bob", "ann", "kim", "lee")]
     company.go_live_with()
@@ -76,7 +81,7 @@ def a_pause_loses_nothing_if_the_keys_are_names(app, company):
     same([company.run_timer(), company.waiting()], [["kim", "lee"], [["ann", None, True]]])
 
 
-def a_repeated_takeover_still_requests_its_sync(app, company):
+def test_a_repeated_takeover_still_requests_its_sync(app, company):
     company.connect()
     company.assign("ann")
     company.deliver()
@@ -91,7 +96,7 @@ def a_repeated_takeover_still_requests_its_sync(app, company):
     assert "/webhooks" in gateway.paths
 
 
-def a_late_return_does_not_readmit_a_person_who_has_left_again(app, company):
+def test_a_late_return_does_not_readmit_a_person_who_has_left_again(app, company):
     [ann] = company.begin("ann")
     company.delete(ann)
     again = company.assign("ann")
@@ -102,13 +107,10 @@ def a_late_return_does_not_readmit_a_person_who_has_left_again(app, company):
     same(company.members(), {})
 
 
-def the_next_holder_of_a_changed_email_is_pending_before_any_webhook(app, company):
+def test_the_next_holder_of_a_changed_email_is_pending_before_any_webhook(app, company):
     login = company.invite("ann")
     company.connect()
     company.set_email(login, "anna")
     company.assign("ann")
     company.go_live()
     same([company.pending(), company.call("status")["unmanaged"]], [["ann"], [login]])
-
-
-run(globals())

@@ -1,16 +1,21 @@
-#!/usr/bin/python3 -B
-# test: database/members_status_in_python needs=clients python
-# test: database/members_status_in_typescript needs=clients typescript
 """`Members.status` names each difference between the application and the directory."""
 import threading
 
-from company import Company, Gateway, ctl, renaming, run, sql
+import pytest
+
+from company import Company, Gateway, ctl, renaming, sql
 from rig import Application, cleanup, failing, numbers
 from scim import request, same
 from web import PATIENCE_S
 
+pytestmark = [
+    pytest.mark.group("database/members_status_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
-def a_warning_stands_after_the_last_owner_has_left(app, company):
+
+def test_a_warning_stands_after_the_last_owner_has_left(app, company):
     [ann] = company.begin("ann")
     assert not _lacks_owner(company)
     sql("UPDATE members SET role = 'owner'")
@@ -21,7 +26,7 @@ def a_warning_stands_after_the_last_owner_has_left(app, company):
     assert not _lacks_owner(company)
 
 
-def nobody_waits_for_an_invitation_until_create_has_declined(app, company):
+def test_nobody_waits_for_an_invitation_until_create_has_declined(app, company):
     """One webhook calls `create` for only 100 people."""
     company.connect()
     for person in "outsider", "ann", *(f"colleague{number}" for number in range(105)):
@@ -39,7 +44,7 @@ def nobody_waits_for_an_invitation_until_create_has_declined(app, company):
     same(company.call("status")["pending"], [])
 
 
-def a_healthy_customer_is_checked_without_a_write(app, company):
+def test_a_healthy_customer_is_checked_without_a_write(app, company):
     company.reports(state="off", checked=False, differing={})
     ann, _ = company.begin("ann", "bob", settings={"default_role": "baker"})
     company.reports(state="live", checked=True, differing={}, warnings=[])
@@ -50,7 +55,7 @@ def a_healthy_customer_is_checked_without_a_write(app, company):
     same([cost["writes"], list(company.members())], [0, ["ann", "bob"]])
 
 
-def a_leaver_whom_changed_does_not_remove_is_failing(app, company):
+def test_a_leaver_whom_changed_does_not_remove_is_failing(app, company):
     company.invite("ann", "owner")
     users = company.begin("ann", "bob", "kim", "stays")
     sql("""CREATE FUNCTION skip() RETURNS TRIGGER LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
@@ -75,7 +80,7 @@ def _people(company, field):
     return sorted(names[one] for one in ids)
 
 
-def a_leaver_whose_webhook_is_late_is_failing(app, _):
+def test_a_leaver_whose_webhook_is_late_is_failing(app):
     for is_live in False, True:
         company = Company(app)
         people = ["ann", "bob", "kim", "stays"]
@@ -92,13 +97,13 @@ def a_leaver_whose_webhook_is_late_is_failing(app, _):
         company.reports(checked=True, unmanaged=[])
 
 
-def an_invited_leaver_is_failing_before_any_timer(app, company):
+def test_an_invited_leaver_is_failing_before_any_timer(app, company):
     company.deactivate(*company.begin("ann"))
     company.deliver()
     company.reports(failing=[company.invite("ann")], unmanaged=[])
 
 
-def a_member_whose_roles_are_behind_is_failing(app, company):
+def test_a_member_whose_roles_are_behind_is_failing(app, company):
     ann, _ = company.begin("ann", "bob")
     group = company.map_bakers()
     company.deliver()
@@ -111,7 +116,7 @@ def a_member_whose_roles_are_behind_is_failing(app, company):
     same(_people(company, "failing"), ["ann"])
 
 
-def a_rehearsal_has_unmanaged_members_but_nobody_is_late(app, company):
+def test_a_rehearsal_has_unmanaged_members_but_nobody_is_late(app, company):
     company.invite("ann")
     bob = company.invite("bob")
     company.connect(settings={"default_role": "baker"})
@@ -120,7 +125,7 @@ def a_rehearsal_has_unmanaged_members_but_nobody_is_late(app, company):
     company.reports(state="rehearsal", failing=[], unmanaged=[bob], waiting=[], pending=[])
 
 
-def a_person_whose_webhook_is_late_is_pending(app, company):
+def test_a_person_whose_webhook_is_late_is_pending(app, company):
     ann, _ = company.begin("ann", "outsider")
     company.deactivate(ann)
     company.deliver()
@@ -129,18 +134,18 @@ def a_person_whose_webhook_is_late_is_pending(app, company):
     same([company.pending(), company.waiting()], [["ann", "bob"], [["outsider", None, False]]])
 
 
-def a_waiting_person_who_has_left_needs_no_invitation(app, company):
+def test_a_waiting_person_who_has_left_needs_no_invitation(app, company):
     company.deactivate(*company.begin("outsider"))
     company.assert_clean()
 
 
-def a_removal_that_no_timer_has_seen_is_named(app, company):
+def test_a_removal_that_no_timer_has_seen_is_named(app, company):
     company.begin("ann")
     company.expel("ann")
     same(company.pending() + [person for person, *_ in company.waiting()], ["ann"])
 
 
-def a_skipped_rename_is_differing(app, company):
+def test_a_skipped_rename_is_differing(app, company):
     company.invite("owner", "owner")
     kim, second, owner, ann = company.begin("kim", "kim2", "owner", "ann")
     company.patch(ann, ("replace", "userName", "a123@x.example"))
@@ -158,7 +163,7 @@ def a_skipped_rename_is_differing(app, company):
     company.reports(differing=expected)
 
 
-def the_warning_stands_if_the_owner_returns_as_a_member(app, company):
+def test_the_warning_stands_if_the_owner_returns_as_a_member(app, company):
     company.invite("ann", "owner")
     [ann] = company.begin("ann")
     for change in company.deactivate, company.reactivate, company.deactivate, company.delete:
@@ -170,7 +175,7 @@ def the_warning_stands_if_the_owner_returns_as_a_member(app, company):
     assert not _lacks_owner(company)
 
 
-def an_owner_who_was_never_provisioned_leaves_no_warning(app, company):
+def test_an_owner_who_was_never_provisioned_leaves_no_warning(app, company):
     company.invite("founder", "owner")
     company.begin("ann")
     company.expel("founder")
@@ -182,7 +187,7 @@ def _lacks_owner(company):
     return "owner" in str(company.call("status")["warnings"])
 
 
-def a_person_who_joins_during_the_call_is_no_failure(app, company):
+def test_a_person_who_joins_during_the_call_is_no_failure(app, company):
     def join(path):
         if len(company.members()) < 9:
             company.assign(f"joiner{next(numbers)}")
@@ -194,7 +199,7 @@ def a_person_who_joins_during_the_call_is_no_failure(app, company):
     same(status["waiting"], [])
 
 
-def every_page_of_the_directory_is_compared(app, company):
+def test_every_page_of_the_directory_is_compared(app, company):
     company.begin("ann")
     for number in range(1000):
         company.assign(f"outsider{number}")
@@ -215,7 +220,7 @@ def _with_unmanaged_and_waiting(company):
     return status | {"checked": False}
 
 
-def after_an_error_or_silence_the_copy_answers_without_requests(app, company):
+def test_after_an_error_or_silence_the_copy_answers_without_requests(app, company):
     def stay_silent(path):
         ended.wait(PATIENCE_S)
 
@@ -231,14 +236,15 @@ def after_an_error_or_silence_the_copy_answers_without_requests(app, company):
         same([gateway.app.call("status", other.name)["checked"], gateway.paths], [False, []])
 
 
-def with_a_refused_token_the_copy_answers(app, company):
+def test_with_a_refused_token_the_copy_answers(app, company):
     from_copy = _with_unmanaged_and_waiting(company)
     malformed = Application(members=True, token="no token")
     for other in malformed, Gateway(lambda path: 401).app, Gateway(lambda path: 403).app:
         same(other.call("status", company.name), from_copy)
 
 
-def a_missing_or_another_directory_is_unchecked_but_no_outage(app, healthy):
+def test_a_missing_or_another_directory_is_unchecked_but_no_outage(app):
+    healthy = Company(app)
     healthy.begin()
     for change in Company.delete_directory, Company.replace_directory:
         company = Company(app)
@@ -248,7 +254,7 @@ def a_missing_or_another_directory_is_unchecked_but_no_outage(app, healthy):
         healthy.reports(checked=True)
 
 
-def a_restored_directory_is_unchecked_until_the_warning_ends(app, company):
+def test_a_restored_directory_is_unchecked_until_the_warning_ends(app, company):
     company.begin("ann")
     backup = ctl("backup", "-", "--directory", company.name)
     company.assign("later")
@@ -259,6 +265,3 @@ def a_restored_directory_is_unchecked_until_the_warning_ends(app, company):
     same(company.run_timer(), ["ann", "later"])
     same(request("DELETE", f"{company.root}/warnings/restored").status, 204)
     company.reports(checked=True, failing=[company.login("later")])
-
-
-run(globals())

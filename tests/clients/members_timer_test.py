@@ -1,16 +1,22 @@
-#!/usr/bin/python3 -B
-# test: database/members_timer_in_python needs=clients python
-# test: database/members_timer_in_typescript needs=clients typescript
 """`Members.catch_up` reaches every customer, and closes leavers whose webhooks are late."""
 import itertools
 
-from company import Company, Gateway, attempts, ctl, renaming, rows_with, run, sql
+import pytest
+
+from company import Company, Gateway, attempts, ctl, renaming, rows_with, sql
 from rig import Application, calls, failing, numbers
-from scim import same, wait_until
+from scim import same
 from staff import Staff
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("database/members_timer_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True),
+]
 
 
-def catching_up_compares_in_a_stored_turn(app, company):
+def test_catching_up_compares_in_a_stored_turn(app, company):
     """The first of eleven customers has 5,000 members."""
     names = [f"c{number:02}" for number in range(11)]
     sql("""
@@ -26,7 +32,7 @@ def catching_up_compares_in_a_stored_turn(app, company):
     same(calls("list", "customer"), names + names[:1])
 
 
-def without_webhooks_all_leavers_go_and_one_who_returned_stays(app, company):
+def test_without_webhooks_all_leavers_go_and_one_who_returned_stays(app, company):
     _, returned, *leavers = company.begin("ann", "returned", *range(130))
     same(len(company.run_timer()), 132)
     row = company.members()["returned"]
@@ -40,7 +46,7 @@ def without_webhooks_all_leavers_go_and_one_who_returned_stays(app, company):
     same(company.deliver(), ["ann", "returned"])
 
 
-def a_leaver_of_the_rehearsal_goes_with_a_second_login(app, company):
+def test_a_leaver_of_the_rehearsal_goes_with_a_second_login(app, company):
     company.invite("ann")
     company.connect()
     ann = company.assign("ann")
@@ -52,7 +58,7 @@ def a_leaver_of_the_rehearsal_goes_with_a_second_login(app, company):
     same(company.run_timer(), [])
 
 
-def late_webhooks_readmit_no_leaver_until_the_return(app, company):
+def test_late_webhooks_readmit_no_leaver_until_the_return(app, company):
     [ann] = company.begin("ann")
     login = company.login("ann")
     company.patch(ann, ("replace", "displayName", "Anna"))
@@ -64,7 +70,7 @@ def late_webhooks_readmit_no_leaver_until_the_return(app, company):
     same([company.run_timer(), company.deliver(), company.login("ann")], [[], ["ann"], login])
 
 
-def nothing_but_leaving_is_taken_from_the_directory(app, company):
+def test_nothing_but_leaving_is_taken_from_the_directory(app, company):
     company.invite("ann")
     company.connect(settings={"default_role": "baker"})
     company.deliver()
@@ -77,7 +83,7 @@ def nothing_but_leaving_is_taken_from_the_directory(app, company):
     same(company.snapshot(), before)
 
 
-def a_paused_customer_and_a_missing_directory_are_left_alone(app, company):
+def test_a_paused_customer_and_a_missing_directory_are_left_alone(app, company):
     paused = Company(app)
     [bob] = paused.begin("bob")
     paused.call("disconnect")
@@ -87,7 +93,7 @@ def a_paused_customer_and_a_missing_directory_are_left_alone(app, company):
     same([company.run_timer(), list(paused.members())], [["ann"], ["bob"]])
 
 
-def a_directory_with_another_time_of_creation_is_left_alone(app, company):
+def test_a_directory_with_another_time_of_creation_is_left_alone(app, company):
     """The URL leads to another cluster, where the same name and id belong to somebody else."""
     [ann] = company.begin("ann")
     other = Company(app)
@@ -98,7 +104,7 @@ def a_directory_with_another_time_of_creation_is_left_alone(app, company):
     same([list(company.members()), misled.call("status", company.name)["failing"]], [["ann"], []])
 
 
-def an_owners_login_does_not_pass_on_while_webhooks_are_late(app, company):
+def test_an_owners_login_does_not_pass_on_while_webhooks_are_late(app, company):
     login = company.invite("ann", "owner")
     company.begin()
     company.delete(company.assign("ann"))
@@ -120,7 +126,7 @@ def _run_timer_around(company, part, change):
     interfere(part)
 
 
-def a_person_who_is_erased_during_the_timer_stays_erased(app, company):
+def test_a_person_who_is_erased_during_the_timer_stays_erased(app, company):
     def erase():
         company.erase(zelda)
         company.deliver()
@@ -136,7 +142,7 @@ def a_person_who_is_erased_during_the_timer_stays_erased(app, company):
         same([company.members(), rows_with("zelda")], [{}, []])
 
 
-def a_person_who_returns_during_the_timer_gets_in(app, company):
+def test_a_person_who_returns_during_the_timer_gets_in(app, company):
     def come_back():
         nonlocal ann
         if leave == company.delete:
@@ -155,7 +161,7 @@ def a_person_who_returns_during_the_timer_gets_in(app, company):
         same([company.deliver(), company.run_timer()], [["ann"], ["ann"]])
 
 
-def a_rehearsal_that_the_timer_overtakes_admits_only_the_right_people(app, company):
+def test_a_rehearsal_that_the_timer_overtakes_admits_only_the_right_people(app, company):
     company.connect()
     ann = company.assign("ann", externalId="wrong")
     ctl("directory", "release-keys", company.name)
@@ -166,7 +172,7 @@ def a_rehearsal_that_the_timer_overtakes_admits_only_the_right_people(app, compa
     same(calls("create", "user_key"), ["key-ann"])
 
 
-def a_return_brings_no_former_team_back(app, company):
+def test_a_return_brings_no_former_team_back(app, company):
     [ann] = company.begin("ann")
     company.group(ann)
     company.deliver()
@@ -180,7 +186,7 @@ def a_return_brings_no_former_team_back(app, company):
     same(company.members()["ann"]["groups"], [])
 
 
-def renames_that_the_timer_overtakes_keep_their_order(app, company):
+def test_renames_that_the_timer_overtakes_keep_their_order(app, company):
     bob, ann = company.begin("bob", "ann")
     logins = [company.login("ann"), company.login("bob")]
     with renaming():
@@ -213,11 +219,11 @@ def _is_empty_within_ten_calls(start_timer, companies):
     return False
 
 
-def ten_calls_in_new_processes_reach_every_customer(app, _):
+def test_ten_calls_in_new_processes_reach_every_customer(app):
     assert _is_empty_within_ten_calls(lambda: Application(members=True), _with_leavers(app, 12))
 
 
-def unanswered_customers_keep_the_timer_from_no_other(app, _):
+def test_unanswered_customers_keep_the_timer_from_no_other(app):
     def refuse(path):
         return None if any(one.name in path for one in answered) else 502
 
@@ -225,7 +231,7 @@ def unanswered_customers_keep_the_timer_from_no_other(app, _):
     assert _is_empty_within_ten_calls(lambda: Gateway(refuse).app, answered)
 
 
-def failed_callbacks_are_repeated_before_any_request(app, _):
+def test_failed_callbacks_are_repeated_before_any_request(app):
     *_, last = _with_leavers(app, 3)
     _fail_to_remove(last)
     seen = []
@@ -233,7 +239,7 @@ def failed_callbacks_are_repeated_before_any_request(app, _):
     same(seen[:1], [{}])
 
 
-def a_refused_token_is_reported_once_and_stops_no_callback(app, _):
+def test_a_refused_token_is_reported_once_and_stops_no_callback(app):
     for status in 401, 403:
         *_, last = _with_leavers(app, 3)
         _fail_to_remove(last)
@@ -242,7 +248,7 @@ def a_refused_token_is_reported_once_and_stops_no_callback(app, _):
         same([len(timer.call("failures")), last.members()], [1, {}])
 
 
-def declined_people_are_asked_again_only_by_a_timer_with_an_empty_queue(app, company):
+def test_declined_people_are_asked_again_only_by_a_timer_with_an_empty_queue(app, company):
     """The webhook of going live leaves some of these people in the queue."""
     company.connect()
     for number in range(120):
@@ -259,7 +265,7 @@ def declined_people_are_asked_again_only_by_a_timer_with_an_empty_queue(app, com
     same(asked, [queued, 0, 120])
 
 
-def a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately(app, company):
+def test_a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately(app, company):
     def asked():
         attempts("creations")
         other_process.call("catch_up", company.name)
@@ -277,7 +283,7 @@ def a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately(app,
         same(asked(), 1)
 
 
-def overlapping_timers_reach_a_later_customers_leaver(app, company):
+def test_overlapping_timers_reach_a_later_customers_leaver(app, company):
     """Another timer starts whenever `create` has declined a quarter of the people."""
     company.connect()
     staff = Staff(app, company, 800)
@@ -299,7 +305,7 @@ def overlapping_timers_reach_a_later_customers_leaver(app, company):
         timer.result()
 
 
-def a_leaver_whose_callback_fails_holds_up_no_other(app, company):
+def test_a_leaver_whose_callback_fails_holds_up_no_other(app, company):
     for user in company.begin("ann", "bob"):
         company.deactivate(user)
     with failing("changed", id=company.login("ann")):
@@ -308,12 +314,9 @@ def a_leaver_whose_callback_fails_holds_up_no_other(app, company):
     same(company.run_timer(), [])
 
 
-def a_person_who_was_sent_again_stays_until_leaving_again(app, company):
+def test_a_person_who_was_sent_again_stays_until_leaving_again(app, company):
     company.delete(*company.begin("ann"))
     ann = company.assign("ann")
     same(company.run_timer(), ["ann"])
     company.deactivate(ann)
     same([company.run_timer(), company.deliver()], [[], []])
-
-
-run(globals())

@@ -1,12 +1,18 @@
-#!/usr/bin/python3 -B
-# test: database/accounts_are_provisioned_in_python needs=clients python
-# test: database/accounts_are_provisioned_in_typescript needs=clients typescript
 """Accounts, teams and profiles with `provision`, also when the application's callbacks fail."""
+import pytest
+
 from postgres import query
-from rig import (OKTA, PROVISIONING, Application, Customer, calls, claims, creating, failing, run,
-                 sessions, signed)
+from rig import (OKTA, PROVISIONING, Application, Customer, calls, claims, creating, failing,
+                 only_in, sessions, signed)
 from rig_sender import Endpoint
 from scim import ENTERPRISE, Directory, events, refs, request, same
+
+pytestmark = [
+    pytest.mark.group("database/accounts_are_provisioned_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(records=True, **PROVISIONING),
+    pytest.mark.usefixtures("customer"),
+]
 
 ANN = claims("ann")
 TABLES = ["rollcall_customers", "rollcall_accounts", "rollcall_items", "rollcall_memberships"]
@@ -38,7 +44,7 @@ def _history():
         FROM made WHERE callback IN ('group', 'changed') ORDER BY number""")
 
 
-def going_live_creates_the_accounts_that_are_due(app, customer):
+def test_going_live_creates_the_accounts_that_are_due(app, customer):
     ann = customer.assign("ann")
     customer.assign("inactive", active=False)
     app.call("add", customer.name, "guest", email="guest@x.example", issuer="other", subject="s")
@@ -52,7 +58,7 @@ def going_live_creates_the_accounts_that_are_due(app, customer):
     same(app.fails("add", customer.name, "late", email="BOB@x.example").reason, "exists")
 
 
-def a_webhook_creates_100_accounts_and_no_leavers_later(app, customer):
+def test_a_webhook_creates_100_accounts_and_no_leavers_later(app, customer):
     users = _provide(app, customer, *range(210))
     same(len(calls("create", "id")), 100)
     leaver = min(set(users) - set(calls("create", "user_id")))
@@ -66,7 +72,7 @@ def a_webhook_creates_100_accounts_and_no_leavers_later(app, customer):
     same(sorted(calls("create", "user_id")), sorted(set(users) - {leaver}))
 
 
-def a_declined_person_gets_an_account_later(app, customer):
+def test_a_declined_person_gets_an_account_later(app, customer):
     with creating(None):
         ann, bob = _provide(app, customer, "ann", "bob")
         app.call("catch_up", customer.name)
@@ -79,7 +85,7 @@ def a_declined_person_gets_an_account_later(app, customer):
     same(calls("create", "user_id"), [bob, ann])
 
 
-def declined_people_cause_a_limited_number_of_warnings(_, customer):
+def test_declined_people_cause_a_limited_number_of_warnings(customer):
     def messages():
         told = zip(calls("warning", "kind"), calls("warning", "message"))
         return [message for kind, message in told if kind.startswith("declined:")]
@@ -93,7 +99,7 @@ def declined_people_cause_a_limited_number_of_warnings(_, customer):
     same(messages()[20:], [None] * 20)
 
 
-def an_id_in_use_is_a_failure(app, customer):
+def test_an_id_in_use_is_a_failure(app, customer):
     with creating(7):
         [ann] = _provide(app, customer, "ann")
         customer.deactivate(ann)
@@ -106,7 +112,7 @@ def an_id_in_use_is_a_failure(app, customer):
     same(app.fails("check", customer.name, 7).kind, "Refused")
 
 
-def a_removed_member_returns_only_after_a_reactivation(app, customer):
+def test_a_removed_member_returns_only_after_a_reactivation(app, customer):
     [ann] = _provide(app, customer, "ann")
     app.call("remove", customer.name, "1")
     customer.patch(ann, ("replace", "title", "Baker"))
@@ -119,7 +125,7 @@ def a_removed_member_returns_only_after_a_reactivation(app, customer):
     same(calls("create", "previous_id"), [None, "1"])
 
 
-def a_failed_create_is_rolled_back_alone(app, customer):
+def test_a_failed_create_is_rolled_back_alone(app, customer):
     with failing("create", email=ANN["email"]):
         ann, bob = _provide(app, customer, "ann", "bob")
     same(_failures(app, "user_id"), [ann])
@@ -128,19 +134,20 @@ def a_failed_create_is_rolled_back_alone(app, customer):
     same(calls("create", "user_id"), [bob, ann])
 
 
-def a_deferred_constraint_fails_only_its_callback(app, customer):
+def test_a_deferred_constraint_fails_only_its_callback(app, customer):
     query("ALTER TABLE accounts ADD UNIQUE (customer) DEFERRABLE INITIALLY DEFERRED")
     ann, bob = _provide(app, customer, "ann", "bob")
     same(calls("create", "user_id"), [ann])
     same(_failures(app, "user_id"), [bob])
 
 
-def in_python_django_rolls_back_one_callback(_, customer):
+@only_in("python")
+def test_in_python_django_rolls_back_one_callback(customer):
     django = Application("django", records=True, **PROVISIONING)
-    a_deferred_constraint_fails_only_its_callback(django, customer)
+    test_a_deferred_constraint_fails_only_its_callback(django, customer)
 
 
-def a_failed_changed_ends_the_sessions_and_is_repeated(app, customer):
+def test_a_failed_changed_ends_the_sessions_and_is_repeated(app, customer):
     def next_event():
         customer.patch(user, ("replace", "nickName", "Annie"))
         app.receive(customer)
@@ -165,7 +172,7 @@ def a_failed_changed_ends_the_sessions_and_is_repeated(app, customer):
         same(query("SELECT count(*) FROM changes"), [1])
 
 
-def only_a_failed_end_sessions_fails_a_deactivation(app, customer):
+def test_only_a_failed_end_sessions_fails_a_deactivation(app, customer):
     [ann] = _provide(app, customer, "ann")
     app.call("admit", customer.name, ANN)
     customer.deactivate(ann)
@@ -179,7 +186,7 @@ def only_a_failed_end_sessions_fails_a_deactivation(app, customer):
     same(_shown("open"), {ann: False})
 
 
-def a_team_opens_before_its_members_and_closes_after_them(app, customer):
+def test_a_team_opens_before_its_members_and_closes_after_them(app, customer):
     customer.go_live()
     ann = customer.assign("ann")
     old = customer.group(ann, externalId="key")
@@ -195,7 +202,7 @@ def a_team_opens_before_its_members_and_closes_after_them(app, customer):
     same(_history(), [[], {old: False}, {new: True}, [new]])
 
 
-def a_failed_group_is_repeated_and_has_no_members_meanwhile(app, customer):
+def test_a_failed_group_is_repeated_and_has_no_members_meanwhile(app, customer):
     [ann] = _provide(app, customer, "ann")
     _history()
     group = customer.group(ann)
@@ -211,7 +218,7 @@ def a_failed_group_is_repeated_and_has_no_members_meanwhile(app, customer):
     same(_failures(app, "open"), [True, False])
 
 
-def a_late_closing_does_not_close_the_team_that_its_key_reopened(app, customer):
+def test_a_late_closing_does_not_close_the_team_that_its_key_reopened(app, customer):
     old = customer.group(externalId="key")
     customer.delete(old)
     with failing("group", open=False):
@@ -222,7 +229,7 @@ def a_late_closing_does_not_close_the_team_that_its_key_reopened(app, customer):
     same(calls("group", "open")[-1], True)
 
 
-def a_sync_does_not_close_the_team_that_its_key_reopened(app, customer):
+def test_a_sync_does_not_close_the_team_that_its_key_reopened(app, customer):
     old = customer.group(externalId="key")
     app.receive(customer)
     customer.delete(old)
@@ -231,7 +238,7 @@ def a_sync_does_not_close_the_team_that_its_key_reopened(app, customer):
     same(calls("group", "open")[-1], True)
 
 
-def groups_count_through_nesting_and_cycles(app, customer):
+def test_groups_count_through_nesting_and_cycles(app, customer):
     def expect(of_ann, of_bob):
         app.receive(customer)
         same(_shown("groups"), {ann: sorted(of_ann), bob: sorted(of_bob)})
@@ -250,7 +257,7 @@ def groups_count_through_nesting_and_cycles(app, customer):
     expect([], [outer])
 
 
-def the_profile_has_five_attributes(app, customer):
+def test_the_profile_has_five_attributes(app, customer):
     work = {"department": "Bakery", "manager": {"value": "boss"}}
     ann = customer.assign("ann", name={"givenName": "Ann", "familyName": "Lee"}, title="Baker",
                           **{ENTERPRISE: work})
@@ -259,7 +266,7 @@ def the_profile_has_five_attributes(app, customer):
                                   "department": "Bakery", "manager": "boss"})
 
 
-def a_failed_profile_keeps_the_last_one(_, customer):
+def test_a_failed_profile_keeps_the_last_one(customer):
     app = Application(records=True, provision=True, tickets=True,
                       callbacks=["changed", "profile", "failed"])
     ann = customer.assign("ann", title="Baker")
@@ -272,7 +279,7 @@ def a_failed_profile_keeps_the_last_one(_, customer):
     same(_shown("profile"), {ann: {"badge": "BAKER", "at": customer.name}})
 
 
-def a_sync_makes_up_for_lost_events(app, customer):
+def test_a_sync_makes_up_for_lost_events(app, customer):
     """That is also the state of an application whose database was restored."""
     ann, bob = _provide(app, customer, "ann", "bob")
     left = customer.group(ann, bob, name="left")
@@ -289,7 +296,7 @@ def a_sync_makes_up_for_lost_events(app, customer):
     same(_history()[-1], {gone: False})
 
 
-def a_recreated_directory_provisions_nobody_of_the_old_one(app, customer):
+def test_a_recreated_directory_provisions_nobody_of_the_old_one(app, customer):
     group = customer.group(customer.assign("ann"))
     app.receive(customer)
     same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
@@ -301,7 +308,7 @@ def a_recreated_directory_provisions_nobody_of_the_old_one(app, customer):
                "UNION SELECT group_id FROM rollcall_memberships"), [])
 
 
-def a_directory_that_others_recreated_provisions_nobody_of_the_old_one(app, customer):
+def test_a_directory_that_others_recreated_provisions_nobody_of_the_old_one(app, customer):
     customer.assign("ann")
     app.receive(customer)
     same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
@@ -321,7 +328,7 @@ def _disconnect_with_team(app, customer):
     return ann, group
 
 
-def teams_wait_until_the_customer_is_connected(app, _):
+def test_teams_wait_until_the_customer_is_connected(app):
     for call, options in ("connect", {}), ("adopt", {"sequence": 1}):
         stranger = Customer()
         group = stranger.group()
@@ -332,7 +339,7 @@ def teams_wait_until_the_customer_is_connected(app, _):
         same(_history(), [{group: True}])
 
 
-def teams_stand_still_between_disconnect_and_connect(app, customer):
+def test_teams_stand_still_between_disconnect_and_connect(app, customer):
     ann, old = _disconnect_with_team(app, customer)
     customer.patch(old, ("replace", "displayName", "renamed"))
     customer.delete(old)
@@ -345,26 +352,26 @@ def teams_stand_still_between_disconnect_and_connect(app, customer):
     same(_history()[-3:], [{new: True}, [new], {old: False}])
 
 
-def connecting_the_same_directory_again_empties_no_team(app, customer):
+def test_connecting_the_same_directory_again_empties_no_team(app, customer):
     _, group = _disconnect_with_team(app, customer)
     app.call("connect", customer.name, **OKTA)
     same(_history(), [[group]])
 
 
-def an_account_that_connect_does_not_link_leaves_its_teams(app, customer):
+def test_an_account_that_connect_does_not_link_leaves_its_teams(app, customer):
     _disconnect_with_team(app, customer)
     app.call("exempt", customer.name, "1")
     app.call("connect", customer.name, **OKTA)
     same(_history()[-1], [])
 
 
-def an_account_that_closes_after_disconnect_leaves_its_teams(app, customer):
+def test_an_account_that_closes_after_disconnect_leaves_its_teams(app, customer):
     _disconnect_with_team(app, customer)
     app.call("add", customer.name, "1", open=False)
     same(_history(), [[]])
 
 
-def a_new_directory_closes_the_old_teams_before_any_account_changes(app, customer):
+def test_a_new_directory_closes_the_old_teams_before_any_account_changes(app, customer):
     _, group = _disconnect_with_team(app, customer)
     same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
     app.call("connect", customer.name, **OKTA)
@@ -386,7 +393,7 @@ def _reuse_group_id(app, customer):
     return group
 
 
-def a_new_group_with_an_old_id_does_not_inherit_the_team(app, customer):
+def test_a_new_group_with_an_old_id_does_not_inherit_the_team(app, customer):
     group = _reuse_group_id(app, customer)
     app.call("connect", customer.name, **OKTA)
     same(calls("group", "name"), ["old", "new"])
@@ -394,7 +401,7 @@ def a_new_group_with_an_old_id_does_not_inherit_the_team(app, customer):
     same(_history()[0], {group: False})
 
 
-def an_old_team_closes_first_even_if_a_script_has_connected(app, customer):
+def test_an_old_team_closes_first_even_if_a_script_has_connected(app, customer):
     group = _reuse_group_id(app, customer)
     Application().call("connect", customer.name, **OKTA)
     with failing("group", open=False):
@@ -404,7 +411,7 @@ def an_old_team_closes_first_even_if_a_script_has_connected(app, customer):
     same([calls("group", "id"), calls("group", "open")], [[group, group], [False, True]])
 
 
-def an_erased_person_is_in_no_table(app, customer):
+def test_an_erased_person_is_in_no_table(app, customer):
     def stored():
         return str([query(f"SELECT one::text FROM {table} one") for table in TABLES])
 
@@ -425,6 +432,3 @@ def an_erased_person_is_in_no_table(app, customer):
     app.receive(customer)
     assert "zelda" not in stored(), stored()
     same(query("SELECT member_id FROM rollcall_memberships"), [])
-
-
-run(globals(), records=True, **PROVISIONING)

@@ -1,38 +1,40 @@
-#!/usr/bin/python3 -B
-# test: database/python_works_with_0_7_0 nodes=0 needs=clients needs=0.7.0 python 0.7.0
-# test: database/typescript_works_with_0_7_0 nodes=0 needs=clients needs=0.7.0 typescript 0.7.0
-# test: database/python_works_with_0_8_0 nodes=0 needs=clients needs=0.8.0 python 0.8.0
-# test: database/typescript_works_with_0_8_0 nodes=0 needs=clients needs=0.8.0 typescript 0.8.0
-# test: database/python_works_with_0_9_0 nodes=0 needs=clients needs=0.9.0 python 0.9.0
-# test: database/typescript_works_with_0_9_0 nodes=0 needs=clients needs=0.9.0 typescript 0.9.0
-# test: database/python_works_with_0_10_0 nodes=0 needs=clients needs=0.10.0 python 0.10.0
-# test: database/typescript_works_with_0_10_0 nodes=0 needs=clients needs=0.10.0 typescript 0.10.0
 """Runs tests of today's libraries against a released server. 0.7.0 answers a report with 400."""
 import os
 import subprocess
 import sys
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-LANGUAGE, VERSION = sys.argv[1:]
-RELEASE = HERE.parents[1] / "build/upgrade" / VERSION
-VARIABLES = {"RELEASED_SERVER": "yes"} if VERSION == "0.7.0" else {}
+import pytest
+
+from local_stack import INHERITED, ROOT
+
 FEATURES = {
     "0.7.0": ["tickets_test.py"],
     "0.8.0": ["tickets_test.py"],
     "0.9.0": ["members_status_test.py"],
     "0.10.0": ["members_status_test.py", "members_timer_test.py"],
-}[VERSION]
+}
 
 
-def deploy(*words: str) -> None:
-    subprocess.run([RELEASE / "deploy/local", *words, "--dir", os.environ["D"]], check=True,
-                   env=os.environ | {"ROLLCALL_BIN": str(RELEASE / "build/debug")})
+def _deploy(version: str, *words: str | Path) -> None:
+    release = ROOT / "build/upgrade" / version
+    subprocess.run([release / "deploy/local", *words], check=True,
+                   env=os.environ | {"ROLLCALL_BIN": str(release / "build/debug")})
 
 
-try:
-    deploy("up", "--nodes", "1", "--port", os.environ["P"])
-    for script in ("sign_ins_test.py", *FEATURES):
-        subprocess.run([HERE / script, LANGUAGE], check=True, env=os.environ | VARIABLES)
-finally:
-    deploy("down")
+@pytest.mark.group("database/{language}_works_with_{version}")
+@pytest.mark.needs("clients")
+@pytest.mark.cluster(nodes=0)
+@pytest.mark.parametrize(
+    "version", [pytest.param(one, marks=pytest.mark.needs(one)) for one in FEATURES])
+def test_a_released_server_works(own_cluster: Path, language: str, version: str) -> None:
+    variables = {INHERITED: "yes", "PYTEST_ADDOPTS": ""}
+    if version == "0.7.0":
+        variables["RELEASED_SERVER"] = "yes"
+    files = [Path(__file__).with_name(name) for name in ("sign_ins_test.py", *FEATURES[version])]
+    try:
+        _deploy(version, "up", "--nodes", "1", "--port", os.environ["P"], "--dir", own_cluster)
+        subprocess.run([sys.executable, "-B", "-m", "pytest", "-q", "-k", f"[{language}]", *files],
+                       check=True, env=os.environ | variables)
+    finally:
+        _deploy(version, "down", "--dir", own_cluster)

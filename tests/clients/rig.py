@@ -1,17 +1,17 @@
 """Drives either library through its public calls, on PostgreSQL and a real node.
 
-    def a_leaver_is_signed_out(app, customer):
+    pytestmark = [pytest.mark.group("database/leavers_in_{language}"), pytest.mark.needs("clients")]
+
+    def test_a_leaver_is_signed_out(app, customer):
         user = customer.assign("ann")
         app.call("admit", customer.name, claims("ann"))
         customer.deactivate(user)
         app.call("receive", *customer.webhook())
         same(sessions(), [])
 
-    run(globals())
-
-The script's first argument is `python` or `typescript`. Calls and options have Python's names,
-without `db`. CASES is a pattern that selects cases. LIBRARIES names a copy of app/clients to
-test instead, whose TypeScript is compiled.
+The fixtures are in conftest.py, and run each test in both languages. A file's mark `application`
+has the options of `app`. Calls and options have Python's names, without `db`.
+LIBRARIES names a copy of app/clients to test instead, whose TypeScript is compiled.
 """
 import base64
 import hmac
@@ -24,24 +24,23 @@ import threading
 import time
 from concurrent.futures import Future
 from contextlib import ExitStack, contextmanager, suppress
-from fnmatch import fnmatch
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from harness import cases_of, passes, report
-from postgres import postgres, query
-from scim import FRONT, Directory, events, request, wait_until
+import pytest
+
+from postgres import query
+from scim import FRONT, Directory, events, request
+from waiting import wait_until
 from web import CLOSE, PATIENCE_S
 
 HERE = Path(__file__).resolve().parent
 DEPLOY = HERE.parents[1] / "deploy"
-LANGUAGE = sys.argv[1]
 OKTA = {"issuer": "https://idp.example", "provider": "okta"}
 KEY = b"the key that signs the webhooks"
 SECRET = "whsec_" + base64.b64encode(KEY).decode()
 PROVISIONING = {"provision": True, "tickets": True,
                 "callbacks": ["changed", "end_sessions", "group", "failed"]}
-TOKEN = request("POST", "/tokens", {"name": "rig", "role": "admin"}, CLOSE).json["token"]
 BACKENDS = "pg_stat_activity WHERE usename = 'application'"
 TABLES = """
     DROP SCHEMA public CASCADE;
@@ -54,7 +53,15 @@ TABLES = """
 
 numbers = itertools.count(1)
 cleanup = ExitStack()  # It is closed after each case.
-server = None  # PostgreSQL, while `run` runs.
+# The fixtures set these for the test that runs.
+language = "python"
+server = None  # PostgreSQL
+tokens = {}  # by role
+
+
+def only_in(name):
+    """Marks a test that applies to one language."""
+    return pytest.mark.parametrize("language", [name])
 
 
 class Failed(Exception):
@@ -94,7 +101,7 @@ class Caller:
 
 def host_command():
     copy = os.environ.get("LIBRARIES")
-    if LANGUAGE == "python":
+    if language == "python":
         library = Path(copy or DEPLOY / "clients", "python")
         return [sys.executable, "-B", HERE / "rig_host.py", library]
     compiled = DEPLOY / "examples/app/dist/rollcall-client"
@@ -117,8 +124,8 @@ class Application(Caller):
     def __init__(self, driver="default", swallows=False, records=False, nests=None,
                  callbacks=("changed", "end_sessions"), members=False, extras=("group",),
                  **options):
-        defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": TOKEN, "timeout": PATIENCE_S,
-                    "secret": SECRET}
+        defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": tokens["admin"],
+                    "timeout": PATIENCE_S, "secret": SECRET}
         settings = {"driver": driver, "swallows": swallows, "records": records, "nests": nests,
                     "callbacks": callbacks, "members": members, "extras": extras,
                     "options": defaults | options}
@@ -126,9 +133,12 @@ class Application(Caller):
         self.process = subprocess.Popen(
             [*host_command(), json.dumps(settings)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             env=os.environ | {"PGUSER": "application", "PGDATABASE": "postgres"})
-        cleanup.callback(self.process.wait)
-        cleanup.callback(self.process.kill)
+        cleanup.callback(self.stop)
         threading.Thread(target=self._read, daemon=True).start()
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
 
     def _read(self):
         for answer in map(json.loads, self.process.stdout):
@@ -202,7 +212,7 @@ class Customer(Directory):
     """A directory in its rehearsal, as its provider sees it. `app` connects it."""
 
     def __init__(self, app=None, **settings):
-        self.name = f"{LANGUAGE}{os.getpid()}-{next(numbers)}"
+        self.name = f"{language}{os.getpid()}-{next(numbers)}"
         self.cursor = ""
         super().__init__(self.name, match="externalId", live=False, **settings)
         if app:
@@ -269,7 +279,7 @@ def failing(callback, **fields):
 def after(callback, statement):
     """Meanwhile, this recorded callback also runs PL/pgSQL, in which `account` is its argument."""
     query(f"""
-        CREATE FUNCTION after_{callback}() RETURNS TRIGGER LANGUAGE plpgsql AS $$
+        CREATE FUNCTION after_{callback}() RETURNS TRIGGER language plpgsql AS $$
             DECLARE account JSONB = NEW.subject;
             BEGIN {statement}; RETURN NULL; END $$;
         CREATE TRIGGER after_{callback} AFTER INSERT ON calls FOR EACH ROW
@@ -323,43 +333,3 @@ def serve(handler):
     threading.Thread(target=listener.serve_forever, args=[0.05], daemon=True).start()
     cleanup.callback(listener.shutdown)
     return f"http://127.0.0.1:{listener.server_port}"
-
-
-def run(module, make_customer=Customer, **options):
-    """Gives each case empty tables, an application and a connected customer. A case whose name
-    begins with `in_python` or `in_typescript` runs only there. `options` go to the application."""
-    global server
-    app = None
-    lasting = ExitStack()
-
-    def prepare():
-        nonlocal app
-        if results and results[-1]:
-            app.call("failures")
-            app.call("close")
-        else:  # A failed case may have left calls under way.
-            lasting.close()
-            app = Application(**options)
-            lasting.push(cleanup.pop_all())
-        server.poll(f"SELECT pg_terminate_backend(pid) FROM {BACKENDS}")
-        wait_until(lambda: not backends())
-        query(TABLES)
-        app.call("migrate")
-        return app, make_customer(app)
-
-    def is_selected(name):
-        applies = not name.startswith("in_") or name.startswith(f"in_{LANGUAGE}")
-        return applies and fnmatch(name, os.environ.get("CASES", "*"))
-
-    results = []
-    # Autovacuum would change plans and counts at a moment of its own choice.
-    settings = {"autovacuum": "off", "shared_preload_libraries": "pg_stat_statements"}
-    with postgres(**settings) as server, lasting:
-        query("""CREATE ROLE application LOGIN SUPERUSER;
-                 CREATE SCHEMA statistics;
-                 CREATE EXTENSION pg_stat_statements SCHEMA statistics""")
-        for case in cases_of(module):
-            if is_selected(case.__name__):
-                with cleanup:
-                    results.append(passes(case, prepare))
-    report(results)

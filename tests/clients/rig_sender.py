@@ -5,7 +5,8 @@ from http.server import BaseHTTPRequestHandler
 from typing import NamedTuple
 
 from rig import Application, Failed, cleanup, serve
-from scim import request, wait_until
+from scim import request
+from waiting import wait_until
 from web import CLOSE
 
 BATCH = 100

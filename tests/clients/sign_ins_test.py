@@ -1,13 +1,18 @@
-#!/usr/bin/python3 -B
-# test: database/brokers_saml_and_issuers_in_python needs=clients python
-# test: database/brokers_saml_and_issuers_in_typescript needs=clients typescript
 """The claims of brokers and SAML, changes of the issuer, and the reports of missed sign-ins."""
 import os
 from http.server import BaseHTTPRequestHandler
 from urllib.parse import parse_qsl, urlsplit
 
-from rig import OKTA, Application, Customer, claims, relay, run, serve
+import pytest
+
+from rig import OKTA, Application, Customer, claims, relay, serve
 from scim import request, same
+
+pytestmark = [
+    pytest.mark.group("database/brokers_saml_and_issuers_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.usefixtures("customer"),
+]
 
 ANN = claims("ann")
 EMAIL = ANN["email"]
@@ -21,7 +26,7 @@ def _identity(made):
     return [made[name] for name in ("iss", "sub", "email", "rollcall_key")]
 
 
-def a_brokers_subject_is_the_lasting_key(app, _):
+def test_a_brokers_subject_is_the_lasting_key(app):
     for given, subject, key in [("k1", "k1", "k1"), (["k1"], "k1", "k1"), (7, "7", "7"),
                                 ("Ann", None, "Ann"), (EMAIL, None, EMAIL), (None, None, None),
                                 ("", None, None), (True, None, None), (["a", "b"], None, None)]:
@@ -31,7 +36,7 @@ def a_brokers_subject_is_the_lasting_key(app, _):
     assert "connection" in app.fails("from_broker", ANN, None, "k1").message
 
 
-def only_a_persistent_name_id_is_a_subject(app, _):
+def test_only_a_persistent_name_id_is_a_subject(app):
     for kind, name_id, attributes, expected in [
         ("persistent", "n1", {"externalId": ["k1"], "mail": [EMAIL]}, ["n1", EMAIL, "k1"]),
         ("unspecified", "ann", {ENTRA_KEY: "k1", "email": EMAIL}, [None, EMAIL, "k1"]),
@@ -51,7 +56,7 @@ def _polis(raw, **requested):
     return {"email": EMAIL, "raw": raw, "requested": usual | requested}
 
 
-def polis_gives_the_key_of_each_provider(app, _):
+def test_polis_gives_the_key_of_each_provider(app):
     for profile in [
         _polis({"externalId": "k1", "iss": "forged", "rollcall_key": "forged"}),
         _polis({ENTRA_KEY: "k1"}),
@@ -65,7 +70,7 @@ def polis_gives_the_key_of_each_provider(app, _):
     assert "`requested.tenant`" in app.fails("from_polis", {}).message
 
 
-def polis_must_have_used_the_tenants_connection(app, _):
+def test_polis_must_have_used_the_tenants_connection(app):
     options = {"product": "app", "connections": ["own"]}
     tile = {"client_id": None, "isIdPFlow": True}
     for requested in [tile, {"idp_hint": "own"}, {"client_id": "own"},
@@ -84,7 +89,7 @@ def _is_released(customer):
     return not is_live
 
 
-def only_another_tenant_releases_unasked(app, _):
+def test_only_another_tenant_releases_unasked(app):
     entra = {"issuer": "https://sts.windows.net/t1/", "provider": "entra"}
     saml = OKTA | {"issuer": "http://www.okta.com/exk1"}
     for before, change, releases in [
@@ -106,7 +111,7 @@ def only_another_tenant_releases_unasked(app, _):
         assert _is_released(customer) == releases, change
 
 
-def a_list_with_another_provider_needs_an_explicit_release(app, customer):
+def test_a_list_with_another_provider_needs_an_explicit_release(app, customer):
     customer.assign("ann")
     customer.go_live()
     both = {"issuer": [ISSUER, OTHER], "provider": "onelogin"}
@@ -117,7 +122,7 @@ def a_list_with_another_provider_needs_an_explicit_release(app, customer):
     assert _is_released(customer)
 
 
-def a_release_forgets_the_keys_of_a_deleted_directory(app, customer):
+def test_a_release_forgets_the_keys_of_a_deleted_directory(app, customer):
     customer.assign("ann")
     ann = app.call("admit", customer.name, ANN)
     same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
@@ -125,7 +130,7 @@ def a_release_forgets_the_keys_of_a_deleted_directory(app, customer):
     same(app.call("admit", customer.name, ANN | {"sub": "new-key"})["id"], ann["id"])
 
 
-def a_new_directory_with_another_provider_releases_unasked(app, _):
+def test_a_new_directory_with_another_provider_releases_unasked(app):
     for change, releases in [({"provider": "entra"}, True), ({}, False),
                              ({"provider": "entra", "release": False}, False)]:
         customer = Customer(app)
@@ -140,7 +145,7 @@ def a_new_directory_with_another_provider_releases_unasked(app, _):
             same(app.call("get", customer.name, ann["id"])["entered_key"], ANN["sub"])
 
 
-def reports_have_no_key_and_skip_guests_and_outages(_, customer):
+def test_reports_have_no_key_and_skip_guests_and_outages(customer):
     queries = []
     app = Application(url=relay(lambda path: queries.append(dict(parse_qsl(urlsplit(path).query)))))
     guest = claims("bob") | {"iss": OTHER}
@@ -160,7 +165,7 @@ def reports_have_no_key_and_skip_guests_and_outages(_, customer):
          [{"missed": "other_issuer", "hint": EMAIL}, {"missed": "no_claim", "hint": EMAIL}])
 
 
-def a_failed_report_is_ignored(_, customer):
+def test_a_failed_report_is_ignored(customer):
     sent = set()
 
     class Handler(BaseHTTPRequestHandler):
@@ -175,13 +180,13 @@ def a_failed_report_is_ignored(_, customer):
         assert status in sent
 
 
-def an_invalid_name_is_explained(app, _):
+def test_an_invalid_name_is_explained(app):
     for name in ("Xy7Kq", "org_1", "-a", "a/b", "a\n", "a" * 64):
         for call in ("connect", "adopt"):
             assert "lower-case letters" in app.fails(call, name, **OKTA).message, (call, name)
 
 
-def connect_stores_the_provider_with_a_support_token(app, _):
+def test_connect_stores_the_provider_with_a_support_token(app):
     def expect(name, provider):
         stored = request("GET", f"/directories/{name}").json.get("provider")
         same(stored, None if "RELEASED_SERVER" in os.environ else provider)
@@ -197,6 +202,3 @@ def connect_stores_the_provider_with_a_support_token(app, _):
     existing.go_live()
     support.call("connect", existing.name, issuer=OTHER, provider="other", claim="oid")
     expect(existing.name, "other")
-
-
-run(globals())

@@ -1,22 +1,16 @@
 """A small application on SQLAlchemy 1.4 or 2, for each kind of `db` that the library takes."""
-import asyncio
-import inspect
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from importlib import import_module
 from typing import Any
 
 from sqlalchemy import Column, Integer, Text, create_engine, insert, orm, text
 from sqlalchemy.ext import asyncio as aio
 
-from rig import DEPLOY, FRONT, PATIENCE_S, SECRET, TOKEN, Customer, cleanup
+import rollcall_client as library
+from driver_kinds import transaction, wait
+from rig import FRONT, PATIENCE_S, SECRET, Customer, cleanup, tokens
 
-sys.path.insert(0, str(DEPLOY / "clients/python"))
-library = import_module("rollcall_client")
-
-loop = asyncio.new_event_loop()
 Base = orm.declarative_base()
 
 KINDS = {
@@ -37,21 +31,6 @@ class Call(Base):
     person = Column(Text)
 
 
-def wait(result: Any) -> Any:
-    return loop.run_until_complete(result) if inspect.isawaitable(result) else result
-
-
-@contextmanager
-def transaction(db: Any) -> Iterator[None]:
-    begun = wait(db.begin())
-    try:
-        yield
-        wait(begun.commit())
-    except Exception:
-        wait(begun.rollback())
-        raise
-
-
 class Application:
     """Each callback stores a `Call`, which violates a constraint if it is in `broken`."""
 
@@ -70,7 +49,7 @@ class Application:
         return db
 
     def configure(self, **options: Any) -> None:
-        usual = {"url": f"http://127.0.0.1:{FRONT}", "token": TOKEN, "secret": SECRET,
+        usual = {"url": f"http://127.0.0.1:{FRONT}", "token": tokens["admin"], "secret": SECRET,
                  "timeout": PATIENCE_S, "tickets": True, "provision": True,
                  "failed": lambda error, _: self.failures.append(type(error).__name__)}
         for name in "create", "changed", "end_sessions":
@@ -82,7 +61,7 @@ class Application:
         client = library.AsyncMembers if self.is_async else library.Members
         callbacks = {name: self.callback(partial(self._record, name))
                      for name in ("create", "changed")}
-        return client(url, TOKEN, secret=SECRET, timeout=PATIENCE_S,
+        return client(url, tokens["admin"], secret=SECRET, timeout=PATIENCE_S,
                       list=self.callback(list_members), **callbacks,
                       failed=lambda error, _: self.failures.append(type(error).__name__))
 

@@ -1,33 +1,78 @@
-#!/usr/bin/python3 -B
-# test: database/python_takes_sessions_and_connections_of_sqlalchemy needs=clients sync
 """Runs each case for each kind of `db`, on PostgreSQL and SQLite.
 
-The argument is `sync` or `async`. tests/frameworks/python runs `async`, and both on SQLAlchemy 2.
+SQLALCHEMY is `sync`, which is the default, or `async`. tests/frameworks/python runs `async`, and
+both on SQLAlchemy 2. pytest must be able to import this file without SQLAlchemy.
 """
+from __future__ import annotations
+
 import asyncio
-import sys
+import os
 import threading
+from collections.abc import Iterator
 from contextlib import suppress
-from functools import partial
-from itertools import product
 from tempfile import TemporaryDirectory
-from typing import Any
-from unittest import TestCase
+from typing import TYPE_CHECKING, Any
 
-from sqlalchemy import delete, exc, text
+import pytest
 
-from harness import cases_of, passes, report
-from postgres import postgres
+from driver_kinds import loop, transaction, wait
 from rig import OKTA, PATIENCE_S, Customer, claims, cleanup, relay
+from rollcall_client import Rollcall, Unavailable
 from scim import same
-from sqlalchemy_app import KINDS, Application, Call, engines, library, loop, transaction, wait
-from web import connections
 
-IS_ASYNC = sys.argv[1] == "async"
-raises = TestCase().assertRaisesRegex
+if TYPE_CHECKING:
+    from sqlalchemy_app import Application
+
+pytestmark = [
+    pytest.mark.group("database/python_takes_sessions_and_connections_of_sqlalchemy"),
+    pytest.mark.needs("clients"),
+]
+
+MODE = os.environ.get("SQLALCHEMY", "sync")
+IS_ASYNC = MODE == "async"
+KINDS = {"sync": ["Session", "scoped_session", "Connection"],
+         "async": ["AsyncSession", "async_scoped_session", "AsyncConnection"]}
 
 
-def a_leaver_loses_the_ticket(app: Application, customer: Customer) -> None:
+@pytest.fixture(scope="module")
+def engines(application_tokens: None, database: object) -> Iterator[dict[str, Any]]:
+    import sqlalchemy_app
+
+    with TemporaryDirectory() as folder, sqlalchemy_app.engines(folder, IS_ASYNC) as both:
+        yield {engine.name: engine for engine in both}
+
+
+@pytest.fixture(params=["postgresql", "sqlite"])
+def dialect(request: pytest.FixtureRequest) -> str:
+    return request.param
+
+
+@pytest.fixture(params=KINDS[MODE])
+def app(request: pytest.FixtureRequest, engines: dict[str, Any],
+        dialect: str) -> Iterator[Application]:
+    from sqlalchemy_app import Application
+
+    with cleanup:
+        app = Application(request.param, engines[dialect])
+        with transaction(app.db):
+            wait(app.rollcall.migrate(app.db))
+            wait(app.db.execute(_text("DELETE FROM calls")))
+        yield app
+
+
+@pytest.fixture
+def customer(app: Application) -> Customer:
+    customer = Customer()
+    wait(app.rollcall.connect(app.db, customer.name, **OKTA, transaction=app.db.begin))
+    return customer
+
+
+def _text(sql: str) -> Any:
+    from sqlalchemy import text
+    return text(sql)
+
+
+def test_a_leaver_loses_the_ticket(app: Application, customer: Customer) -> None:
     user = customer.assign("ann")
     ticket = app.call("admit", customer.name, claims("ann")).ticket
     same(app.call("valid", ticket).id, "ann")
@@ -37,7 +82,7 @@ def a_leaver_loses_the_ticket(app: Application, customer: Customer) -> None:
     same(app.committed("end_sessions"), ["ann"])
 
 
-def a_rollback_undoes_a_sign_in(app: Application, customer: Customer) -> None:
+def test_a_rollback_undoes_a_sign_in(app: Application, customer: Customer) -> None:
     customer.assign("ann")
     with suppress(InterruptedError), transaction(app.db):
         wait(app.rollcall.admit(app.db, customer.name, claims("ann")))
@@ -46,7 +91,7 @@ def a_rollback_undoes_a_sign_in(app: Application, customer: Customer) -> None:
     same(app.committed("create"), [])
 
 
-def a_failing_callback_is_rolled_back_alone(app: Application, customer: Customer) -> None:
+def test_a_failing_callback_is_rolled_back_alone(app: Application, customer: Customer) -> None:
     customer.go_live()
     for person in "ann", "bob", "kim":
         customer.assign(person)
@@ -61,18 +106,20 @@ def a_failing_callback_is_rolled_back_alone(app: Application, customer: Customer
     same(app.committed("changed"), ["ann", "bob", "kim"])
 
 
-def a_failure_to_end_sessions_fails_the_webhook(app: Application, customer: Customer) -> None:
+def test_a_failure_to_end_sessions_fails_the_webhook(app: Application, customer: Customer) -> None:
+    from sqlalchemy.exc import IntegrityError
+
     user = customer.assign("ann")
     app.call("admit", customer.name, claims("ann"))
     customer.deactivate(user)
     app.broken = {("end_sessions", "ann")}
-    with raises(exc.IntegrityError, "callback"):
+    with pytest.raises(IntegrityError, match="callback"):
         app.receive(customer)
     same(app.failures, [])
 
 
-def members_commit_by_themselves(app: Application, customer: Customer) -> None:
-    query = text("SELECT person AS id FROM calls WHERE callback IN ('changed', 'own')")
+def test_members_commit_by_themselves(app: Application, customer: Customer) -> None:
+    query = _text("SELECT person AS id FROM calls WHERE callback IN ('changed', 'own')")
     members = app.members(lambda db, *_: db.execute(query).all())
     wait(members.connect(app.db, customer.name, provider="okta"))
     assert customer.name in wait(members.customers(app.db))
@@ -84,20 +131,20 @@ def members_commit_by_themselves(app: Application, customer: Customer) -> None:
     same(wait(members.webhook(app.db, body.encode(), headers)), 204)
     same(wait(members.status(app.db, customer.name)).failing, ["bob"])
     app.broken.clear()
-    wait(app.db.execute(text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
+    wait(app.db.execute(_text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
     wait(members.catch_up(app.db, customer.name))
     same([app.committed("changed"), app.committed("own")], [["ann", "bob"], ["kim"]])
     same(wait(members.rollcall.get(app.db, customer.name, "kim")).id, "kim")
     same(app.failures, ["IntegrityError"])
 
 
-def members_find_a_leaver_without_a_webhook(app: Application, customer: Customer) -> None:
+def test_members_find_a_leaver_without_a_webhook(app: Application, customer: Customer) -> None:
     """Each request to Rollcall is answered only once the event loop, if any, has had a turn."""
     def await_loop(path: str) -> None:
         if IS_ASYNC:
-            asyncio.run_coroutine_threadsafe(asyncio.sleep(0), loop).result(PATIENCE_S)
+            asyncio.run_coroutine_threadsafe(asyncio.sleep(0), loop()).result(PATIENCE_S)
 
-    query = text("SELECT DISTINCT person AS id FROM calls WHERE callback = 'changed'")
+    query = _text("SELECT DISTINCT person AS id FROM calls WHERE callback = 'changed'")
     members = app.members(lambda db, *_: db.execute(query).all(), relay(await_loop))
     customer.go_live()
     ann = customer.assign("ann")
@@ -111,31 +158,35 @@ def members_find_a_leaver_without_a_webhook(app: Application, customer: Customer
     same(app.failures, [])
 
 
-def an_engine_is_refused(app: Application, customer: Customer) -> None:
-    with raises(TypeError, r"`db` must be .*Session.*, not \w*Engine"):
+def test_an_engine_is_refused(app: Application, customer: Customer) -> None:
+    with pytest.raises(TypeError, match=r"`db` must be .*Session.*, not \w*Engine"):
         wait(app.rollcall.get(app.engine, customer.name, "ann"))
 
 
-def autocommit_is_refused(app: Application, customer: Customer) -> None:
-    with raises(RuntimeError, "in a transaction"):
+def test_autocommit_is_refused(app: Application, customer: Customer) -> None:
+    with pytest.raises(RuntimeError, match="in a transaction"):
         wait(app.rollcall.add(app.open(isolation_level="AUTOCOMMIT"), customer.name, "ann"))
 
 
-def postgresql_stays_usable_after_a_lock_timeout(app: Application, customer: Customer) -> None:
+@pytest.mark.parametrize("dialect", ["postgresql"])
+def test_postgresql_stays_usable_after_a_lock_timeout(app: Application, customer: Customer) -> None:
     app.configure(lock_timeout=0.2)
     holder = app.open()
     with transaction(holder), transaction(app.db):
         wait(app.rollcall.add(holder, customer.name, "ann"))
-        wait(app.db.execute(text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
-        with raises(library.Unavailable, "locked"):
+        wait(app.db.execute(_text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
+        with pytest.raises(Unavailable, match="locked"):
             wait(app.rollcall.add(app.db, customer.name, "bob"))
     same(app.committed("own"), ["kim"])
 
 
-def postgresql_errors_cannot_be_swallowed(app: Application, customer: Customer) -> None:
+@pytest.mark.parametrize("dialect", ["postgresql"])
+def test_postgresql_errors_cannot_be_swallowed(app: Application, customer: Customer) -> None:
+    from sqlalchemy.exc import DBAPIError
+
     def swallow(db: Any, account: Any) -> None:
-        with suppress(exc.DBAPIError):
-            db.execute(text("SELECT 1 / 0"))
+        with suppress(DBAPIError):
+            db.execute(_text("SELECT 1 / 0"))
 
     app.configure(changed=app.callback(swallow))
     customer.go_live()
@@ -145,58 +196,33 @@ def postgresql_errors_cannot_be_swallowed(app: Application, customer: Customer) 
     same(app.committed("create"), ["ann"])
 
 
-def async_calls_leave_the_loop_running_in_an_outage(app: Application, customer: Customer) -> None:
-    """Rollcall stays silent until another call has ended on the same event loop."""
-    asked = threading.Event()
-    recovered = threading.Event()
+class TestAsync:
+    __test__ = IS_ASYNC
 
-    def stall(path: str) -> None:
-        asked.set()
-        recovered.wait(PATIENCE_S)
+    def test_async_calls_leave_the_loop_running_in_an_outage(
+            self, app: Application, customer: Customer) -> None:
+        """Rollcall stays silent until another call has ended on the same event loop."""
+        asked = threading.Event()
+        recovered = threading.Event()
 
-    customer.assign("ann")
-    ticket = app.call("admit", customer.name, claims("ann")).ticket
-    app.configure(url=relay(stall))
-    other = app.open()
-    with transaction(other):
-        sign_in = loop.create_task(app.rollcall.admit(other, customer.name, claims("ann")))
-        assert wait(asyncio.to_thread(asked.wait, PATIENCE_S))
-        same(app.call("valid", ticket).id, "ann")
-        assert not sign_in.done()
-        recovered.set()
-        same(wait(sign_in).id, "ann")
+        def stall(path: str) -> None:
+            asked.set()
+            recovered.wait(PATIENCE_S)
 
+        customer.assign("ann")
+        ticket = app.call("admit", customer.name, claims("ann")).ticket
+        app.configure(url=relay(stall))
+        other = app.open()
+        with transaction(other):
+            sign_in = loop().create_task(app.rollcall.admit(other, customer.name, claims("ann")))
+            assert wait(asyncio.to_thread(asked.wait, PATIENCE_S))
+            same(app.call("valid", ticket).id, "ann")
+            assert not sign_in.done()
+            recovered.set()
+            same(wait(sign_in).id, "ann")
 
-def async_objects_are_refused_by_the_plain_class(app: Application, customer: Customer) -> None:
-    plain = library.Rollcall("http://127.0.0.1", "unused", tickets=True, create=print)
-    with raises(TypeError, "Use AsyncRollcall"):
-        plain.get(app.db, customer.name, "ann")
-
-
-def _prepare(kind: str, engine: Any) -> tuple[Application, Customer]:
-    app = Application(kind, engine)
-    vars(connections).clear()  # nginx may have closed an idle one.
-    customer = Customer()
-    with transaction(app.db):
-        wait(app.rollcall.migrate(app.db))
-        wait(app.db.execute(delete(Call)))
-    wait(app.rollcall.connect(app.db, customer.name, **OKTA, transaction=app.db.begin))
-    return app, customer
-
-
-def _applies(case: str, engine: Any) -> bool:
-    if case.startswith("postgresql"):
-        return engine.name == "postgresql"
-    return IS_ASYNC or not case.startswith("async")
-
-
-results = []
-kinds = [kind for kind in KINDS if kind.lower().startswith("async") == IS_ASYNC]
-with postgres(), TemporaryDirectory() as folder, engines(folder, IS_ASYNC) as both:
-    for engine, kind, case in product(both, kinds, cases_of(globals())):
-        if _applies(case.__name__, engine):
-            with cleanup:
-                results.append(passes(case, partial(_prepare, kind, engine)))
-            if not results[-1]:
-                print(f"    with {kind} on {engine.name}")
-report(results)
+    def test_async_objects_are_refused_by_the_plain_class(
+            self, app: Application, customer: Customer) -> None:
+        plain = Rollcall("http://127.0.0.1", "unused", tickets=True, create=print)
+        with pytest.raises(TypeError, match="Use AsyncRollcall"):
+            plain.get(app.db, customer.name, "ann")

@@ -1,13 +1,18 @@
-#!/usr/bin/python3 -B
-# test: database/tables_migrate_and_take_any_text_in_python needs=clients python
-# test: database/tables_migrate_and_take_any_text_in_typescript needs=clients typescript
 """`migrate`, the schema of 0.7.0, and what the tables must be able to store."""
 import random
 import string
 
+import pytest
+
 from postgres import query
-from rig import Application, Customer, claims, is_blocked, run, sessions
+from rig import Application, Customer, claims, is_blocked, sessions
 from scim import request, same
+
+pytestmark = [
+    pytest.mark.group("database/tables_migrate_and_take_any_text_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.usefixtures("customer"),
+]
 
 DROP = "DROP TABLE rollcall_accounts, rollcall_customers"
 INDEXED = ("user_id", "entered_key", "user_key", "subject", "address")
@@ -47,7 +52,7 @@ def _incompressible(length):
     return "".join(random.Random(1).choices(string.ascii_letters, k=length))
 
 
-def migrate_locks_nothing_on_a_current_schema(app, customer):
+def test_migrate_locks_nothing_on_a_current_schema(app, customer):
     with app.transaction() as own:
         own.call("migrate")
         same(query("""SELECT mode FROM pg_locks
@@ -58,7 +63,7 @@ def migrate_locks_nothing_on_a_current_schema(app, customer):
         migration.result()
 
 
-def migrations_may_run_at_once(app, _):
+def test_migrations_may_run_at_once(app):
     current = _indexes()
     for prepare in lambda: query(DROP), _create_released_schema:
         prepare()
@@ -71,7 +76,7 @@ def migrations_may_run_at_once(app, _):
         same(_indexes(), current)
 
 
-def migrate_adds_only_what_is_missing(app, _):
+def test_migrate_adds_only_what_is_missing(app):
     current = _indexes()
     files = "SELECT relfilenode FROM pg_class WHERE relname ~ '^rollcall'"
     query("DROP INDEX " + current[0].split()[2])
@@ -81,7 +86,7 @@ def migrate_adds_only_what_is_missing(app, _):
     assert kept < set(query(files))
 
 
-def migrate_replaces_the_released_indexes(app, _):
+def test_migrate_replaces_the_released_indexes(app):
     _create_released_schema()
     customer = Customer(app)
     customer.assign("ann")
@@ -93,7 +98,7 @@ def migrate_replaces_the_released_indexes(app, _):
     same(app.call("admit", customer.name, claims("ann"))["id"], ann["id"])
 
 
-def migrate_leaves_the_indexes_of_a_busy_table(app, customer):
+def test_migrate_leaves_the_indexes_of_a_busy_table(app, customer):
     current = _indexes()
     _create_released_schema()
     released = _indexes()
@@ -107,19 +112,19 @@ def migrate_leaves_the_indexes_of_a_busy_table(app, customer):
     same(_indexes(), current)
 
 
-def migrate_rebuilds_no_index_unasked_in_the_applications_transaction(app, _):
+def test_migrate_rebuilds_no_index_unasked_in_the_applications_transaction(app):
     _create_released_schema()
     with app.transaction() as own:
         own.call("migrate")
         same(query("SELECT mode FROM pg_locks WHERE relation::regclass::text ~ '^rollcall'"), [])
 
 
-def the_released_schema_works_without_migrate(app, _):
+def test_the_released_schema_works_without_migrate(app):
     _create_released_schema()
     _join_and_leave(app, Customer(app), "ann")
 
 
-def nul_blocks_no_webhook(app, customer):
+def test_nul_blocks_no_webhook(app, customer):
     for name in "externalId", "userName", "displayName", "title", "emails":
         email = claims(name)["email"]
         app.call("add", customer.name, name, email=email)
@@ -131,7 +136,7 @@ def nul_blocks_no_webhook(app, customer):
     _join_and_leave(app, customer, "ann")
 
 
-def keys_that_differ_in_a_nul_are_different_people(app, customer):
+def test_keys_that_differ_in_a_nul_are_different_people(app, customer):
     keys = ["ab", "a\0b", "a\ufffdb", "a\\u0000b"]
     users = []
     for number, key in enumerate(keys):
@@ -141,11 +146,11 @@ def keys_that_differ_in_a_nul_are_different_people(app, customer):
     same(query("SELECT user_id FROM rollcall_accounts ORDER BY id"), users)
 
 
-def the_longest_key_of_a_sign_in_works(app, customer):
+def test_the_longest_key_of_a_sign_in_works(app, customer):
     _join_and_leave(app, customer, "ann", externalId=_incompressible(4096))
 
 
-def a_key_that_fills_the_document_blocks_no_webhook(app, customer):
+def test_a_key_that_fills_the_document_blocks_no_webhook(app, customer):
     app.call("add", customer.name, "ann", email=claims("ann")["email"])
     app.call("check", customer.name, "ann")
     customer.deactivate(customer.assign("ann", externalId=_incompressible(32000)))
@@ -153,7 +158,7 @@ def a_key_that_fills_the_document_blocks_no_webhook(app, customer):
     same(sessions(), [])
 
 
-def unknown_fields_are_kept(app, customer):
+def test_unknown_fields_are_kept(app, customer):
     tables = ("rollcall_accounts", "rollcall_customers")
     user = customer.assign("ann")
     app.call("admit", customer.name, claims("ann"))
@@ -164,6 +169,3 @@ def unknown_fields_are_kept(app, customer):
     same(sessions(), [])
     for table in tables:
         same(query(f"SELECT data::json -> 'later' FROM {table}"), [{"a": [1]}])
-
-
-run(globals())

@@ -1,13 +1,19 @@
-#!/usr/bin/python3 -B
-# test: database/tickets_and_invitations_in_python needs=clients python
-# test: database/tickets_and_invitations_in_typescript needs=clients typescript
 """Tickets, outages, invitations and removals, in an application without `provision`."""
 from http.server import BaseHTTPRequestHandler
 
+import pytest
+
 from postgres import query
-from rig import (Application, Connection, Customer, calls, claims, creating, is_blocked, run, serve,
-                 sessions)
-from scim import request, same, wait_until
+from rig import (Application, Connection, Customer, calls, claims, creating, is_blocked, only_in,
+                 serve, sessions)
+from scim import request, same
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("database/tickets_and_invitations_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(tickets=True, records=True),
+]
 
 ANN = claims("ann")
 
@@ -21,14 +27,14 @@ def _is_valid(app, account):
     return app.call("valid", account["ticket"]) is not None
 
 
-def valid_is_one_statement(app, customer):
+def test_valid_is_one_statement(app, customer):
     ann = _sign_in(app, customer)
     with app.counting() as cost:
         same(app.call("valid", ann["ticket"]), ann)
     same([cost["statements"], cost["rows"], cost["writes"]], [1, 1, 0])
 
 
-def junk_is_no_ticket(app, customer):
+def test_junk_is_no_ticket(app, customer):
     ticket = _sign_in(app, customer)["ticket"]
     bob = _sign_in(app, customer, "bob")
     name, account, secret = ticket.split(":")
@@ -39,14 +45,14 @@ def junk_is_no_ticket(app, customer):
         assert app.call("valid", value) is None, value
 
 
-def any_id_fits_in_a_ticket(app, customer):
+def test_any_id_fits_in_a_ticket(app, customer):
     for account in "a:b", "100%", "zoë (it's) ?":
         app.call("add", customer.name, account)
         same(app.call("valid", app.call("check", customer.name, account)["ticket"])["id"], account)
     same(app.fails("check", customer.name, "unknown").reason, "no_account")
 
 
-def a_ticket_outlasts_a_sign_in_but_no_deactivation_or_binding(app, customer):
+def test_a_ticket_outlasts_a_sign_in_but_no_deactivation_or_binding(app, customer):
     ann = _sign_in(app, customer)
     app.call("admit", customer.name, ANN)
     assert _is_valid(app, ann)
@@ -59,7 +65,7 @@ def a_ticket_outlasts_a_sign_in_but_no_deactivation_or_binding(app, customer):
     assert not _is_valid(app, again)
 
 
-def a_ticket_does_not_pass_to_the_next_owner_of_its_id(app, customer):
+def test_a_ticket_does_not_pass_to_the_next_owner_of_its_id(app, customer):
     def register(person):
         app.call("add", customer.name, "1", email=claims(person)["email"])
         return app.call("check", customer.name, "1")
@@ -73,7 +79,7 @@ def a_ticket_does_not_pass_to_the_next_owner_of_its_id(app, customer):
     same([_is_valid(app, bob), _is_valid(app, cyd)], [False, True])
 
 
-def without_end_sessions_a_check_neither_locks_nor_writes(app, customer):
+def test_without_end_sessions_a_check_neither_locks_nor_writes(app, customer):
     stateless = Application(tickets=True, callbacks=[])
     ann = _sign_in(stateless, customer)
     customer.assign("bob")
@@ -89,12 +95,13 @@ def without_end_sessions_a_check_neither_locks_nor_writes(app, customer):
     assert not _is_valid(stateless, ann)
 
 
-def an_unlocked_check_stores_its_first_ticket(app, customer):
+def test_an_unlocked_check_stores_its_first_ticket(app, customer):
     app.call("add", customer.name, "ann")
     assert _is_valid(app, app.call("check", customer.name, "ann", lock=False))
 
 
-def in_python_an_unlocked_check_stores_a_change_in_autocommit_mode(app, customer):
+@only_in("python")
+def test_in_python_an_unlocked_check_stores_a_change_in_autocommit_mode(app, customer):
     ann = _sign_in(app, customer)
     own = Connection(app)
     customer.patch(ann["user_id"], ("replace", "displayName", "Ann Lee"))
@@ -105,7 +112,7 @@ def in_python_an_unlocked_check_stores_a_change_in_autocommit_mode(app, customer
     same(sessions(), [])
 
 
-def during_an_outage_only_open_and_bound_accounts_enter(app, customer):
+def test_during_an_outage_only_open_and_bound_accounts_enter(app, customer):
     class Down(BaseHTTPRequestHandler):
         def handle(self):
             requests.append(self.rfile.readline())
@@ -132,7 +139,7 @@ def during_an_outage_only_open_and_bound_accounts_enter(app, customer):
     same(alone.fails("admit", customer.name, ANN).kind, "Unavailable")
 
 
-def the_list_has_guests_and_leavers_but_no_tickets(app, customer):
+def test_the_list_has_guests_and_leavers_but_no_tickets(app, customer):
     ann, bob, cyd = [_sign_in(app, customer, person) for person in ("ann", "bob", "cyd")]
     _sign_in(app, Customer(app))
     app.call("exempt", customer.name, "guest")
@@ -148,7 +155,7 @@ def the_list_has_guests_and_leavers_but_no_tickets(app, customer):
     same(app.call("get", "other", ann["id"]), None)
 
 
-def a_removed_account_follows_its_user_in_silence(app, customer):
+def test_a_removed_account_follows_its_user_in_silence(app, customer):
     ann = _sign_in(app, customer)
     app.call("remove", customer.name, ann["id"])
     same(sessions(), [])
@@ -163,7 +170,7 @@ def a_removed_account_follows_its_user_in_silence(app, customer):
     customer.send(404, "GET", f"/Users/{ann['user_id']}")
 
 
-def a_removed_person_returns_unless_create_declines(app, customer):
+def test_a_removed_person_returns_unless_create_declines(app, customer):
     ann = _sign_in(app, customer)
     app.call("remove", customer.name, ann["id"])
     with creating(None), app.transaction() as own:
@@ -175,7 +182,7 @@ def a_removed_person_returns_unless_create_declines(app, customer):
     same([_is_valid(app, ann), _is_valid(app, again)], [False, True])
 
 
-def a_reused_id_does_not_follow_its_former_owner(app, customer):
+def test_a_reused_id_does_not_follow_its_former_owner(app, customer):
     ann = _sign_in(app, customer)
     app.call("remove", customer.name, ann["id"])
     with creating(ann["id"]):
@@ -189,7 +196,7 @@ def a_reused_id_does_not_follow_its_former_owner(app, customer):
     assert _is_valid(app, bob)
 
 
-def ids_may_repeat_across_customers(app, customer):
+def test_ids_may_repeat_across_customers(app, customer):
     other = Customer(app)
     with creating(7):
         here, there = [_sign_in(app, one) for one in (customer, other)]
@@ -199,7 +206,7 @@ def ids_may_repeat_across_customers(app, customer):
     same([_is_valid(app, here), _is_valid(app, there)], [False, True])
 
 
-def a_check_binds_a_late_invitation_and_is_no_sign_in(app, customer):
+def test_a_check_binds_a_late_invitation_and_is_no_sign_in(app, customer):
     def noted(directory):
         return any(request("GET", directory.root).json.get("sign_ins", {}).values())
 
@@ -218,7 +225,7 @@ def a_check_binds_a_late_invitation_and_is_no_sign_in(app, customer):
     assert not noted(customer)
 
 
-def an_invitation_replaces_a_removed_account(app, customer):
+def test_an_invitation_replaces_a_removed_account(app, customer):
     customer.go_live()
     ann = _sign_in(app, customer)
     app.receive(customer)
@@ -228,7 +235,7 @@ def an_invitation_replaces_a_removed_account(app, customer):
     same(app.call("admit", customer.name, ANN)["id"], "invited")
 
 
-def a_leavers_unused_invitation_does_not_pass_on_with_the_email(app, customer):
+def test_a_leavers_unused_invitation_does_not_pass_on_with_the_email(app, customer):
     customer.go_live()
     user = customer.assign("ann")
     app.receive(customer)
@@ -239,7 +246,7 @@ def a_leavers_unused_invitation_does_not_pass_on_with_the_email(app, customer):
     assert app.call("admit", customer.name, ANN | {"sub": "another-key"})["id"] != "invited"
 
 
-def a_leavers_password_does_not_bind_the_next_user_ahead_of_the_webhooks(app, customer):
+def test_a_leavers_password_does_not_bind_the_next_user_ahead_of_the_webhooks(app, customer):
     customer.go_live()
     user = customer.assign("ann")
     app.receive(customer)
@@ -253,7 +260,7 @@ def a_leavers_password_does_not_bind_the_next_user_ahead_of_the_webhooks(app, cu
     same(app.call("get", customer.name, "invited")["open"], False)
 
 
-def a_password_works_before_the_webhook_of_a_reassignment(app, customer):
+def test_a_password_works_before_the_webhook_of_a_reassignment(app, customer):
     customer.go_live()
     app.call("add", customer.name, "ann", email=ANN["email"])
     user = customer.assign("ann")
@@ -263,10 +270,7 @@ def a_password_works_before_the_webhook_of_a_reassignment(app, customer):
     same(app.call("check", customer.name, "ann")["user_id"], again)
 
 
-def a_newcomer_enters_after_add(app, customer):
+def test_a_newcomer_enters_after_add(app, customer):
     same(app.fails("admit", customer.name, ANN).detail, "newcomer")
     app.call("add", customer.name, "ann", email=ANN["email"])
     same(app.call("admit", customer.name, ANN)["id"], "ann")
-
-
-run(globals(), tickets=True, records=True)

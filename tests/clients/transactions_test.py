@@ -1,15 +1,21 @@
-#!/usr/bin/python3 -B
-# test: database/transactions_are_sound_in_python needs=clients python
-# test: database/transactions_are_sound_in_typescript needs=clients typescript
 """Locks, isolation levels, lost connections and drivers."""
 import json
 import subprocess
 
+import pytest
+
 import rig
 from postgres import query
-from rig import (OKTA, Application, Connection, Customer, backends, claims, is_blocked, relay, run,
-                 sessions, waiters)
-from scim import request, same, wait_until
+from rig import (OKTA, Application, Connection, Customer, backends, claims, is_blocked, only_in,
+                 relay, sessions, waiters)
+from scim import request, same
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("database/transactions_are_sound_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.usefixtures("customer"),
+]
 
 REPEATABLE_READ = "ALTER ROLE application SET default_transaction_isolation = 'repeatable read'"
 
@@ -29,7 +35,7 @@ def _join_and_leave(app):
     same(sessions(), [])
 
 
-def the_wait_for_a_lock_is_bounded(app, customer):
+def test_the_wait_for_a_lock_is_bounded(app, customer):
     ann = _sign_in(app, customer)
     customer.deactivate(_sign_in(app, customer, "bob")["user_id"])
     webhook = customer.webhook()
@@ -44,14 +50,14 @@ def the_wait_for_a_lock_is_bounded(app, customer):
     same(sessions(), [ann["id"]])
 
 
-def the_bound_follows_the_request_timeout_also_for_a_new_customer(app, customer):
+def test_the_bound_follows_the_request_timeout_also_for_a_new_customer(app, customer):
     hasty = Application(timeout=0.4)
     for locked in customer, Customer():
         with app.locking(locked):
             same(hasty.fails("add", locked.name, "kim").kind, "Unavailable")
 
 
-def the_applications_transaction_keeps_its_work_and_its_settings(app, customer):
+def test_the_applications_transaction_keeps_its_work_and_its_settings(app, customer):
     with Application(timeout=0.4).transaction() as own:
         own.call("sql", "SET LOCAL lock_timeout = '1h'")
         own.call("sql", "INSERT INTO sessions VALUES ('', 'earlier')")
@@ -65,7 +71,7 @@ def the_applications_transaction_keeps_its_work_and_its_settings(app, customer):
     same(sessions(), ["earlier"])
 
 
-def a_wait_that_succeeds_changes_no_setting(app, customer):
+def test_a_wait_that_succeeds_changes_no_setting(app, customer):
     with app.transaction() as own:
         own.call("sql", "SET LOCAL lock_timeout = '1h'")
         with app.locking(customer):
@@ -75,13 +81,15 @@ def a_wait_that_succeeds_changes_no_setting(app, customer):
         same(own.call("sql", "SHOW lock_timeout"), ["1h"])
 
 
-def in_python_a_timeout_is_unavailable_with_django_too(app, customer):
+@only_in("python")
+def test_in_python_a_timeout_is_unavailable_with_django_too(app, customer):
     hasty = Application("django", timeout=0.4)
     with app.locking(customer):
         same(hasty.fails("add", customer.name, "kim").kind, "Unavailable")
 
 
-def in_typescript_one_customer_cannot_empty_the_pool(app, customer):
+@only_in("typescript")
+def test_in_typescript_one_customer_cannot_empty_the_pool(app, customer):
     other = Customer(app)
     ann = _sign_in(app, customer)
     webhook = customer.webhook()
@@ -99,7 +107,7 @@ def in_typescript_one_customer_cannot_empty_the_pool(app, customer):
     same(sessions().count(ann["id"]), 11)
 
 
-def a_check_without_a_session_neither_locks_nor_writes(app, customer):
+def test_a_check_without_a_session_neither_locks_nor_writes(app, customer):
     ann = _sign_in(app, customer)
     customer.assign("bob")  # The next answer has a newer sequence.
     with app.locking(customer):
@@ -113,7 +121,7 @@ def a_check_without_a_session_neither_locks_nor_writes(app, customer):
     same(app.fails("check", customer.name, ann["id"], lock=False).kind, "Refused")
 
 
-def other_peoples_events_fail_no_sign_in(app, customer):
+def test_other_peoples_events_fail_no_sign_in(app, customer):
     def overtake(_):
         customer.assign(f"other{next(rig.numbers)}")
         deliveries.append(app.start("receive", *customer.webhook()))
@@ -129,13 +137,13 @@ def other_peoples_events_fail_no_sign_in(app, customer):
         deliveries[-1].result()
 
 
-def sign_ins_go_on_while_their_customer_connects(app, _):
+def test_sign_ins_go_on_while_their_customer_connects(app):
     def sign_in(path):
         if path.endswith("/users"):
             checks.append(app.start("check", customer.name, "ann"))
             blocked.append(is_blocked(checks[-1]))
 
-    for driver in ["default", "django"] if rig.LANGUAGE == "python" else ["default"]:
+    for driver in ["default", "django"] if rig.language == "python" else ["default"]:
         customer = Customer()
         checks = []
         blocked = []
@@ -146,7 +154,8 @@ def sign_ins_go_on_while_their_customer_connects(app, _):
         same([check.result()["id"] for check in checks], ["ann"] * 3)
 
 
-def in_typescript_transactions_are_read_committed(app, customer):
+@only_in("typescript")
+def test_in_typescript_transactions_are_read_committed(app, customer):
     customer.assign("ann")
     query(REPEATABLE_READ)
     strict = Application()
@@ -158,7 +167,7 @@ def in_typescript_transactions_are_read_committed(app, customer):
     same(sessions(), [account["id"]])
 
 
-def an_old_snapshot_hides_no_session_from_a_deactivation(app, customer):
+def test_an_old_snapshot_hides_no_session_from_a_deactivation(app, customer):
     ann = _sign_in(app, customer)
     app.call("receive", *customer.webhook())
     query(REPEATABLE_READ)
@@ -172,7 +181,8 @@ def an_old_snapshot_hides_no_session_from_a_deactivation(app, customer):
     same(sessions(), [])
 
 
-def in_python_an_old_snapshot_admits_no_leaver_and_the_error_has_advice(app, customer):
+@only_in("python")
+def test_in_python_an_old_snapshot_admits_no_leaver_and_the_error_has_advice(app, customer):
     def leave(_):
         customer.deactivate(ann["user_id"])
         app.call("receive", *customer.webhook())
@@ -186,12 +196,13 @@ def in_python_an_old_snapshot_admits_no_leaver_and_the_error_has_advice(app, cus
         assert "READ COMMITTED" in error.message, error
 
 
-def in_typescript_a_restart_with_idle_connections_is_survived(app, customer):
+@only_in("typescript")
+def test_in_typescript_a_restart_with_idle_connections_is_survived(app, customer):
     rig.server.restart()
     _sign_in(app, customer)
 
 
-def a_restart_fails_only_the_calls_under_way(app, customer):
+def test_a_restart_fails_only_the_calls_under_way(app, customer):
     customer.assign("ann")
     holder = Connection(app)
     holder.call("sql", "BEGIN")
@@ -204,7 +215,7 @@ def a_restart_fails_only_the_calls_under_way(app, customer):
     _sign_in(app, customer, "bob")
 
 
-def a_killed_backend_fails_only_its_call(app, customer):
+def test_a_killed_backend_fails_only_its_call(app, customer):
     customer.assign("ann")
     with app.locking(customer):
         for _ in range(11):  # A pool of ten must not leak them.
@@ -218,7 +229,8 @@ def a_killed_backend_fails_only_its_call(app, customer):
     app.call("admit", customer.name, claims("ann"))
 
 
-def in_typescript_timeouts_of_the_client_lose_no_write(*_):
+@only_in("typescript")
+def test_in_typescript_timeouts_of_the_client_lose_no_write():
     subprocess.run(["node", rig.HERE / "stalls_pg.mjs", rig.host_command()[-1]], check=True)
 
 
@@ -238,7 +250,7 @@ def _provision(count, *statements):
     return app.call("failures")
 
 
-def constraints_keep_their_modes_between_callbacks(*_):
+def test_constraints_keep_their_modes_between_callbacks():
     # Each `changed` catches the violation of one constraint, and breaks another for a moment.
     query("""
         CREATE TABLE early (n INT UNIQUE DEFERRABLE INITIALLY IMMEDIATE);
@@ -267,14 +279,14 @@ def _count_checks(table):
             FOR EACH ROW WHEN (NEW.id = 1) EXECUTE FUNCTION tally()""")
 
 
-def a_deferred_check_is_repeated_a_bounded_number_of_times(*_):
+def test_a_deferred_check_is_repeated_a_bounded_number_of_times():
     _count_checks("accounts")
     same(_provision(60), [])
     [checks] = query("SELECT last_value FROM checks")
     assert checks <= 51, checks
 
 
-def a_deferred_check_is_bounded_outside_the_search_path(*_):
+def test_a_deferred_check_is_bounded_outside_the_search_path():
     query("CREATE SCHEMA audit; CREATE TABLE audit.log (id INT)")
     rig.cleanup.callback(query, "DROP SCHEMA audit CASCADE")
     _count_checks("audit.log")
@@ -283,7 +295,7 @@ def a_deferred_check_is_bounded_outside_the_search_path(*_):
     assert checks <= 51, checks
 
 
-def a_deferred_check_is_bounded_across_the_calls_of_a_transaction(*_):
+def test_a_deferred_check_is_bounded_across_the_calls_of_a_transaction():
     _count_checks("accounts")
     app = Application(**rig.PROVISIONING)
     app.call("migrate")
@@ -299,10 +311,10 @@ def a_deferred_check_is_bounded_across_the_calls_of_a_transaction(*_):
     assert checks <= 51, checks
 
 
-def a_swallowed_error_of_sql_fails_the_call(_, customer):
+def test_a_swallowed_error_of_sql_fails_the_call(customer):
     careless = Application(swallows=True)
     customer.assign("ann")
-    last_callback = "changes" if rig.LANGUAGE == "python" else "sessions"
+    last_callback = "changes" if rig.language == "python" else "sessions"
     query(f"ALTER TABLE {last_callback} ADD CONSTRAINT refuses CHECK (false)")
     careless.fails("admit", customer.name, claims("ann"))
     same(query("SELECT id FROM accounts"), [])
@@ -310,7 +322,8 @@ def a_swallowed_error_of_sql_fails_the_call(_, customer):
     careless.call("admit", customer.name, claims("ann"))
 
 
-def in_typescript_within_throws_after_a_swallowed_error_of_sql(_, customer):
+@only_in("typescript")
+def test_in_typescript_within_throws_after_a_swallowed_error_of_sql(customer):
     customer.assign("ann")
     query("ALTER TABLE sessions ADD CHECK (false)")
     with Application(swallows=True).transaction() as own:
@@ -318,7 +331,8 @@ def in_typescript_within_throws_after_a_swallowed_error_of_sql(_, customer):
     assert "rolled back" in error.message, error
 
 
-def in_typescript_reads_use_a_replaced_transaction(app, customer):
+@only_in("typescript")
+def test_in_typescript_reads_use_a_replaced_transaction(app, customer):
     ann = _sign_in(app, customer)
     query("CREATE SCHEMA tenant; ALTER TABLE rollcall_accounts SET SCHEMA tenant")
     rig.cleanup.callback(query, "DROP SCHEMA tenant CASCADE")
@@ -327,7 +341,8 @@ def in_typescript_reads_use_a_replaced_transaction(app, customer):
     same(tenant.call("check", customer.name, ann["id"], lock=False)["id"], ann["id"])
 
 
-def in_typescript_a_failed_lookup_keeps_other_writes_on_sqlite(_, customer):
+@only_in("typescript")
+def test_in_typescript_a_failed_lookup_keeps_other_writes_on_sqlite(customer):
     answer = request("GET", f"{customer.root}/access?id={customer.assign('ann')}").json
     customer.assign("bob")
     scene = {"secret": rig.SECRET, "customer": customer.name, "claims": claims("ann"),
@@ -336,27 +351,27 @@ def in_typescript_a_failed_lookup_keeps_other_writes_on_sqlite(_, customer):
     subprocess.run(["node", rig.HERE / "shared_sqlite.mjs", library, json.dumps(scene)], check=True)
 
 
-def a_connection_without_a_transaction_is_refused(app, customer):
+def test_a_connection_without_a_transaction_is_refused(app, customer):
     customer.assign("ann")
     error = Connection(app).fails("admit", customer.name, claims("ann"))
     assert "transaction" in error.message, error
     same(query("SELECT id FROM accounts"), [])
 
 
-def in_typescript_a_pool_is_no_transaction(app, customer):
+@only_in("typescript")
+def test_in_typescript_a_pool_is_no_transaction(app, customer):
     customer.assign("ann")
     error = app.fails("admit", customer.name, claims("ann"), connection="pool")
     assert "transaction" in error.message, error
     same(query("SELECT id FROM accounts"), [])
 
 
-def in_typescript_a_vendors_own_adapter_works(*_):
+@only_in("typescript")
+def test_in_typescript_a_vendors_own_adapter_works():
     query("DROP TABLE rollcall_accounts, rollcall_customers")
     _join_and_leave(Application("own"))
 
 
-def in_python_the_raw_connection_of_sqlalchemy_works(*_):
+@only_in("python")
+def test_in_python_the_raw_connection_of_sqlalchemy_works():
     _join_and_leave(Application("sqlalchemy"))
-
-
-run(globals())
