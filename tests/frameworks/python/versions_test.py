@@ -1,22 +1,17 @@
-#!/usr/bin/python3 -B
 """Runs the cases of SQLAlchemy that need more than the packages of `make test`."""
-import os
-import subprocess
-import sys
+import pytest
 
-from places import CONDA_PYTHON, DEBIAN_PYTHON, ROOT
+from places import CONDA_PYTHON, DEBIAN_PYTHON
 
-CASES = ROOT / "tests/clients/sqlalchemy_test.py"
-FAILURES = ROOT / "tests/clients/drivers_test.py"
-RUNS = [
-    (DEBIAN_PYTHON, CASES, {"SQLALCHEMY": "async"}),
-    (CONDA_PYTHON, CASES, {"SQLALCHEMY": "sync"}),
-    (CONDA_PYTHON, CASES, {"SQLALCHEMY": "async"}),
-    (CONDA_PYTHON, FAILURES, {"DRIVERS": "sqlalchemy asyncpg"}),
-]
-# With this variable, pytest uses the cluster of tests/frameworks/run, and skips nothing.
-INHERITING = os.environ | {"ROLLCALL_TEST_INHERITS": "yes"}
 
-statuses = [subprocess.call([python, "-B", "-m", "pytest", "-q", file], env=INHERITING | variables)
-            for python, file, variables in RUNS]
-sys.exit(any(statuses))
+def test_debians_sqlalchemy_with_asyncio(run_with) -> None:
+    run_with(DEBIAN_PYTHON, "sqlalchemy_test.py", SQLALCHEMY="async")
+
+
+@pytest.mark.parametrize("mode", ["sync", "async"])
+def test_sqlalchemy_2(run_with, mode: str) -> None:
+    run_with(CONDA_PYTHON, "sqlalchemy_test.py", SQLALCHEMY=mode)
+
+
+def test_sqlalchemy_2_survives_failures(run_with) -> None:
+    run_with(CONDA_PYTHON, "drivers_test.py", DRIVERS="sqlalchemy asyncpg")
