@@ -1,6 +1,5 @@
 """Two callers make each call at once, as the processes of an application do at their start."""
 import json
-import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -9,12 +8,11 @@ from subprocess import PIPE, Popen
 
 import pytest
 
+from rollcall_client import ApiError, Rollcall
 from scim import FRONT, request, same
 from vendor import access, ask, bearer, configure
 
 HERE = Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "app/clients/python"))
-from rollcall_client import ApiError, Rollcall  # noqa: E402
 
 pytestmark = pytest.mark.group("clients/{language}_declares_roles")
 

@@ -4,7 +4,6 @@ import hmac
 import json
 import sqlite3
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -14,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
+import rollcall_client as library
+
 HERE = Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "app/clients/python"))
-import rollcall_client as library  # noqa: E402
 
 pytestmark = pytest.mark.group("clients/admit_nobody_without_an_answer")
 

@@ -22,15 +22,14 @@ from unittest.mock import patch
 import pytest
 from pytest import raises
 
+import rollcall_client as library
 from harness import STACK, issue
+from rollcall_client.http.api import Api
+from rollcall_client.http.webhook import verify
 from scim import same
 from scripted import Scripted, hang_up, reply, reply_and_time_out, trickle, tunnel
 
 DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
-sys.path.append(str(DEPLOY / "clients/python"))
-import rollcall_client as library  # noqa: E402
-from rollcall_client.http.api import Api  # noqa: E402
-from rollcall_client.http.webhook import verify  # noqa: E402
 
 pytestmark = [pytest.mark.group("clients/python_copes_with_the_network"),
               pytest.mark.cluster(nodes=0)]
