@@ -6,7 +6,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Iterator
 
-from scim import FRONT, wait_until
+from scim import FRONT
+from waiting import wait_until
 
 PROXY = FRONT + 50
 FOLDER = Path(os.environ["D"], "proxy")

@@ -1,6 +1,6 @@
 """Runs deploy/container/entry without an engine, in a root where only the volumes are writable.
 
-A test that uses this declares `nodes=0 needs=namespaces`.
+A test that uses this has the marks `cluster(nodes=0)` and `needs("namespaces")`.
 """
 import os
 import subprocess
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Iterator
 
 from harness import STACK, shell
-from scim import wait_until
+from waiting import wait_until
 
 TOP = STACK / "top"
 LOG = STACK / "entry.log"
@@ -23,10 +23,15 @@ BASE = {
 }
 Variables = dict[str, str]
 
+# This key for backups is no secret: each of its bytes is 0x42. KEY is the output of age-keygen.
+RECIPIENT = "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj"
+SECRET = "AGE-SECRET-KEY-1" + "GFPYYSJZ" * 6 + "GFPQ4EGAEX"
+KEY = f"# created: 2026-01-01T00:00:00Z\n# public key: {RECIPIENT}\n{SECRET}\n"
+
 
 def make_root() -> None:
     """The volumes /data, /backups and /far belong to root, and are folders of the test."""
-    shell("ip link set lo up && mkdir top && mount -t tmpfs top top")
+    shell("ip link set lo up && mkdir -p top && mount -t tmpfs top top")
     shared = {name: f"/{name}" for name in ("bin", "dev", "etc", "lib", "lib64", "proc", "usr")}
     shared |= {"source/deploy": "$ROOT/deploy", "source/app": "$ROOT/app",
                "programs": "$ROLLCALL_BIN"}
@@ -34,7 +39,7 @@ def make_root() -> None:
         if Path(os.path.expandvars(source)).exists():
             shell(f'umask 022 && mkdir -p top/{name} && mount --bind -o ro "{source}" top/{name}')
     for volume in "data", "backups", "far":
-        shell(f"mkdir -m 755 {volume} top/{volume} && mount --bind {volume} top/{volume}")
+        shell(f"mkdir -p -m 755 {volume} top/{volume} && mount --bind {volume} top/{volume}")
     (TOP / "passwd").write_text(f"root:x:0:0::/:\nrollcall:x:{USER}:{USER}::/data:\n")
     shell("chmod 644 top/passwd && mount --bind top/passwd top/etc/passwd")
     shell('install -m 644 "$ROOT/nginx.conf" top/source')

@@ -2,12 +2,14 @@
 deploy/node stands in for systemd."""
 import os
 import re
-import socket
 from pathlib import Path
 
 from harness import shell
+from scim import FRONT
 
 HOSTS = 1, 2, 3, 4
+HTTP = {host: FRONT + 60 + host for host in HOSTS}
+RAFT = {host: FRONT + 70 + host for host in HOSTS}
 STOP = "systemctl stop rollcall.target 'rollcall*'"
 TOOLS = r"""
 set -e
@@ -43,18 +45,6 @@ systemctl() (
     esac
 )
 """
-reserved = []
-
-
-def reserve_port():
-    """A bound socket that does not listen keeps others away, and lets a server bind."""
-    reserved.append(holder := socket.socket())
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    holder.bind(("127.0.0.1", 0))
-    return holder.getsockname()[1]
-
-
-HTTP, RAFT = ({host: reserve_port() for host in HOSTS} for _ in range(2))
 
 
 def typed(host, commands, code=0):

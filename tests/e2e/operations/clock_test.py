@@ -1,13 +1,19 @@
-#!/usr/bin/python3 -B
-# test: clock/that_was_ahead_shows_no_last_request_in_the_future
 """The cluster runs two years ahead, and then with the right clock again."""
 import os
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
+import pytest
+
 from harness import STACK, down, up
-from scim import Directory, request, run, wait_until
+from scim import Directory, request
 from shifted import shift_programs
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("clock/that_was_ahead_shows_no_last_request_in_the_future"),
+    pytest.mark.usefixtures("cluster"),
+]
 
 
 def _are_ahead(d: Directory) -> set[bool]:
@@ -18,7 +24,7 @@ def _are_ahead(d: Directory) -> set[bool]:
     return {datetime.fromisoformat(time) > datetime.now(timezone.utc) for time in times}
 
 
-def times_return_with_the_clock(d: Directory) -> None:
+def test_times_return_with_the_clock(d: Directory) -> None:
     programs = shift_programs(Path(os.environ["ROLLCALL_BIN"]), STACK, timedelta(days=730))
     down()
     up(f"ROLLCALL_BIN={programs}")
@@ -28,6 +34,3 @@ def times_return_with_the_clock(d: Directory) -> None:
     down()
     up()
     assert _are_ahead(d) == {False}
-
-
-run(globals())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: people/are_imported_moved_and_released_by_rollcallctl
 """rollcallctl with directories that match by key: settings, import, load and a new provider."""
 import os
 import pty
@@ -7,14 +5,22 @@ import re
 import subprocess
 from pathlib import Path
 
-from scim import Directory, refs, run, same
+import pytest
+
+from scim import Directory, refs, same
 from vendor import account, ask, bearer, configure, entry, map_group, now, shown, told, unclaimed
 from webhooks import name_of
 
 ANN, BOB = "ann@x.example", "bob@x.example"
 SETTINGS = "match", "leavers_lose_groups", "live"
 CTL = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", "--socket", os.environ["N"] + "/raft.sock"]
-os.chdir(os.environ["D"])
+
+pytestmark = pytest.mark.group("people/are_imported_moved_and_released_by_rollcallctl")
+
+
+@pytest.fixture(autouse=True)
+def in_cluster(cluster: Path) -> None:
+    os.chdir(cluster)
 
 
 def _ctl(words, code=0, stdin=subprocess.DEVNULL):
@@ -31,7 +37,7 @@ def _import(d, text, code=0, options=""):
     return said + "".join(file.read_text() for file in Path().glob(name_of(d) + ".csv.refused"))
 
 
-def settings_are_given_and_listed(_):
+def test_settings_are_given_and_listed():
     def listed():
         return re.search(r"directory=acme .*quota_bytes=\d+ ?(.*)", _ctl("directory list"))[1]
 
@@ -53,7 +59,7 @@ def settings_are_given_and_listed(_):
         assert "directory thaw" in _ctl(f"directory {verb} acme", 1)
 
 
-def a_terminal_is_asked_first(d):
+def test_a_terminal_is_asked_first(d):
     configure(d, match="externalId", live=False)
     ann, bob = account(d, ANN), d.user(BOB, externalId="b")
     keyboard, terminal = pty.openpty()
@@ -66,7 +72,7 @@ def a_terminal_is_asked_first(d):
     assert "call `disconnect`" in _ctl(f"directory remove {name_of(d)}", 1, terminal)
 
 
-def a_provider_claims_what_was_imported(d):
+def test_a_provider_claims_what_was_imported(d):
     configure(d, match="externalId")
     _import(d, f"username,email,groups\nann,{ANN},Admins\nbob,{BOB},Admins\n")
     map_group(d, "g1", "admin")
@@ -76,7 +82,7 @@ def a_provider_claims_what_was_imported(d):
     same([entry(d, email=ANN), entry(d, email=BOB)], [[ann, True, ["admin"]], [bob, True, []]])
 
 
-def import_explains_a_repeated_key(d):
+def test_import_explains_a_repeated_key(d):
     text = f"email,externalId\n{ANN},a\n{BOB},b\ncy@x.example,c\ndee@x.example,c\ne@x.example,C\n"
     ann, bob = d.user("ann", externalId="a"), d.user("bob", externalId="b", active=False)
     _import(d, text, 0, "--dry-run")
@@ -88,7 +94,7 @@ def import_explains_a_repeated_key(d):
     same(shown(d, "users", "active_users"), [4, 3])
 
 
-def import_renames_no_leaver(d):
+def test_import_renames_no_leaver(d):
     configure(d, match="externalId")
     for name in "ann", "bob":
         d.user(name, externalId=name, active=False)
@@ -97,7 +103,7 @@ def import_renames_no_leaver(d):
         same(re.findall("userName: (.*?) has it", said), ["user 1", "user 2"])
 
 
-def a_load_keeps_the_settings_and_a_rehearsal(_):
+def test_a_load_keeps_the_settings_and_a_rehearsal():
     def reload():
         for words in ("backup moved.backup --directory moved", "directory remove moved",
                       "directory load moved moved.backup"):
@@ -118,7 +124,7 @@ def a_load_keeps_the_settings_and_a_rehearsal(_):
         same(entry(d, id=ann), [ann, True, ["admin"]])
 
 
-def checks_sign_ins_survives_a_load_and_decides_whether_going_live_warns(_):
+def test_checks_sign_ins_survives_a_load_and_decides_whether_going_live_warns():
     for name, checks in ("checked", True), ("unchecked", False):
         d = Directory(name, match="externalId", live=False, checks_sign_ins=checks)
         _ctl(f"backup {name}.backup --directory {name}")
@@ -129,7 +135,7 @@ def checks_sign_ins_survives_a_load_and_decides_whether_going_live_warns(_):
         same("no sign-in" in _ctl(f"directory go-live {name}"), checks)
 
 
-def a_load_names_the_roles_that_a_rehearsal_needs(_):
+def test_a_load_names_the_roles_that_a_rehearsal_needs():
     d = Directory("prepared", live=False)
     map_group(d, d.group(), "rare")
     _ctl("backup prepared.backup")
@@ -138,7 +144,7 @@ def a_load_names_the_roles_that_a_rehearsal_needs(_):
     assert "load_lacks_role role=rare" in _ctl("directory load prepared prepared.backup", 1)
 
 
-def a_new_provider_claims_the_released(d):
+def test_a_new_provider_claims_the_released(d):
     configure(d, match="externalId")
     ann, bob = d.user(ANN, externalId="1"), d.user(BOB, externalId="2", active=False)
     admins = map_group(d, d.group(ann, bob, name="Admins", externalId="g"), "admin")
@@ -159,7 +165,7 @@ def a_new_provider_claims_the_released(d):
     same(entry(d, externalId="2"), [ann, True, ["admin"]])
 
 
-def marks_and_waiting_mappings_are_loaded_and_a_release_confirms_nobody(_):
+def test_marks_and_waiting_mappings_are_loaded_and_a_release_confirms_nobody():
     d = Directory("marked", match="externalId")
     d.group(name="Old")
     assert "source_connected" not in _ctl("directory release-keys marked")
@@ -180,7 +186,7 @@ def marks_and_waiting_mappings_are_loaded_and_a_release_confirms_nobody(_):
     same(len(ask(200, "GET", d.root + "/users?confirmed=false")), 1)
 
 
-def an_interrupted_release_is_repeated(d):
+def test_an_interrupted_release_is_repeated(d):
     _import(d, "email,externalId\n" + "".join(f"{n}{ANN},k{n}\n" for n in range(5000)))
     release = f"directory release-keys {name_of(d)}"
     with subprocess.Popen(CTL + release.split(), stdin=subprocess.DEVNULL) as first:
@@ -191,7 +197,7 @@ def an_interrupted_release_is_repeated(d):
     same(shown(d, "unclaimed_users", "live"), [5000, False])
 
 
-def a_release_names_the_tokens_that_can_write_or_revokes_them(d):
+def test_a_release_names_the_tokens_that_can_write_or_revokes_them(d):
     other, release = Directory("bystander"), f"directory release-keys {name_of(d)}"
     reader = bearer(d, "read")
     same(re.findall(r"token_kept id=\d+ name=(\S+)", _ctl(release)), ["idp"])
@@ -201,6 +207,3 @@ def a_release_names_the_tokens_that_can_write_or_revokes_them(d):
     d.send(401, "POST", "/Users", {"userName": ANN, "externalId": "1"})
     ask(200, "GET", d.root + "/users", None, reader)
     other.user()
-
-
-run(globals())

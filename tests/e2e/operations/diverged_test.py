@@ -1,26 +1,28 @@
-#!/usr/bin/python3 -B
-# test: diverged/the_guide_keeps_every_write_if_no_node_serves nodes=0 none_serves
-#   ROLLCALL_WORKERS=1 ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk
-# test: diverged/the_guide_keeps_every_write_if_all_nodes_serve nodes=0 all_serve
-#   ROLLCALL_WORKERS=1 ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk
 """Gives a cluster two histories, and types "Nodes that differ" in docs/operate/repair.md.
 
 Nodes 1 and 3 take writes while node 2 is down. Then node 1 pauses, and node 3 returns from an old
 copy. It has forgotten its vote, so it uses the same term again with node 2, for other writes."""
 import json
 import os
-import sys
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
 
 from harness import STACK, draw_token, shell
 from hosts import HTTP, STOP, block, typed
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 from web import CLOSE, send
 
 ALL = 1, 2, 3
 START = "systemctl enable --now rollcall.target"
 ATTEMPTS = 10
 headers = dict(CLOSE)
+
+pytestmark = pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1, ROLLCALL_DOCTOR_INTERVAL_MS=100,
+                                 ROLLCALL_DOCTOR_IGNORE="disk")
 
 
 class OtherElection(Exception):
@@ -115,6 +117,9 @@ def all_serve():
     same([wait_until(lambda: users(host))[3] for host in ALL], ["Ann", "Zoe", "Zoe"])
 
 
+WAYS = {"no_node_serves": none_serves, "all_nodes_serve": all_serve}
+
+
 def break_cluster(way):
     for _ in range(ATTEMPTS):
         try:
@@ -187,13 +192,18 @@ def expect_every_write():
         wait_until(lambda: ask(host, "GET", "/doctor").status == 200)
 
 
-try:
+@pytest.fixture(autouse=True)
+def stop_hosts(own_cluster: Path) -> Iterator[None]:
+    yield
+    on(ALL, f"{STOP} || true")
+    shell('[ ! -d trial ] || "$ROOT"/deploy/local down --dir trial')
+
+
+@pytest.mark.group("diverged/the_guide_keeps_every_write_if_{state}")
+@pytest.mark.parametrize("state", WAYS)
+def test_the_guide_keeps_every_write(state: str) -> None:
     found()
-    break_cluster(globals()[sys.argv[1]])
+    break_cluster(WAYS[state])
     expect_a_report()
     follow_the_guide()
     expect_every_write()
-    print("passed")
-finally:
-    on(ALL, f"{STOP} || true")
-    shell('[ ! -d trial ] || "$ROOT"/deploy/local down --dir trial')

@@ -1,16 +1,3 @@
-#!/usr/bin/python3 -B
-# test: doctor/follows_backups nodes=0 backups
-# test: doctor/follows_findings_of_copies_and_the_restore_key nodes=0 findings
-# test: doctor/follows_the_parts_of_a_host nodes=0 parts
-# test: doctor/follows_webhooks nodes=0 webhooks
-# test: doctor/follows_a_restore nodes=0 restore
-# test: doctor/follows_the_disk nodes=0 needs=mounts disk
-# test: doctor/follows_certificates_and_settings nodes=0 certificate settings https
-# test: doctor/follows_members_and_their_logs nodes=3 members
-#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk
-# test: doctor/stays_green_in_a_rolling_restart nodes=3 rolling_restart
-#   ROLLCALL_DOCTOR_INTERVAL_MS=5000 ROLLCALL_DOCTOR_IGNORE=disk
-# test: doctor/works_beside_0_7_0 nodes=0 needs=0.7.0 released
 """Causes each problem, does what its remedy says, and sees it end.
 
 `up` starts the parts that are missing, and so stands for systemctl.
@@ -18,15 +5,17 @@
 import json
 import os
 import subprocess
-import sys
 import time
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from harness import STACK, down, kill, shell, up
-from scim import FRONT, wait_until
+from scim import FRONT
 from shifted import shift_programs
+from waiting import wait_until
 from web import CLOSE, Answer, send
 from webhooks import Endpoint, Receiver, head, request
 
@@ -34,6 +23,17 @@ CTL = os.environ["ROLLCALL_BIN"] + "/rollcallctl"
 NODE = STACK / "node-1"
 CONF = STACK / "etc/rollcall.conf"
 BACKUP = 'ROLLCALL_DIR=$N/wal ROLLCALL_SOCKET=$N/raft.sock "$ROOT"/deploy/backup'
+
+pytestmark = pytest.mark.cluster(nodes=0)
+
+
+@pytest.fixture(autouse=True)
+def default_settings(own_cluster: Path) -> None:
+    # The disk of the machine that runs the tests may be nearly full.
+    os.environ.setdefault("ROLLCALL_DOCTOR_IGNORE", "disk,backups_off")
+    os.environ.setdefault("ROLLCALL_DOCTOR_INTERVAL_MS", "100")
+    (STACK / "etc").mkdir(exist_ok=True)
+    CONF.write_text("ROLLCALL_OPEN_ACCESS=yes\n")
 
 
 def get(path: str, node: int = 1) -> Answer:
@@ -74,7 +74,8 @@ def recovers() -> None:
                and get("/doctor").status == 200 and get("/cluster").json["problems"] == [])
 
 
-def backups() -> None:
+@pytest.mark.group("doctor/follows_backups")
+def test_backups() -> None:
     os.environ["ROLLCALL_DOCTOR_IGNORE"] = "disk"
     up()
     all_report("backups_off", "only host", "ROLLCALL_BACKUP_DIR")
@@ -104,7 +105,8 @@ def backups() -> None:
     recovers()
 
 
-def findings() -> None:
+@pytest.mark.group("doctor/follows_findings_of_copies_and_the_restore_key")
+def test_findings() -> None:
     os.environ["ROLLCALL_BACKUP_DIR"] = str(STACK / "backups")
     up("DEPLOY_RESTORE_KEY_IS_SET=yes")
     all_report("restore_key", "still set", "Remove ROLLCALL_RESTORE_KEY")
@@ -118,7 +120,8 @@ def findings() -> None:
     recovers()
 
 
-def parts() -> None:
+@pytest.mark.group("doctor/follows_the_parts_of_a_host")
+def test_parts() -> None:
     up()
     recovers()
     kill("redis", "KILL")
@@ -151,7 +154,8 @@ def parts() -> None:
     recovers()
 
 
-def webhooks() -> None:
+@pytest.mark.group("doctor/follows_webhooks")
+def test_webhooks() -> None:
     up()
     receiver = Receiver(lambda _: head(500))
     Endpoint(receiver.url, None)
@@ -163,7 +167,8 @@ def webhooks() -> None:
     recovers()
 
 
-def restore() -> None:
+@pytest.mark.group("doctor/follows_a_restore")
+def test_restore() -> None:
     up()
     endpoint = Endpoint(Receiver().url, None)
     former_id = get("/cluster").json["cluster_id"]
@@ -178,7 +183,9 @@ def restore() -> None:
     recovers()
 
 
-def disk() -> None:
+@pytest.mark.group("doctor/follows_the_disk")
+@pytest.mark.needs("mounts")
+def test_disk() -> None:
     shell("mkdir -m 700 $N $N/wal && mount -t tmpfs -o size=128m,mode=700 tmpfs $N/wal")
     up("ROLLCALL_DOCTOR_IGNORE=backups_off")
     recovers()
@@ -232,13 +239,22 @@ def https() -> None:
     assert "https_certificate" in checks("ok")
 
 
+@pytest.mark.group("doctor/follows_certificates_and_settings")
+def test_follows_certificates_and_settings() -> None:
+    certificate()
+    settings()
+    https()
+
+
 def start_node(node: int) -> None:
     """Does not wait for a leader."""
     shell(f'"$ROOT"/deploy/node up --id {node} --dir $D/node-{node} '
           f"--http 127.0.0.1:{FRONT + node}")
 
 
-def members() -> None:
+@pytest.mark.group("doctor/follows_members_and_their_logs")
+@pytest.mark.cluster(nodes=3, ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk")
+def test_members() -> None:
     request("POST", "/users", {"name": "Rotting"}, 201)
     request("POST", "/users", {"name": "Sound"}, 201)
     assert len(get("/users").json) == 2
@@ -259,7 +275,9 @@ def members() -> None:
     recovers()
 
 
-def rolling_restart() -> None:
+@pytest.mark.group("doctor/stays_green_in_a_rolling_restart")
+@pytest.mark.cluster(nodes=3, ROLLCALL_DOCTOR_INTERVAL_MS=5000, ROLLCALL_DOCTOR_IGNORE="disk")
+def test_rolling_restart() -> None:
     def problems_so_far() -> int:
         return shell("cat node-*/log/raft.log").count("problem_began")
 
@@ -284,7 +302,9 @@ def rolling_restart() -> None:
     recovers()
 
 
-def released() -> None:
+@pytest.mark.group("doctor/works_beside_0_7_0")
+@pytest.mark.needs("0.7.0")
+def test_released() -> None:
     programs = Path(os.environ["ROOT"], "build/upgrade/0.7.0/build/debug")
     shell('mkdir mixed && ln -s "$ROLLCALL_BIN"/rollcall{ctl,-app,-sender} mixed')
     (STACK / "mixed/rollcall-node").symlink_to(programs / "rollcall-node")
@@ -301,13 +321,3 @@ def released() -> None:
     assert get("/doctor").status == 404
     wait_until(lambda: "leader" in checks("ok"))
     assert "ready=1" in shell(f"'{programs}'/rollcallctl status --socket $N/raft.sock")
-
-
-# The disk of the machine that runs the tests may be nearly full.
-os.environ.setdefault("ROLLCALL_DOCTOR_IGNORE", "disk,backups_off")
-os.environ.setdefault("ROLLCALL_DOCTOR_INTERVAL_MS", "100")
-(STACK / "etc").mkdir()
-CONF.write_text("ROLLCALL_OPEN_ACCESS=yes\n")
-for name in sys.argv[1:]:
-    globals()[name]()
-print("passed")

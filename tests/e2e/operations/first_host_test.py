@@ -1,13 +1,14 @@
-#!/usr/bin/python3 -B
-# test: first_host/gets_tokens_grows_and_renews_by_the_guides nodes=0 ROLLCALL_WORKERS=1
 """The life of an installed host that began alone, on loopback and without tokens."""
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 from harness import STACK, shell
 from hosts import HTTP, STOP, block, typed
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 from web import connections, send
 
 START = "systemctl enable --now rollcall.target"
@@ -87,16 +88,19 @@ def gets_no_file_that_founds_a_cluster_on_its_empty_disk():
                 rollcallctl setup host 1 10.0.0.1 && rollcallctl setup --join rollcall-host-1""")
 
 
-shell("mkdir asked {etc,node}-{1,4}")
-try:
-    only_a_first_interactive_setup_makes_a_token()
-    starts_without_tokens_and_says_so()
-    stops_reading_its_log()
-    the_guide_switches_tokens_on()
-    gets_a_standby_that_lacks_the_copy_script()
-    renews_its_own_certificate()
-    gets_no_file_that_founds_a_cluster_on_its_empty_disk()
-    print("passed")
-finally:
-    for host in 1, 4:
-        typed(host, f"{STOP} || true")
+@pytest.mark.group("first_host/gets_tokens_grows_and_renews_by_the_guides")
+@pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
+@pytest.mark.usefixtures("own_cluster")
+def test_gets_tokens_grows_and_renews_by_the_guides() -> None:
+    shell("mkdir asked {etc,node}-{1,4}")
+    try:
+        only_a_first_interactive_setup_makes_a_token()
+        starts_without_tokens_and_says_so()
+        stops_reading_its_log()
+        the_guide_switches_tokens_on()
+        gets_a_standby_that_lacks_the_copy_script()
+        renews_its_own_certificate()
+        gets_no_file_that_founds_a_cluster_on_its_empty_disk()
+    finally:
+        for host in 1, 4:
+            typed(host, f"{STOP} || true")

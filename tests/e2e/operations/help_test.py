@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: help/describes_every_command_and_option nodes=0
 """Compares rollcallctl's help with its parser, its manual page and its Bash completion."""
 import os
 import re
@@ -7,12 +5,16 @@ import shlex
 import subprocess
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(os.environ["ROOT"])
 PROGRAMS = os.environ["ROLLCALL_BIN"]
 ABSENT = os.environ["D"] + "/absent"
 ENV = os.environ | {"PATH": f"{PROGRAMS}:{os.environ['PATH']}", "ROLLCALL_SOCKET": ABSENT}
 OPTIONS = dict(re.findall(r'\] =\s+{"([a-z-]+)", (?:NULL|"(.*?)")',
                           (ROOT / "app/ctl/arguments.c").read_text()))
+
+pytestmark = pytest.mark.group("help/describes_every_command_and_option")
 
 
 def run(*words: str, code: int = 0, text: str = "") -> str:
@@ -47,7 +49,7 @@ def check_parser(name: str, example: list[str], described: set[str]) -> None:
         assert f"--{refused} is not an option of this command" in error, (name, option, error)
 
 
-def check_command(page: str, manual: str) -> set[str]:
+def check_command(page: str, manual: str, overview: str) -> set[str]:
     name = re.findall(r"usage: rollcallctl((?: [a-z][a-z-]*)+)", page)[0].strip()
     words = name.split()
     text, example = page.split("\nExample:\nrollcallctl ")
@@ -65,15 +67,20 @@ def check_command(page: str, manual: str) -> set[str]:
     return described
 
 
-overview = ctl("--help")
-assert len(overview.splitlines()) <= 30 and max(map(len, overview.splitlines())) <= 80
-assert "nonsense is not a command" in ctl("nonsense", "--help", code=2)
-assert "member needs one of: list" in ctl("member", "nonsense", "--help", code=2)
+def test_the_overview_is_short_and_a_wrong_command_is_named() -> None:
+    overview = ctl("--help")
+    assert len(overview.splitlines()) <= 30 and max(map(len, overview.splitlines())) <= 80
+    assert "nonsense is not a command" in ctl("nonsense", "--help", code=2)
+    assert "member needs one of: list" in ctl("member", "nonsense", "--help", code=2)
 
-everything = ctl("--help", "all")
-pages = re.split(r"^(?=usage: )", everything, flags=re.M)[2:]
-roff = run(str(ROOT / "deploy/manual"), "-v", "section=1", text=everything)
-sections = roff.replace(r"\-", "-").replace(r"\(dq", '"').split("\n.SS ")[1:]
-assert len(pages) == len(sections) == (ROOT / "app/ctl/commands.c").read_text().count(".words =")
-assert set().union(*map(check_command, pages, sections)) == set(OPTIONS)
-print("passed")
+
+def test_describes_every_command_and_option() -> None:
+    everything = ctl("--help", "all")
+    pages = re.split(r"^(?=usage: )", everything, flags=re.M)[2:]
+    roff = run(str(ROOT / "deploy/manual"), "-v", "section=1", text=everything)
+    sections = roff.replace(r"\-", "-").replace(r"\(dq", '"').split("\n.SS ")[1:]
+    commands = (ROOT / "app/ctl/commands.c").read_text().count(".words =")
+    assert len(pages) == len(sections) == commands
+    overview = ctl("--help")
+    described = [check_command(page, section, overview) for page, section in zip(pages, sections)]
+    assert set().union(*described) == set(OPTIONS)

@@ -1,45 +1,21 @@
-#!/usr/bin/python3 -B
-# test: import/marks_of_spreadsheets_are_read_and_written
 """Import reads what spreadsheets write, and FILE.refused is safe to open in one."""
 import csv
 import itertools
 import json
-import os
-import subprocess
-from pathlib import Path
-from typing import Any
-from urllib.request import Request, urlopen
 
-FOLDER = Path(os.environ["D"])
-CTL = Path(os.environ["ROLLCALL_BIN"]) / "rollcallctl"
+import pytest
+
+from importing import ctl, file_of, users_of
+
 SEPARATORS = ",;\t"
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 FORMULAS = ["=1+1", "+1", "a;=1+1;b", "a,=1+1,b", "a\t=1+1\tb", "a\n=1+1", "a\r@A1", "a; -1",
             'a";"=1+1";b', 'a","=1+1",b', "a;'=1", "a;'=1,=2", "=1;=2", ";=1", "a;＝1", '"=1']
-numbers = itertools.count()
 
-
-def ctl(code: int, *words: object) -> subprocess.CompletedProcess[str]:
-    done = subprocess.run([CTL, *map(str, words), "--socket", os.environ["N"] + "/raft.sock"],
-                          capture_output=True, text=True)
-    assert done.returncode == code, done
-    return done
-
-
-def file_of(text: str) -> Path:
-    file = FOLDER / f"file-{next(numbers)}"
-    file.write_bytes(text.encode())
-    return file
-
-
-def users_of(text: str, *options: str) -> list[dict[str, Any]]:
-    file = file_of(text)
-    urlopen(Request(f"http://127.0.0.1:{os.environ['P']}/directories",
-                    json.dumps({"name": file.name}).encode(),
-                    {"Content-Type": "application/json"})).close()
-    ctl(0, "import", file, "--directory", file.name, *options)
-    exported = ctl(0, "export", "-", "--scim", "--directory", file.name).stdout
-    return [json.loads(line) for line in exported.splitlines()]
+pytestmark = [
+    pytest.mark.group("import/marks_of_spreadsheets_are_read_and_written"),
+    pytest.mark.usefixtures("cluster"),
+]
 
 
 def refuse(text: str, *options: str) -> str:
@@ -59,7 +35,7 @@ def check_round_trip(text: str, names: list[str], *options: str) -> None:
     assert found == names, (found, corrected)
 
 
-def refused_rows_come_back() -> None:
+def test_refused_rows_come_back() -> None:
     for separator, options in itertools.product(SEPARATORS, ([], ["--exact"])):
         names = FORMULAS + (["'=1", " =1", '="1"', "'007"] if options else [])
         text = f'name{separator}@post{separator}"a,=1;=2"\n'
@@ -77,7 +53,7 @@ def refused_rows_come_back() -> None:
     assert users_of(released, "--exact")[0]["displayName"] == "'=1;'=2"
 
 
-def text_marks_are_removed() -> None:
+def test_text_marks_are_removed() -> None:
     for form in "'{}", '="{}"', '"=""{}"""', '"\'{}"', "’{}":
         cells = ",".join(map(form.format, ["00u417", "0042", "007", "010", "FALSE"]))
         user, = users_of(f'="Name",External ID,Employee ID,Login,Department,Active\n\'t H,{cells}')
@@ -90,17 +66,10 @@ def text_marks_are_removed() -> None:
         assert "damaged" in refuse(f"name,externalId\nAnn,{key}\n")
 
 
-def quoted_lines_are_named() -> None:
+def test_quoted_lines_are_named() -> None:
     for separator, name, end in itertools.product(SEPARATORS, ("Name", "Name [a]"), ("", ";;")):
         text = f'"{name}{separator}""Email"""{end}\n"Orla{separator}""o@x.org"""{end}\n'
         assert "each line is in quotes" in ctl(1, "import", file_of(text)).stderr
     refused = refuse('name,email\n"Name,""Email"""\n"Orla,""o@x.org"""\n')
     assert refused.count("whole line is in quotes") == 2, refused
     assert len(users_of('"Name, Email"\nname,email\n"Lee, Ann"\n')) == 1
-
-
-if __name__ == "__main__":
-    refused_rows_come_back()
-    text_marks_are_removed()
-    quoted_lines_are_named()
-    print("3 passed, 0 failed")

@@ -1,14 +1,18 @@
-#!/usr/bin/python3 -B
-# test: import/lists_of_names_and_values_are_columns
 """Import reads attributes that come as a list of names and values, as Amazon Cognito's do."""
 import json
 
-from harness import cases_of, passes, report
-from import_marks_test import users_of
+import pytest
+
+from importing import users_of
 
 ANN = {"email": "ann@x.org", "email_verified": "false", "given_name": "Ann", "family_name": "Lee",
        "custom:job": "Baker", "phone_number_verified": "false"}
 BOB = {"name": "Bob Ray", "sub": "7", "email": "bob@x.org"}
+
+pytestmark = [
+    pytest.mark.group("import/lists_of_names_and_values_are_columns"),
+    pytest.mark.usefixtures("cluster"),
+]
 
 
 def _pairs(values: dict[str, str]) -> list[dict[str, str]]:
@@ -21,7 +25,7 @@ def _read(file: object, *options: str) -> list[tuple[object, ...]]:
             for user in users_of(json.dumps(file), *options)]
 
 
-def entries_are_found_by_name() -> None:
+def test_entries_are_found_by_name() -> None:
     file = {"Users": [
         {"Username": "a", "Attributes": _pairs(ANN), "Enabled": True,
          "UserStatus": "EXTERNAL_PROVIDER"},
@@ -33,16 +37,13 @@ def entries_are_found_by_name() -> None:
         assert _read(file, "--columns", columns) == [("Ann Lee", "ann@x.org", True, "Baker"), bob]
 
 
-def a_status_in_the_list_disables() -> None:
+def test_a_status_in_the_list_disables() -> None:
     pairs = [{"key": key, "values": [value]} for key, value in (BOB | {"active": "no"}).items()]
     assert _read({"properties": [{"key": "x"}, *pairs]}) == [("Bob Ray", "bob@x.org", False, None)]
 
 
-def an_email_column_and_a_position_take_precedence() -> None:
+def test_an_email_column_and_a_position_take_precedence() -> None:
     row = {"name": "Cy", "Attributes": _pairs(BOB)}
     assert _read([row | {"email": "cy@x.org"}]) == [("Cy", "cy@x.org", True, None)]
     chosen = _read([row], "--columns", "email=Attributes.2.Value")
     assert chosen == [("Cy", "bob@x.org", True, None)]
-
-
-report([passes(case, tuple) for case in cases_of(globals())])

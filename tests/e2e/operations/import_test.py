@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: import/admits_no_leaver_and_reads_other_servers
 """Import of leavers, nested lists and empty names, and deploy/examples/from-polis with a mock."""
 import itertools
 import json
@@ -11,12 +9,19 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
-from scim import Directory, refs, request, run, same
+import pytest
+
+from scim import Directory, refs, request, same
 from webhooks import name_of
 
 CTL = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", "--socket", os.environ["N"] + "/raft.sock"]
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 NUMBERS = itertools.count()
+
+pytestmark = [
+    pytest.mark.group("import/admits_no_leaver_and_reads_other_servers"),
+    pytest.mark.usefixtures("cluster"),
+]
 
 
 def _import(d, text, code=0, options=()):
@@ -40,7 +45,7 @@ def _imported(text):
     return _users(d)
 
 
-def beside_a_choice_an_unclear_column_is_only_named(_):
+def test_beside_a_choice_an_unclear_column_is_only_named():
     for choice, column, cell in [
             ("active=", "Status", ",Gold"), ("active=Active", "Status", ",Gold"),
             ("active=Active", "activated_at", ","), ("blocked=", "locked", ",maybe"),
@@ -52,7 +57,7 @@ def beside_a_choice_an_unclear_column_is_only_named(_):
         same(_users(d), {"a": True, "b": False})
 
 
-def beside_a_choice_a_clear_value_still_disables(d):
+def test_beside_a_choice_a_clear_value_still_disables(d):
     text = "name,In,Status,State\na,1,Gold,Ohio\nb,1,Suspended,Utah\n"
     assert 'column="State"' not in _import(d, text, 0, ["--columns", "active=In"])
     _import(d, [{"name": "c", "In": 1, "2FA": "Disabled"}], 0, ["--columns", "active=In"])
@@ -60,14 +65,14 @@ def beside_a_choice_a_clear_value_still_disables(d):
     same(_users(d), {"a": True, "b": False, "c": True})
 
 
-def following_the_advice_activates_nobody(d):
+def test_following_the_advice_activates_nobody(d):
     text = "name,suspended,archived,end_date\na,true,false,\nb,false,false,2020-01-01\nc,no,no,\n"
     assert "`end_date`" in _import(d, text, 1)
     _import(d, text, 0, ["--columns", "blocked=end_date,blocked=archived"])
     same(_users(d), {"a": False, "b": False, "c": True})
 
 
-def a_column_that_disables_nobody_else_is_passed_over(_):
+def test_a_column_that_disables_nobody_else_is_passed_over():
     for text in ("name,Active,end_date\na,yes,\nb,no,2020-01-01\n",
                  "name,activated_at,state\na,2020-01-01,active\nb,,inactive\n",
                  [{"name": "a", "activatedAt": "2020-01-01", "active": True},
@@ -75,7 +80,7 @@ def a_column_that_disables_nobody_else_is_passed_over(_):
         same(_imported(text), {"a": True, "b": False})
 
 
-def a_kind_of_employment_disables_nobody(d):
+def test_a_kind_of_employment_disables_nobody(d):
     text = "name,Employment status\na,Full-time\nb,Contractor\n"
     same(_imported(text), {"a": True, "b": True})
     _import(d, text + "c,Former contractor\n", 1)
@@ -84,7 +89,7 @@ def a_kind_of_employment_disables_nobody(d):
     same(_users(d), {})
 
 
-def no_advice_or_ignored_column_hides_a_status(d):
+def test_no_advice_or_ignored_column_hides_a_status(d):
     assert "ignore=" not in _import(d, "name,status\na,Suspended\nb,On leave\n", 3)
     raw = json.dumps({"schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": "c",
                       "active": False}).replace('"', '""')
@@ -92,7 +97,7 @@ def no_advice_or_ignored_column_hides_a_status(d):
     same(_users(d), {"a": False, "c": False})
 
 
-def leavers_and_one_successor_share_an_email(d):
+def test_leavers_and_one_successor_share_an_email(d):
     header = "username,email,status\n"
     rows = "old,a@x.example,inactive", "older,A@x.example,inactive", "new,a@x.example,active"
     for order in itertools.permutations(rows):
@@ -104,7 +109,7 @@ def leavers_and_one_successor_share_an_email(d):
     _import(d, "username,email,externalId\nnext,b@x.example,2\n")
 
 
-def a_nested_list_is_read_or_named(d):
+def test_a_nested_list_is_read_or_named(d):
     a, b = ({"name": n, "email": n + "@x.example", "account": {"status": status}}
             for n, status in (("a", "OK"), ("b", "LOCKED")))
     for value in ({"_embedded": {"users": [a, b]}}, {"data": {"users": {"nodes": [a, b]}}},
@@ -115,13 +120,13 @@ def a_nested_list_is_read_or_named(d):
     assert "import_incomplete" in _import(d, [{"users": [a], "nextPageToken": "t"}])
 
 
-def an_empty_name_in_a_file_is_missing(_):
+def test_an_empty_name_in_a_file_is_missing():
     same(_imported([{"displayName": "", "mail": "a@x.org"}, {"displayName": " ", "login": "b"},
                     {"displayName": "", "userName": "c"}, {"id": 9, "name": "", "email": "d@x"}]),
          {"a@x.org": True, "b": True, "c": True, "": True})
 
 
-def an_empty_name_from_a_provider_is_missing(d):
+def test_an_empty_name_from_a_provider_is_missing(d):
     d.user("a", displayName="", name={"givenName": "Ann", "familyName": "Lee"})
     d.user("b", displayName=" ")
     same(list(_users(d)), ["Ann Lee", "b"])
@@ -169,7 +174,7 @@ def _sizes(d):
     return {group["displayName"]: len(group.get("members", [])) for group in groups}
 
 
-def a_directory_of_polis_arrives_whole(d):
+def test_a_directory_of_polis_arrives_whole(d):
     _import(d, _from_polis({"put": (["u0", "u2"], []), "deleted": ([], ["gone"]),
                             "patched": ([], [f"u{n}" for n in range(55)])})[1])
     same(_sizes(d), {"put": 2, "deleted": 0, "patched": 55})
@@ -179,7 +184,7 @@ def a_directory_of_polis_arrives_whole(d):
          {ENTERPRISE: {"department": "New", "division": "East", "manager": {"value": "3"}}})
 
 
-def lists_of_polis_that_disagree_are_reported(d):
+def test_lists_of_polis_that_disagree_are_reported(d):
     errors, text = _from_polis({"odd": (["u0", "u2"], ["u3"]), "even": (["u0"], ["u0", "gone"])}, 3)
     assert '"odd" disagree: kept ["name3"], left out ["name0","name2"]' in errors, errors
     assert "even" not in errors
@@ -187,10 +192,7 @@ def lists_of_polis_that_disagree_are_reported(d):
     same(_sizes(d), {"odd": 1, "even": 1})
 
 
-def a_failure_of_polis_leaves_no_file(_):
+def test_a_failure_of_polis_leaves_no_file():
     same(_from_polis({}, 1, key="wrong")[1], "")
     same(_from_polis({"lost": ([], None), "last": ([], [])}, 1)[1], "")
     same(_from_polis({}, 1, by_offset=False)[1], "")
-
-
-run(globals())

@@ -1,11 +1,4 @@
-#!/usr/bin/python3 -B
-# test: moving/brings_back_a_deleted_directory
-#   bring_back old_release refusals frozen expiries slow_clock
-# test: moving/survives_a_killed_leader_and_repeats_a_killed_load nodes=3 interruptions
-# test: moving/loses_no_write_of_a_provider_between_two_clusters nodes=3 clusters=2 move
-# test: moving/keeps_a_receiver_equal_through_reclaims_and_restores clusters=2 order
-# test: moving/a_bound_endpoint_drops_no_other_directory clusters=2 bound_endpoint
-"""Loading, freezing and moving one directory. The arguments name the functions to run."""
+"""Loading, freezing and moving one directory."""
 import gzip
 import http.client
 import itertools
@@ -20,7 +13,6 @@ import socketserver
 import sqlite3
 import struct
 import subprocess
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -28,18 +20,25 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from urllib.parse import urlencode
 
+import pytest
+
 import scim
 from clusters import FOLDER, NGINX, PATH, PROXY, proxy
-from scim import (FRONT, PATIENCE_S, Directory, events, patch_body, path_of, refs, request, same,
-                  wait_until, without_warnings)
-from web import connections
+from scim import FRONT, Directory, events, patch_body, path_of, refs, request, same
+from scim import without_warnings
+from waiting import wait_until
+from web import PATIENCE_S, connections
 from webhooks import reserve_port
 
 STACK, ROOT = Path(os.environ["D"]), Path(os.environ["ROOT"])
 SOCKET = f"{STACK}/node-1/raft.sock"
 ALL = "/directories/-/changes?view=scim"
-os.environ["PATH"] = os.environ["ROLLCALL_BIN"] + ":" + PATH
-os.chdir(STACK)
+
+
+@pytest.fixture(autouse=True)
+def in_own_cluster(own_cluster: Path) -> None:
+    os.chdir(own_cluster)
+    os.environ["PATH"] = os.environ["ROLLCALL_BIN"] + ":" + PATH
 
 
 def shell(command, code=0, at=SOCKET):
@@ -185,7 +184,8 @@ def bring_back():
     assert int(d.group(name="next")[1:]) > int(later[1][1:])
 
 
-def expiries():
+@pytest.mark.group("moving/brings_back_a_deleted_directory")
+def test_expiries():
     Directory("expiring")
     client = request("POST", "/tokens", {"name": "dated", "role": "write", "directory": "expiring",
                                          "expires": "2099-01-01T00:00:00Z"}).json
@@ -240,7 +240,15 @@ def refusals():
     same(contents("refused"), before)
 
 
-def frozen():
+@pytest.mark.group("moving/brings_back_a_deleted_directory")
+def test_brings_back_a_deleted_directory() -> None:
+    bring_back()
+    old_release()
+    refusals()
+
+
+@pytest.mark.group("moving/brings_back_a_deleted_directory")
+def test_frozen():
     d, other = Directory("frozen"), Directory("warm")
     admin = bearer(request("POST", "/tokens", {"name": "admin", "role": "admin"}).json["token"])
     for name, root in (("frozen", d.root), ("default", "")):
@@ -307,7 +315,9 @@ def load_until_halfway(name, node, interrupt):
     return loader.returncode
 
 
-def interruptions():
+@pytest.mark.group("moving/survives_a_killed_leader_and_repeats_a_killed_load")
+@pytest.mark.cluster(nodes=3)
+def test_interruptions():
     d = filled("acme", 5000)
     before = contents("acme")
     shell("rollcallctl backup acme --directory acme && rollcallctl directory remove acme")
@@ -357,7 +367,9 @@ class Provider:
             self.done[name] = user
 
 
-def move():
+@pytest.mark.group("moving/loses_no_write_of_a_provider_between_two_clusters")
+@pytest.mark.cluster(nodes=3, second=True)
+def test_move():
     second = int(os.environ["SECOND_PORT"])
     sockets = {"old cluster": SOCKET, "new cluster": os.environ["SECOND_DIR"] + "/node-1/raft.sock"}
     d = filled("acme", 20000)
@@ -430,7 +442,8 @@ def postdate(file):
     file.write_bytes(blocks)
 
 
-def slow_clock():
+@pytest.mark.group("moving/brings_back_a_deleted_directory")
+def test_slow_clock():
     Directory("early")
     shell("rollcallctl backup early --directory early && rollcallctl directory remove early")
     postdate(Path("early"))
@@ -485,7 +498,9 @@ class Cluster:
         same(self.ask("GET", self.endpoint)["paused_by"], "restore")
 
 
-def order():
+@pytest.mark.group("moving/keeps_a_receiver_equal_through_reclaims_and_restores")
+@pytest.mark.cluster(second=True)
+def test_order():
     def expect(names):
         same(sorted(email.split("@")[0] for (email,) in db.execute("SELECT email FROM users")),
              names.split())
@@ -537,7 +552,9 @@ def order():
             expect(names)
 
 
-def bound_endpoint():
+@pytest.mark.group("moving/a_bound_endpoint_drops_no_other_directory")
+@pytest.mark.cluster(second=True)
+def test_bound_endpoint():
     """After a restore, its sync.directories drops no other customer of the same receiver."""
     with ExitStack() as exits:
         cluster = Cluster(os.environ["SECOND_DIR"], int(os.environ["SECOND_PORT"]), exits)
@@ -550,8 +567,3 @@ def bound_endpoint():
             cluster.connect(exits, directory=name)
         same(sqlite3.connect("app.db").execute("SELECT email FROM users").fetchall(),
              [["ann@a.example"]])
-
-
-for argument in sys.argv[1:]:
-    globals()[argument]()
-    print("passed:", argument)

@@ -1,8 +1,13 @@
-#!/usr/bin/python3 -B
-# test: own_nginx/the_page_serves_users_and_loses_no_write nodes=0 needs=namespaces
-"""Runs own_nginx_test.sh in namespaces, whose mounts, ports and processes end with this script."""
+"""Runs own_nginx_test.sh in namespaces, whose mounts, ports and processes end with the test."""
 import subprocess
 from pathlib import Path
 
-subprocess.run(["bash", Path(__file__).with_suffix(".sh")], check=True)
-print("passed")
+import pytest
+
+
+@pytest.mark.group("own_nginx/the_page_serves_users_and_loses_no_write")
+@pytest.mark.needs("namespaces")
+@pytest.mark.cluster(nodes=0)
+@pytest.mark.usefixtures("own_cluster")
+def test_the_page_serves_users_and_loses_no_write() -> None:
+    subprocess.run(["bash", Path(__file__).with_suffix(".sh")], check=True)

@@ -1,16 +1,22 @@
-#!/usr/bin/python3 -B
-# test: passwords/reach_no_message nodes=0
 """A password in a setting is not repeated when the setting is refused or fails."""
 import os
 import subprocess
 from pathlib import Path
 
-from harness import STACK, cases_of, passes, report
+import pytest
+
+from harness import STACK
 
 BIN = Path(os.environ["ROLLCALL_BIN"])
 DEPLOY = Path(os.environ["ROOT"]) / "deploy"
 URLS = ["https://ann:hush@localhost:1", "https://ann:hush/@?hush@localhost:1",
         "https://ann:" + "hush" * 70 + "@localhost:1", "ann:hush@localhost:1"]
+
+pytestmark = [
+    pytest.mark.group("passwords/reach_no_message"),
+    pytest.mark.cluster(nodes=0),
+    pytest.mark.usefixtures("cluster"),
+]
 
 
 def _fails(*command: str | Path, text: str = "", **variables: str) -> str:
@@ -25,7 +31,7 @@ def _check(line: str) -> str:
                   text=line + "\n")
 
 
-def a_redis_url_is_refused_with_the_settings_to_use() -> None:
+def test_a_redis_url_is_refused_with_the_settings_to_use() -> None:
     for url in ("redis://:hush@localhost:1", "rediss://ann:" + "hush" * 40 + "@localhost:1/0",
                 "redis://localhost:1", "unix:///none?password=hush", ":hush/hush@localhost:1",
                 "localhost:1,password=hush/hush=,ssl=True", "hush@localhost:1"):
@@ -34,32 +40,29 @@ def a_redis_url_is_refused_with_the_settings_to_use() -> None:
             BIN / "rollcall-node", "--dir", STACK / "wal", "--socket", STACK / "s", "--redis", url)
 
 
-def other_settings_hide_it() -> None:
+def test_other_settings_hide_it() -> None:
     for name in ("PUBLIC_URL LOGO ORIGINS NAMES PROXIES WATCHERS FRONTS FRONT_OF HTTP RAFT JOIN "
                  "MEMBERS CLUSTER WEBHOOK_NETWORKS").split():
         for url in URLS:
             _check(f"ROLLCALL_{name}={url}")
 
 
-def unknown_options_hide_it() -> None:
+def test_unknown_options_hide_it() -> None:
     for program in "rollcall-node", "rollcall-app", "rollcall-sender":
         assert "--secret" in _fails(BIN / program, "--secret=hush")
         assert "localhost:1" in _fails(BIN / program, URLS[0])
 
 
-def scripts_hide_it() -> None:
+def test_scripts_hide_it() -> None:
     for name in "ROLLCALL_PUBLIC_URL", "ROLLCALL_ORIGINS":
         for url in *URLS, "https://localhost:1/?key=hush":
             assert name in _fails("bash", "-c", '. "$0"; read_urls', DEPLOY / "parts.sh",
                                   **{name: url})
 
 
-def rclone_does_not_quote_it() -> None:
+def test_rclone_does_not_quote_it() -> None:
     script = '. "$0"; echo "$remote_label"; "${RCLONE[@]}" lsf "$remote"'
     for remote in (":none,key=hush:bucket", ':none,key="hush:\\hush",pass=hush:bucket',
                    "none://ann:hush@localhost/bucket", "none://ann:hush@localhost:1/bucket"):
         assert "file system" in _fails("bash", "-c", script, DEPLOY / "backups/remote.sh",
                                        ROLLCALL_BACKUP_REMOTE=remote, RCLONE_CONFIG="/dev/null")
-
-
-report([passes(case, tuple) for case in cases_of(globals())])

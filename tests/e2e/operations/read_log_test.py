@@ -1,19 +1,17 @@
-#!/usr/bin/python3 -B
-# test: read_log/polls_stay_out_of_the_output_of_a_container nodes=0 needs=namespaces
 """The container's logs with the setting of the recipe for one host, and without it."""
 import json
 import os
 from pathlib import Path
 
+import pytest
+
 from entry import LOG, PORT, make_root, refused, serving
 from harness import STACK
-from scim import wait_until
+from waiting import wait_until
 from web import CLOSE, bearer, send
 
 TOKEN = "the-token-of-this-test"
 SETTINGS = {"ROLLCALL_ADMIN_TOKEN": TOKEN}
-RECIPE = Path(os.environ["ROOT"], "deploy/container/one-host/.env").read_text().splitlines()
-SHIPPED = dict(line.split("=") for line in RECIPE if line.startswith("ROLLCALL_READ_LOG="))
 READS = STACK / "data/node/log/reads.log"
 ACME = "/directories/acme"
 Requests = list[tuple[str, str, int]]
@@ -49,20 +47,26 @@ def require_lines(log: Path, requests: Requests) -> None:
     assert found == sorted((method, status) for method, _, status in requests), lines
 
 
-make_root()
-refused(SETTINGS | {"ROLLCALL_READ_LOG": "maybe"}, "ROLLCALL_READ_LOG")
+@pytest.mark.group("read_log/polls_stay_out_of_the_output_of_a_container")
+@pytest.mark.needs("namespaces")
+@pytest.mark.cluster(nodes=0)
+@pytest.mark.usefixtures("own_cluster")
+def test_polls_stay_out_of_the_output_of_a_container() -> None:
+    recipe = Path(os.environ["ROOT"], "deploy/container/one-host/.env").read_text().splitlines()
+    shipped = dict(line.split("=") for line in recipe if line.startswith("ROLLCALL_READ_LOG="))
+    make_root()
+    refused(SETTINGS | {"ROLLCALL_READ_LOG": "maybe"}, "ROLLCALL_READ_LOG")
 
-with serving(SETTINGS):
-    ask([("POST", "/directories", 201), *POLLS, *OTHERS])
-require_lines(LOG, POLLS + OTHERS)
-assert not READS.exists()
+    with serving(SETTINGS):
+        ask([("POST", "/directories", 201), *POLLS, *OTHERS])
+    require_lines(LOG, POLLS + OTHERS)
+    assert not READS.exists()
 
-with serving(SETTINGS | SHIPPED):
-    ask(POLLS + OTHERS)
-require_lines(LOG, OTHERS)
-require_lines(READS, POLLS)
+    with serving(SETTINGS | shipped):
+        ask(POLLS + OTHERS)
+    require_lines(LOG, OTHERS)
+    require_lines(READS, POLLS)
 
-with serving(SETTINGS | SHIPPED | {"ROLLCALL_LOG_BYTES": "20000"}):
-    ask(POLLS * 10)
-    wait_until(lambda: READS.with_suffix(".log.1").exists() and READS.exists())
-print("passed")
+    with serving(SETTINGS | shipped | {"ROLLCALL_LOG_BYTES": "20000"}):
+        ask(POLLS * 10)
+        wait_until(lambda: READS.with_suffix(".log.1").exists() and READS.exists())

@@ -1,6 +1,6 @@
-#!/usr/bin/python3 -B
-# test: read_only/the_entry_of_the_container_copies_and_restores_a_backup nodes=0 needs=namespaces
 """deploy/container/entry in a root where only the volumes are writable. It needs no engine."""
+import pytest
+
 from entry import execute, lose_volumes, make_root, serving
 from harness import STACK
 
@@ -19,12 +19,17 @@ cat <<<"$(seq 100000)" >/dev/null
 cp "$1" /far
 """
 
-make_root()
-(STACK / "far/copy").write_text(COPY)
-with serving(SETTINGS, until="backup: copied"):
-    [copy] = STACK.glob("far/*.backup")
-lose_volumes()
-execute(RESTORED, "restore", f"/far/{copy.name}")
-with serving(RESTORED, until="backup: copied"):
-    assert len(list(STACK.glob("far/*.backup"))) == 2
-print("passed")
+
+@pytest.mark.group("read_only/the_entry_of_the_container_copies_and_restores_a_backup")
+@pytest.mark.needs("namespaces")
+@pytest.mark.cluster(nodes=0)
+@pytest.mark.usefixtures("own_cluster")
+def test_the_entry_of_the_container_copies_and_restores_a_backup() -> None:
+    make_root()
+    (STACK / "far/copy").write_text(COPY)
+    with serving(SETTINGS, until="backup: copied"):
+        [copy] = STACK.glob("far/*.backup")
+    lose_volumes()
+    execute(RESTORED, "restore", f"/far/{copy.name}")
+    with serving(RESTORED, until="backup: copied"):
+        assert len(list(STACK.glob("far/*.backup"))) == 2

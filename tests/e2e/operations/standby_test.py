@@ -1,19 +1,16 @@
-#!/usr/bin/python3 -B
-# test: standby/takes_over_by_its_guide_when_all_voters_are_lost nodes=0 ROLLCALL_WORKERS=1
 """Types the steps for a standby in docs/operate/backup.md and docs/operate/restore.md."""
 import re
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 
+import pytest
+
 from harness import STACK, draw_token, shell
 from hosts import HOSTS, HTTP, RAFT, STOP, block, typed
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 from web import connections, send
 
-PREPARE = block("backup", "setup host")
-JOIN = block("backup", "setup --join") + block("backup", "enable --now")
-ADD = block("backup", "member add")
-TAKE_OVER = [block("restore", text) for text in ("rollcallctl recover", "wal.old", "10.1.0.4")]
 acknowledged, headers = [], {}
 
 
@@ -22,7 +19,7 @@ def metric(host, name):
     return [int(value) for value in re.findall(rf"^rollcall_{name}(?:{{.*}})? (\d+)", page, re.M)]
 
 
-def found():
+def found(pool):
     shell("mkdir {etc,node}-{1..4}")
     headers["Authorization"] = "Bearer " + draw_token("admin", "admin", STACK / "etc-1")
     typed(1, "rollcallctl setup --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1")
@@ -40,10 +37,14 @@ def expect_a_healthy_learner():
         same(metric(host, 'peer_connections{tls="no"}'), [0])
 
 
-def add():
-    typed(1, PREPARE)
-    joining = pool.submit(typed, 4, JOIN)
-    typed(1, ADD)
+def join():
+    typed(4, block("backup", "setup --join") + block("backup", "enable --now"))
+
+
+def add(pool):
+    typed(1, block("backup", "setup host"))
+    joining = pool.submit(join)
+    typed(1, block("backup", "member add"))
     joining.result()
     expect_a_healthy_learner()
 
@@ -51,8 +52,8 @@ def add():
 def replace_its_disk():
     typed(4, f"{STOP}; rm -r /var/lib/rollcall/*")
     vars(connections).clear()
-    typed(1, PREPARE)
-    typed(4, JOIN)
+    typed(1, block("backup", "setup host"))
+    join()
     expect_a_healthy_learner()
 
 
@@ -66,7 +67,7 @@ def write(host):
             acknowledged.append((int(answer.headers["Raft-Index"]), answer.json))
 
 
-def lose_the_site():
+def lose_the_site(pool):
     for host in HOSTS[:3]:
         pool.submit(write, host)
     wait_until(lambda: metric(4, "users")[0] >= 50)
@@ -81,8 +82,8 @@ def lose_the_site():
 
 def take_over():
     received, = metric(4, "raft_durable_index")
-    for commands in TAKE_OVER:
-        typed(4, commands)
+    for text in "rollcallctl recover", "wal.old", "10.1.0.4":
+        typed(4, block("restore", text))
     vars(connections).clear()
     kept = [user for index, user in acknowledged if index <= received]
     assert len(kept) >= 90
@@ -91,13 +92,20 @@ def take_over():
     same([send(HTTP[4], "POST", "/users", {"name": "new"}, sent).status for sent in ({}, headers)],
          [401, 201])
     assert f"127.0.0.1:{RAFT[4]}" in typed(4, "rollcallctl member list")
-    print(f"passed: {len(kept)} of {len(acknowledged)} writes had reached the standby")
+    print(f"{len(kept)} of {len(acknowledged)} writes had reached the standby")
 
 
-with ThreadPoolExecutor(8) as pool:
-    try:
-        for step in found, add, replace_its_disk, lose_the_site, take_over:
-            step()
-    finally:
-        for host in HOSTS:
-            typed(host, f"{STOP} || true")
+@pytest.mark.group("standby/takes_over_by_its_guide_when_all_voters_are_lost")
+@pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
+@pytest.mark.usefixtures("own_cluster")
+def test_takes_over_by_its_guide_when_all_voters_are_lost() -> None:
+    with ThreadPoolExecutor(8) as pool:
+        try:
+            found(pool)
+            add(pool)
+            replace_its_disk()
+            lose_the_site(pool)
+            take_over()
+        finally:
+            for host in HOSTS:
+                typed(host, f"{STOP} || true")

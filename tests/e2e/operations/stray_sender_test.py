@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: stray_sender/none_outlives_the_stop_of_its_host
 """`down` knows the sender only by its pid file, and by the name of its program."""
 import os
 import signal
@@ -7,11 +5,19 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
-from harness import STACK, cases_of, down, kill, passes, report, shell, up
-from scim import same, wait_until
+import pytest
+
+from harness import STACK, down, kill, shell
+from scim import same
+from waiting import wait_until
 
 NODE = STACK / "node-1"
 UP = 'exec "$ROOT"/deploy/node up --id 1 --dir $N --http 127.0.0.1:$((P + 1))'
+
+pytestmark = [
+    pytest.mark.group("stray_sender/none_outlives_the_stop_of_its_host"),
+    pytest.mark.usefixtures("own_cluster"),
+]
 
 
 def _stop_leaves_no_sender() -> None:
@@ -25,7 +31,7 @@ def _stop_leaves_no_sender() -> None:
     same(left, [])
 
 
-def the_host_stops_while_the_sender_is_launched() -> None:
+def test_the_host_stops_while_the_sender_is_launched() -> None:
     """This setsid is slow, as on a busy host. It goes on once `down` has passed the workers."""
     kill("sender")
     slow = STACK / "slow/setsid"
@@ -40,13 +46,9 @@ def the_host_stops_while_the_sender_is_launched() -> None:
     _stop_leaves_no_sender()
 
 
-def the_pid_file_cannot_be_written() -> None:
+def test_the_pid_file_cannot_be_written() -> None:
     """A link into a missing folder makes the write fail, as a full disk does."""
-    up()
     kill("sender")
     shell("ln -sf missing/file $N/sender.pid")
     shell(f"ROLLCALL_UP_SECONDS=5 {UP}", 3)
     _stop_leaves_no_sender()
-
-
-report([passes(case, tuple) for case in cases_of(globals())])

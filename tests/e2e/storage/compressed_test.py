@@ -1,20 +1,14 @@
-#!/usr/bin/python3 -B
-# test: compressed/backups_are_read_only_if_they_are_whole only_if_encrypted whole damaged
-# test: compressed/backups_are_read_by_0_9_0_through_gzip needs=0.9.0 released
-"""Every command that reads a backup, with gzip. The arguments name the functions to run."""
+"""Every command that reads a backup, with gzip."""
 import gzip
 import os
 import random
-import sys
 from pathlib import Path
+
+import pytest
 
 from harness import STACK, shell
 from scim import request, same
 
-os.chdir(STACK)
-os.environ |= {"ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": "node-1/wal",
-               "ROLLCALL_BACKUP_DIR": f"{STACK}/near"}
-os.environ["PATH"] = os.environ["ROLLCALL_BIN"] + ":" + os.environ["PATH"]
 # Random names hardly shrink, so the file fills the reader's buffer several times.
 NAMES = [random.Random(number).randbytes(400).hex() for number in range(200)]
 RESTORE = "restore {} --dir new --cluster new"
@@ -22,13 +16,39 @@ COMMANDS = ["check {}", "check {} --bounded", RESTORE, "directory load acme {}"]
 SOURCES = [("", "file"), ("cat file |", "-")]
 
 
-def only_if_encrypted():
-    assert NAMES[0].encode() in PLAIN and NAMES[0].encode() in gzip.decompress(PACKED)
+@pytest.fixture(scope="module", autouse=True)
+def backups(cluster: Path) -> None:
+    os.chdir(STACK)
+    os.environ |= {"ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": "node-1/wal",
+                   "ROLLCALL_BACKUP_DIR": f"{STACK}/near"}
+    os.environ["PATH"] = os.environ["ROLLCALL_BIN"] + ":" + os.environ["PATH"]
+    shell("rollcallctl directory add acme")
+    for name in NAMES:
+        same(request("POST", "/directories/acme/users", {"name": name}).status, 201)
+    shell('"$ROOT/deploy/backup" && age-keygen -o backup.key')
+    shell('ROLLCALL_BACKUP_RECIPIENTS=$(age-keygen -y backup.key) "$ROOT/deploy/backup"')
+    shell("age -d -i backup.key near/*.age >packed && rollcallctl directory remove acme")
 
 
-def whole():
+@pytest.fixture
+def plain() -> bytes:
+    return next(STACK.glob("near/*.backup")).read_bytes()
+
+
+@pytest.fixture
+def packed() -> bytes:
+    return (STACK / "packed").read_bytes()
+
+
+@pytest.mark.group("compressed/backups_are_read_only_if_they_are_whole")
+def test_only_if_encrypted(plain, packed):
+    assert NAMES[0].encode() in plain and NAMES[0].encode() in gzip.decompress(packed)
+
+
+@pytest.mark.group("compressed/backups_are_read_only_if_they_are_whole")
+def test_whole(plain):
     restored = set()
-    for data in PLAIN, gzip.compress(PLAIN), gzip.compress(PLAIN[:9]) + gzip.compress(PLAIN[9:]):
+    for data in plain, gzip.compress(plain), gzip.compress(plain[:9]) + gzip.compress(plain[9:]):
         Path("file").write_bytes(data)
         for pipe, file in SOURCES:
             said = [shell(f"{pipe} rollcallctl {one.format(file)} 2>&1") for one in COMMANDS]
@@ -45,13 +65,14 @@ def flipped(data, at):
     return changed
 
 
-def damaged():
+@pytest.mark.group("compressed/backups_are_read_only_if_they_are_whole")
+def test_damaged(plain, packed):
     """gzip's trailer has a checksum and a length, of four bytes each."""
-    middle = len(PACKED) // 2
-    cut = [PACKED[:end] for end in (1, 2, middle, -8, -1)]
-    changed = [flipped(PACKED, at) for at in (2, middle, -8, -1)]
-    longer = [PACKED + more for more in (b"\n", b"garbage", PACKED)]
-    before_gzip = [gzip.compress(data) for data in (b"", PLAIN[:-1], flipped(PLAIN, middle))]
+    middle = len(packed) // 2
+    cut = [packed[:end] for end in (1, 2, middle, -8, -1)]
+    changed = [flipped(packed, at) for at in (2, middle, -8, -1)]
+    longer = [packed + more for more in (b"\n", b"garbage", packed)]
+    before_gzip = [gzip.compress(data) for data in (b"", plain[:-1], flipped(plain, middle))]
     for data in cut + changed + longer + before_gzip:
         Path("file").write_bytes(data)
         for pipe, file in SOURCES:
@@ -61,22 +82,12 @@ def damaged():
     same(request("GET", "/directories/acme").status, 404)
 
 
-def released():
+@pytest.mark.group("compressed/backups_are_read_by_0_9_0_through_gzip")
+@pytest.mark.needs("0.9.0")
+def test_released():
     old = '"$ROOT/build/upgrade/0.9.0/build/debug/rollcallctl" '
     assert "gzip -dc" in shell(old + RESTORE.format("packed") + " 2>&1", 3)
     page = Path(os.environ["ROOT"], "docs/operate/upgrade.md").read_text()
     command, = (line for line in page.splitlines() if line.startswith("    age -d"))
     shell(command.replace("FILE", "near/*"))
     assert "users=200" in shell(old + RESTORE.format("rollcall.backup") + " 2>&1")
-
-
-shell("rollcallctl directory add acme")
-for name in NAMES:
-    same(request("POST", "/directories/acme/users", {"name": name}).status, 201)
-shell('"$ROOT/deploy/backup" && age-keygen -o backup.key')
-shell('ROLLCALL_BACKUP_RECIPIENTS=$(age-keygen -y backup.key) "$ROOT/deploy/backup"')
-shell("age -d -i backup.key near/*.age >packed && rollcallctl directory remove acme")
-PLAIN, PACKED = next(STACK.glob("near/*.backup")).read_bytes(), Path("packed").read_bytes()
-for case in sys.argv[1:]:
-    globals()[case]()
-print("passed")

@@ -1,27 +1,22 @@
-#!/usr/bin/python3 -B
-# test: damage/one_node_keeps_all_users_if_its_snapshot_covers_it nodes=1 covered
-#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
-# test: damage/one_node_keeps_a_last_write_that_its_snapshot_has nodes=1 last_write
-# test: damage/one_node_refuses_an_old_copy_with_a_damaged_end nodes=1 old_copy
-# test: damage/one_node_refuses_it_after_the_snapshot nodes=1 uncovered
-# test: damage/one_node_needs_redis_with_its_data nodes=1 without_redis
-#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
-# test: damage/a_member_drops_what_its_peers_have_dropped nodes=3 member
-#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
 """Damages entries in the log of node 1, before and after the end of its snapshot."""
 import subprocess
-import sys
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from harness import STACK, down, kill, shell, up
-from scim import FRONT, wait_until
+from scim import FRONT
+from waiting import wait_until
 from web import CLOSE, Answer, send
 from webhooks import request
 
 NODE = STACK / "node-1"
 CTL = '"$ROLLCALL_BIN"/rollcallctl'
 RECOVER = f"{CTL} recover $D/file --dir $N/wal --redis $N/redis.sock --accept-loss 2>&1"
+DOCTOR = {"ROLLCALL_DOCTOR_INTERVAL_MS": 100, "ROLLCALL_DOCTOR_IGNORE": "disk,backups_off"}
+
+pytestmark = pytest.mark.usefixtures("own_cluster")
 
 
 def get(path: str, node: int = 1) -> Answer:
@@ -79,7 +74,9 @@ def refuses(reason: str) -> None:
     assert reason in refusal and "is damaged at offset" in refusal, refusal
 
 
-def covered() -> None:
+@pytest.mark.group("damage/one_node_keeps_all_users_if_its_snapshot_covers_it")
+@pytest.mark.cluster(**DOCTOR)
+def test_covered() -> None:
     users = create_around_snapshot()
     kill("raft", "KILL")
     damage(1, 20)
@@ -88,7 +85,8 @@ def covered() -> None:
     heals(users)
 
 
-def last_write() -> None:
+@pytest.mark.group("damage/one_node_keeps_a_last_write_that_its_snapshot_has")
+def test_last_write() -> None:
     create(1, 20)
     save_snapshot(1)
     kill("raft", "KILL")
@@ -101,7 +99,8 @@ def last_write() -> None:
     assert [user["name"] for user in get("/users").json] == [f"Sound {n:03}" for n in range(1, 22)]
 
 
-def old_copy() -> None:
+@pytest.mark.group("damage/one_node_refuses_an_old_copy_with_a_damaged_end")
+def test_old_copy() -> None:
     create(1, 20)
     shell("cp -a $N/wal kept")
     create(21, 21)
@@ -113,7 +112,8 @@ def old_copy() -> None:
     assert "is an old copy" in log_of(NODE)
 
 
-def uncovered() -> None:
+@pytest.mark.group("damage/one_node_refuses_it_after_the_snapshot")
+def test_uncovered() -> None:
     create_around_snapshot()
     kill("raft", "KILL")
     damage(1, 21)
@@ -121,7 +121,9 @@ def uncovered() -> None:
     refuses("holds only entries up to")
 
 
-def without_redis() -> None:
+@pytest.mark.group("damage/one_node_needs_redis_with_its_data")
+@pytest.mark.cluster(**DOCTOR)
+def test_without_redis() -> None:
     users = create_around_snapshot()
     down()
     damage(1)
@@ -144,7 +146,9 @@ def without_redis() -> None:
     heals(users)
 
 
-def member() -> None:
+@pytest.mark.group("damage/a_member_drops_what_its_peers_have_dropped")
+@pytest.mark.cluster(nodes=3, **DOCTOR)
+def test_member() -> None:
     for first in 1, 21:
         create(first, first + 19)
         for node in 1, 2, 3:
@@ -154,7 +158,3 @@ def member() -> None:
     damage(1)
     up()
     heals(users)
-
-
-globals()[sys.argv[1]]()
-print("passed")

@@ -1,37 +1,36 @@
-#!/usr/bin/python3 -B
-# test: first_start/a_lost_host_comes_back_by_settings nodes=0 needs=namespaces
-#   no_listing wrong_settings wrong_key interrupted trial left_set member
-# test: first_start/only_the_newest_or_the_named_backup_is_restored nodes=0 needs=namespaces
-#   damaged misleading_names shared_name clock_behind
-# test: first_start/pasted_values_found_no_empty_cluster nodes=0 needs=namespaces
-#   cluster_folder line_ends placeholder
-# test: first_start/a_silent_remote_ends_the_start nodes=0 needs=namespaces silent
-"""The container with an empty volume and a remote. The arguments name the functions to run.
+"""The container with an empty volume and a remote.
 
 The remote begins with two backups of the cluster `rollcall`. Only the newer has the user Ann.
 """
 import os
 import signal
 import socket
-import sys
 from pathlib import Path
 
-from entry import LOG, PORT, USER, Variables
+import pytest
+
+from entry import KEY, LOG, PORT, RECIPIENT, USER, Variables
 from entry import execute, lose_volumes, make_root, refused, serving, start
 from harness import STACK, shell
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 from web import CLOSE, bearer, send
 
-KEY = shell("age-keygen | tee key")
 TOKEN = "the-administrators-token"
 HOST = {
     "ROLLCALL_ADMIN_TOKEN": TOKEN,
     "ROLLCALL_BACKUP_REMOTE": "vault:/far",
-    "ROLLCALL_BACKUP_RECIPIENTS": shell("age-keygen -y key"),
+    "ROLLCALL_BACKUP_RECIPIENTS": RECIPIENT + "\n",
     "RCLONE_CONFIG_VAULT_TYPE": "local",
 }
 RESTORE = HOST | {"ROLLCALL_RESTORE": "rollcall", "ROLLCALL_CLUSTER": "rollcall-2",
                   "ROLLCALL_RESTORE_KEY": KEY}
+
+pytestmark = [
+    pytest.mark.needs("namespaces"),
+    pytest.mark.cluster(nodes=0),
+    pytest.mark.usefixtures("cluster"),
+]
 
 
 def add(name: str) -> None:
@@ -49,18 +48,36 @@ def reset() -> None:
     shell("rm -r far/* && cp -a original far/rollcall")
 
 
+def prepare_host() -> list[Path]:
+    """Returns the older and the newer backup. The first test takes them for all."""
+    make_root()
+    if not (STACK / "original").exists():
+        os.chown(STACK / "far", USER, USER)
+        with serving(HOST, until="backup: copied"):
+            add("Ann")
+            execute(HOST, "backup")
+        rename(min(STACK.glob("far/rollcall/*")), 4, "2020")  # Both may be from the same second.
+        shell("cp -a far/rollcall original")
+    reset()
+    return sorted(STACK.glob("far/rollcall/*"))
+
+
 def restores_ann(variables: Variables) -> bool:
     with serving(variables):
         return has("Ann")
 
 
-def no_listing() -> None:
+@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
+def test_no_listing() -> None:
+    prepare_host()
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/far/typo"}, "no such bucket or folder")
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "typo:/far"}, "cannot be listed")
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "/far"}, "ROLLCALL_BACKUP_REMOTE", "colon")
 
 
-def silent() -> None:
+@pytest.mark.group("first_start/a_silent_remote_ends_the_start")
+def test_silent() -> None:
+    prepare_host()
     with socket.create_server(("127.0.0.1", 0)) as server:
         log = refused({
             "ROLLCALL_BACKUP_REMOTE": "vault,secret_access_key=hidden:bucket",
@@ -72,7 +89,9 @@ def silent() -> None:
     assert "hidden" not in log
 
 
-def wrong_settings() -> None:
+@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
+def test_wrong_settings() -> None:
+    older, newer = prepare_host()
     advice = newer.name, "ROLLCALL_RESTORE=rollcall\n    ROLLCALL_CLUSTER=rollcall-2"
     assert older.name not in refused(HOST | {"ROLLCALL_ADMIN_TOKEN": ""}, *advice)
     refused(HOST | {"ROLLCALL_CLUSTER": "new"}, *advice)
@@ -83,13 +102,17 @@ def wrong_settings() -> None:
     refused(RESTORE | {"ROLLCALL_BACKUP_REMOTE": ""}, "needs ROLLCALL_BACKUP_REMOTE")
 
 
-def wrong_key() -> None:
+@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
+def test_wrong_key() -> None:
+    prepare_host()
     refused(RESTORE | {"ROLLCALL_RESTORE_KEY": ""}, "is encrypted")
     for key in shell("age-keygen").split()[-1], KEY.split()[-1][:-1]:
         assert key not in refused(RESTORE | {"ROLLCALL_RESTORE_KEY": key}, "does not decrypt")
 
 
-def cluster_folder() -> None:
+@pytest.mark.group("first_start/pasted_values_found_no_empty_cluster")
+def test_cluster_folder() -> None:
+    older, newer = prepare_host()
     for variables in HOST, RESTORE:
         refused(variables | {"ROLLCALL_BACKUP_REMOTE": "vault:/far/rollcall/"},
                 "outside a cluster's folder", newer.name)
@@ -98,7 +121,9 @@ def cluster_folder() -> None:
     refused(HOST, "ROLLCALL_RESTORE=rollcall\n")
 
 
-def line_ends() -> None:
+@pytest.mark.group("first_start/pasted_values_found_no_empty_cluster")
+def test_line_ends() -> None:
+    prepare_host()
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/far\r"}, "carriage returns")
     pasted = {"ROLLCALL_BACKUP_REMOTE": "vault:/far/\n", "ROLLCALL_RESTORE": "rollcall/\r\n",
               "ROLLCALL_RESTORE_KEY": KEY.replace("\n", "\r\n") + "\r\n"}
@@ -106,11 +131,15 @@ def line_ends() -> None:
         assert has("Ann") and list(STACK.glob("far/rollcall-2/*.age"))
 
 
-def placeholder() -> None:
+@pytest.mark.group("first_start/pasted_values_found_no_empty_cluster")
+def test_placeholder() -> None:
+    prepare_host()
     refused(RESTORE | {"ROLLCALL_RESTORE_KEY": "AGE-SECRET-KEY-1…"}, "is encrypted")
 
 
-def interrupted() -> None:
+@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
+def test_interrupted() -> None:
+    prepare_host()
     entry = start(RESTORE | {"RCLONE_BWLIMIT": "1B"})
     wait_until((STACK / "data/node/tmp/download").exists)
     os.killpg(entry.pid, signal.SIGKILL)
@@ -122,7 +151,9 @@ def interrupted() -> None:
     assert restores_ann(RESTORE)
 
 
-def trial() -> None:
+@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
+def test_trial() -> None:
+    older, _ = prepare_host()
     variables = RESTORE | {"ROLLCALL_RESTORE": f"rollcall/{older.name}",
                            "ROLLCALL_CLUSTER": "trial", "ROLLCALL_BACKUP_KEEP": "1"}
     with serving(variables, until="backup: copied"):
@@ -134,7 +165,9 @@ def trial() -> None:
     assert "rollcall had been replaced by trial" in LOG.read_text()
 
 
-def left_set() -> None:
+@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
+def test_left_set() -> None:
+    prepare_host()
     with serving(RESTORE, until="backup: copied"):
         add("Bob")
         seen = shell("cat /proc/$(cat data/node/raft.pid)/environ entry.log")
@@ -146,12 +179,16 @@ def left_set() -> None:
     refused(RESTORE, "ROLLCALL_RESTORE=rollcall-2\n    ROLLCALL_CLUSTER=rollcall-3")
 
 
-def member() -> None:
+@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
+def test_member() -> None:
+    prepare_host()
     assert not restores_ann(RESTORE | {"ROLLCALL_MEMBERS": f"1=127.0.0.1:{PORT + 1}"})
     assert "ROLLCALL_RESTORE is ignored" in LOG.read_text()
 
 
-def damaged() -> None:
+@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
+def test_damaged() -> None:
+    older, newer = prepare_host()
     whole = newer.read_bytes()
     for content in b"", whole[:-1]:
         newer.write_bytes(content)
@@ -165,20 +202,26 @@ def rename(file: Path, field: int, value: str) -> Path:
     return file.rename(file.with_name("-".join(fields)))
 
 
-def misleading_names() -> None:
+@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
+def test_misleading_names() -> None:
     """A clock was ahead, a clock was behind, and the serial numbers began again."""
+    older, newer = prepare_host()
     for file, field, value in (older, 4, "2999"), (newer, 4, "1999"), (older, 3, "00000050"):
         reset()
         rename(file, field, value)
         assert restores_ann(RESTORE), value
 
 
-def shared_name() -> None:
+@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
+def test_shared_name() -> None:
+    older, newer = prepare_host()
     other = rename(newer, 1, "0" * 12)
     refused(RESTORE, "several clusters", older.name, other.name)
 
 
-def clock_behind() -> None:
+@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
+def test_clock_behind() -> None:
+    prepare_host()
     [library] = Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")
     wrapper = STACK / "far/rollcallctl"
     wrapper.write_text(f"#!/bin/sh\n[ $1 != restore ] || export LD_PRELOAD={library} FAKETIME=-9d "
@@ -187,17 +230,3 @@ def clock_behind() -> None:
     behind = RESTORE | {"PATH": "/far:/programs:/usr/local/bin:/usr/bin:/usr/sbin"}
     refused(behind, "clock is behind", "ROLLCALL_RESTORE_IGNORE_CLOCK=yes")
     assert restores_ann(behind | {"ROLLCALL_RESTORE_IGNORE_CLOCK": "yes"})
-
-
-make_root()
-os.chown(STACK / "far", USER, USER)
-with serving(HOST, until="backup: copied"):
-    add("Ann")
-    execute(HOST, "backup")
-older, newer = sorted(STACK.glob("far/rollcall/*"))
-older = rename(older, 4, "2020")  # Both may be from the same second.
-shell("cp -a far/rollcall original")
-for case in sys.argv[1:]:
-    reset()
-    globals()[case]()
-print("passed")

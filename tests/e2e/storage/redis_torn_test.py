@@ -1,11 +1,12 @@
-#!/usr/bin/python3 -B
-# test: redis_torn/a_single_host_starts_and_serves_no_wrong_data ROLLCALL_ERASE_S=2
 """A power loss has torn the end of Redis' append-only file."""
 import random
 from pathlib import Path
 
+import pytest
+
 from harness import STACK, down, shell, up
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 from webhooks import request
 
 NODE = STACK / "node-1"
@@ -103,14 +104,17 @@ def a_snapshot_that_the_log_cannot_replace_is_missed() -> None:
     shell("! curl -sf localhost:$P/users")
 
 
-starts_after_a_tear(0, ZEROS)
-starts_after_a_tear(0, GARBAGE)
-starts_after_a_tear(4, ZEROS)
-starts_after_a_tear(100, GARBAGE)
-shell('"$ROLLCALL_BIN"/rollcallctl backup backup --socket $N/raft.sock')
-an_erasure_removes_the_copy()
-a_file_in_use_is_left_alone()
-each_tear_is_cut_before_its_transaction()
-damage_before_valid_commands_is_not_cut()
-a_snapshot_that_the_log_cannot_replace_is_missed()
-print("passed")
+@pytest.mark.group("redis_torn/a_single_host_starts_and_serves_no_wrong_data")
+@pytest.mark.cluster(ROLLCALL_ERASE_S=2)
+@pytest.mark.usefixtures("own_cluster")
+def test_a_single_host_starts_and_serves_no_wrong_data() -> None:
+    starts_after_a_tear(0, ZEROS)
+    starts_after_a_tear(0, GARBAGE)
+    starts_after_a_tear(4, ZEROS)
+    starts_after_a_tear(100, GARBAGE)
+    shell('"$ROLLCALL_BIN"/rollcallctl backup backup --socket $N/raft.sock')
+    an_erasure_removes_the_copy()
+    a_file_in_use_is_left_alone()
+    each_tear_is_cut_before_its_transaction()
+    damage_before_valid_commands_is_not_cut()
+    a_snapshot_that_the_log_cannot_replace_is_missed()

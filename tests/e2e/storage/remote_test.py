@@ -1,26 +1,18 @@
-#!/usr/bin/python3 -B
-# test: remote/thinning_never_removes_the_newest_backup own_series by_days lost_folder wrong_clock
-# test: remote/a_failed_copy_removes_and_hides_nothing
-#   settings interrupted failed_deletion another_cluster
-# test: remote/copies_are_verified_and_leave_their_findings
-#   first_copy successor record verify lost_without_remote refused_acl
-# test: remote/an_outage_ends_no_finding outage
-# test: remote/a_job_that_moves_backups_causes_few_more moved_away
-# test: remote/a_slow_copy_still_thins slow_link overtaken_verify
-# test: remote/a_failed_verify_removes_nothing failed_verify
-# test: remote/keys_are_those_that_age_can_use plugin_key unusable_keys
-"""deploy/backup with rclone and a folder as remote. The arguments name the functions to run."""
+"""deploy/backup with rclone and a folder as remote."""
 import os
 import shlex
 import subprocess
-import sys
 import threading
 import time
+from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+import pytest
+
 from harness import STACK, shell
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 
 NEAR, FAR, WAL = STACK / "near", STACK / "far/rollcall", STACK / "node-1/wal"
 SCRIPT = os.environ["ROOT"] + "/deploy/backup"
@@ -37,12 +29,17 @@ while read -r _ command _ && read -r body && [ "$command" != done ]; do
 done
 echo -e "-> $answer" && read -r && read -r && echo -e '-> done\n'
 """
-os.environ |= {
-    "ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": str(WAL),
-    "ROLLCALL_BACKUP_DIR": str(NEAR), "ROLLCALL_BACKUP_KEEP": "2",
-    "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}",
-    "RCLONE_CONFIG": "/dev/null", "RCLONE_CONFIG_VAULT_TYPE": "local",
-}
+
+
+@pytest.fixture(autouse=True)
+def no_backups_yet(cluster: Path) -> None:
+    os.environ |= {
+        "ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": str(WAL),
+        "ROLLCALL_BACKUP_DIR": str(NEAR), "ROLLCALL_BACKUP_KEEP": "2",
+        "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}",
+        "RCLONE_CONFIG": "/dev/null", "RCLONE_CONFIG_VAULT_TYPE": "local",
+    }
+    shell("rm -rf bin near far node-1/wal/{backup-*,copied-to,copy-findings,restored,uncopied}")
 
 
 def back_up(variables: str = "", option: str = "--and-copy", code: int = 0) -> str:
@@ -66,7 +63,8 @@ def plant(serial: int, days_ago: int) -> Path:
     return path
 
 
-def own_series() -> None:
+@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
+def test_own_series() -> None:
     back_up()
     old = plant(90, 9).name
     others = [FAR / name for name in (FOREIGN, f"{old}.keep", old.replace("-1-", "-11-"),
@@ -82,7 +80,8 @@ def own_series() -> None:
     shell("diff -x '.*' -x saved near far/rollcall")
 
 
-def by_days() -> None:
+@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
+def test_by_days() -> None:
     back_up()
     for days in 3, 4, 9:
         plant(90 + days, days)
@@ -90,7 +89,8 @@ def by_days() -> None:
     same(serials(), [1, 2, 93, 94])
 
 
-def lost_folder() -> None:
+@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
+def test_lost_folder() -> None:
     back_up()
     plant(90, 2)  # from before the node lost its whole disk
     plant(91, 1)
@@ -100,7 +100,8 @@ def lost_folder() -> None:
     same(serials(), [1, 2])
 
 
-def wrong_clock() -> None:
+@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
+def test_wrong_clock() -> None:
     year_s = 365 * 86400
     for offset_s in 0, year_s, 0, -year_s, -1800, 0, 0:
         now = int(time.time()) + offset_s
@@ -110,7 +111,8 @@ def wrong_clock() -> None:
     same(serials(), [6, 7])
 
 
-def settings() -> None:
+@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
+def test_settings() -> None:
     assert "colon" in back_up("ROLLCALL_BACKUP_REMOTE=far", code=1)
     assert "only one" in back_up("ROLLCALL_BACKUP_COPY=true", code=1)
     assert "rclone ended" in back_up("ROLLCALL_BACKUP_REMOTE=typo:far", code=1)
@@ -121,7 +123,8 @@ def settings() -> None:
     same(serials(STACK / "rollcall"), [2, 3])
 
 
-def interrupted() -> None:
+@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
+def test_interrupted() -> None:
     back_up()
     variables = {"ROLLCALL_BACKUP_KEEP": "1", "RCLONE_BWLIMIT": "1B"}
     slow = subprocess.Popen([SCRIPT, "--and-copy"], env=os.environ | variables)
@@ -133,13 +136,15 @@ def interrupted() -> None:
     assert serials() == [2] and len(os.listdir(FAR)) == 1
 
 
-def failed_deletion() -> None:
+@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
+def test_failed_deletion() -> None:
     back_up()
     assert "were not removed" in back_up("ROLLCALL_BACKUP_KEEP=1 RCLONE_MAX_DELETE=0")
     assert serials() == [1, 2] and not (WAL / "uncopied").exists()
 
 
-def another_cluster() -> None:
+@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
+def test_another_cluster() -> None:
     for folder in NEAR, FAR:
         folder.mkdir(parents=True)
         (folder / FOREIGN).touch()
@@ -155,7 +160,8 @@ def deleting_ends(kind: str) -> None:
     same(findings(), {})
 
 
-def first_copy() -> None:
+@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
+def test_first_copy() -> None:
     broken = "ROLLCALL_BACKUP_KEEP=1 RCLONE_CONFIG_VAULT_TYPE=broken"
     back_up(broken, code=1)
     same(list(findings()), ["backup_uncopied"])
@@ -174,12 +180,14 @@ def plant_successor() -> None:
         shell(f"mkdir far/{name} && echo {path} 20200101T000000Z {predecessor} end >far/{path}")
 
 
-def successor() -> None:
+@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
+def test_successor() -> None:
     plant_successor()
     deleting_ends("cluster_replaced")
 
 
-def outage() -> None:
+@pytest.mark.group("remote/an_outage_ends_no_finding")
+def test_outage() -> None:
     plant_successor()
     (FAR / FOREIGN).touch()
     for variables in "", "RCLONE_CONFIG_VAULT_TYPE=broken":
@@ -190,7 +198,8 @@ def outage() -> None:
     same(findings(), {})
 
 
-def record() -> None:
+@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
+def test_record() -> None:
     (WAL / "restored").write_text(f"time=20200101T000000Z\npredecessor={'a' * 32}\n")
     for _ in range(2):
         back_up()
@@ -199,7 +208,8 @@ def record() -> None:
         path.unlink()
 
 
-def verify() -> None:
+@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
+def test_verify() -> None:
     shell("age-keygen -o other && age-keygen -o key && sed 's/$/\r/' key | iconv -t UTF-16 >saved")
     keyed = "ROLLCALL_BACKUP_RECIPIENTS=" + shell("age-keygen -y key").strip()
     assert "came back from" in back_up(keyed, "--verify <saved")
@@ -210,7 +220,8 @@ def verify() -> None:
     assert not list(NEAR.glob(".*.fetched"))
 
 
-def failed_verify() -> None:
+@pytest.mark.group("remote/a_failed_verify_removes_nothing")
+def test_failed_verify() -> None:
     for _ in range(2):
         back_up(option="")
     for _ in range(2):
@@ -238,7 +249,8 @@ def over_slow_link() -> str:
         """)
 
 
-def slow_link() -> None:
+@pytest.mark.group("remote/a_slow_copy_still_thins")
+def test_slow_link() -> None:
     back_up(option="")
     for copied in [1], [1, 2], [2, 3]:
         back_up(over_slow_link(), "--copy")
@@ -246,7 +258,8 @@ def slow_link() -> None:
     assert (WAL / "uncopied").exists()
 
 
-def overtaken_verify() -> None:
+@pytest.mark.group("remote/a_slow_copy_still_thins")
+def test_overtaken_verify() -> None:
     """A scheduled backup is also taken while `verify` waits for the lock of copies."""
     (STACK / "late").write_text(f"""flock() {{
         [ $# -gt 1 ] || {shlex.quote(SCRIPT)} 9>&-
@@ -256,7 +269,8 @@ def overtaken_verify() -> None:
     same([serials(NEAR), serials()], [[1, 2, 3], [1]])
 
 
-def plugin_key() -> None:
+@pytest.mark.group("remote/keys_are_those_that_age_can_use")
+def test_plugin_key() -> None:
     keyed = f"ROLLCALL_BACKUP_RECIPIENTS={PLUGIN_PUBLIC}"
     shell(f"echo {keyed} >plugin.conf")
     setup = '"$ROLLCALL_BIN/rollcallctl" setup --config plugin.conf'
@@ -266,14 +280,16 @@ def plugin_key() -> None:
     assert "came back from" in back_up(f"{installed} {keyed}", f"--verify <<<{PLUGIN_SECRET}")
 
 
-def unusable_keys() -> None:
+@pytest.mark.group("remote/keys_are_those_that_age_can_use")
+def test_unusable_keys() -> None:
     shell("age-keygen -o classic")
     shell(f"echo {PLUGIN_SECRET} AGE-SECRET-KEY-PQ-1QQQQ | cat - classic >all")
     said = back_up("ROLLCALL_BACKUP_RECIPIENTS=$(age-keygen -y classic)", "--verify <all")
     assert "came back from" in said and "post-quantum key is left out" in said, said
 
 
-def lost_without_remote() -> None:
+@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
+def test_lost_without_remote() -> None:
     shell("mkdir far")
     moving = "ROLLCALL_BACKUP_REMOTE= ROLLCALL_BACKUP_COPY='mv -t far'"
     back_up(moving, "")
@@ -285,7 +301,8 @@ def lost_without_remote() -> None:
     assert not (WAL / "uncopied").exists() and not back_up(moving, "--if-due")
 
 
-def moved_away() -> None:
+@pytest.mark.group("remote/a_job_that_moves_backups_causes_few_more")
+def test_moved_away() -> None:
     def is_taken_again() -> bool:
         shell("rm -f near/*")
         return "saved" in back_up("ROLLCALL_BACKUP_REMOTE=", "--if-due")
@@ -323,12 +340,19 @@ class Bucket(BaseHTTPRequestHandler):
             self.answer(400, "AccessControlListNotSupported")
 
 
-def refused_acl() -> None:
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Bucket)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+@pytest.fixture
+def bucket_port() -> Iterator[int]:
+    with ThreadingHTTPServer(("127.0.0.1", 0), Bucket) as server:
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        yield server.server_port
+        server.shutdown()
+
+
+@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
+def test_refused_acl(bucket_port: int) -> None:
     config = STACK / "rclone.conf"
     config.write_text("[aws]\ntype = s3\nprovider = Other\nno_head = true\n"
-                      f"endpoint = http://127.0.0.1:{server.server_port}\n"
+                      f"endpoint = http://127.0.0.1:{bucket_port}\n"
                       "access_key_id = test\nsecret_access_key = test\n")
     bucket = f"AWS_CA_BUNDLE= RCLONE_CONFIG={config} ROLLCALL_BACKUP_REMOTE=aws:bucket"
     for acl in "private", "bucket-owner-full-control":
@@ -338,9 +362,3 @@ def refused_acl() -> None:
         same(findings(), {})
     shell("echo 'acl = private' >>rclone.conf")
     assert "AccessControlListNotSupported" in back_up(bucket, code=1)
-
-
-for case in sys.argv[1:]:
-    shell("rm -rf near far node-1/wal/{backup-*,copied-to,copy-findings,restored}")
-    globals()[case]()
-print("passed")

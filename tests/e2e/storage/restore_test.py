@@ -1,18 +1,6 @@
-#!/usr/bin/python3 -B
-# test: restore/a_leaver_stays_out_after_the_old_host_returns nodes=0 needs=namespaces
-#   lost_host package
-# test: restore/one_host_is_taken_back_again_and_again nodes=0 needs=namespaces same_host trial
-# test: restore/nothing_is_chosen_on_a_guess nodes=0 needs=namespaces
-#   succession damaged local_backups mistyped_prefix refusals secrecy
-# test: restore/a_kill_leaves_all_the_old_data_or_all_the_new nodes=0 needs=namespaces kills
-# test: restore/scripts_of_earlier_releases_work nodes=0 needs=namespaces
-#   through_a_pipe released_scripts
-# test: restore/a_terminal_keeps_no_key nodes=0 needs=namespaces pasted_keys
-# test: restore/settings_that_could_not_start_move_nothing nodes=0 needs=namespaces
-#   unusable_settings other_redis grown
-"""`restore --from-remote` and `verify` of the container. The arguments name the functions to run.
+"""`restore --from-remote` and `verify` of the container.
 
-Each begins with the stopped cluster `rollcall-2` and its two backups. Only the newer has Ann.
+Each test begins with the stopped cluster `rollcall-2` and its two backups. Only the newer has Ann.
 """
 import itertools
 import os
@@ -20,29 +8,35 @@ import pty
 import re
 import select
 import subprocess
-import sys
 import termios
 from pathlib import Path
 
-from entry import BASE, ENTRY, LOG, PORT, USER, Variables
+import pytest
+
+from entry import BASE, ENTRY, KEY, LOG, PORT, RECIPIENT, SECRET, USER, Variables
 from entry import execute, lose_volumes, make_root, refused, serving
 from harness import STACK, shell
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 from web import CLOSE, bearer, send
 
-KEY = shell("age-keygen | tee key")
-SECRET = KEY.split()[-1]
 TOKEN = "the-administrators-token"
 NODE, FAR = STACK / "data/node", STACK / "far"
 HOST = {
     "ROLLCALL_ADMIN_TOKEN": TOKEN,
     "ROLLCALL_CLUSTER": "rollcall-2",
     "ROLLCALL_BACKUP_REMOTE": "vault:/far",
-    "ROLLCALL_BACKUP_RECIPIENTS": shell("age-keygen -y key"),
+    "ROLLCALL_BACKUP_RECIPIENTS": RECIPIENT + "\n",
     "RCLONE_CONFIG_VAULT_TYPE": "local",
 }
 UNREACHABLE = HOST | {"RCLONE_CONFIG_VAULT_TYPE": "broken"}
 WRAPPED = HOST | {"PATH": "/backups:" + BASE["PATH"]}
+
+pytestmark = [
+    pytest.mark.needs("namespaces"),
+    pytest.mark.cluster(nodes=0),
+    pytest.mark.usefixtures("cluster"),
+]
 
 
 def restore(*arguments: str, variables: Variables = HOST, key: str = KEY, code: int = 0) -> str:
@@ -71,7 +65,7 @@ def add(name: str) -> None:
     same(send(PORT, "POST", "/users", {"name": name}, bearer(TOKEN) | CLOSE).status, 201)
 
 
-def cluster() -> str:
+def own_name() -> str:
     return (NODE / "cluster").read_text().strip()
 
 
@@ -88,6 +82,20 @@ def bring_back(*volumes: str) -> None:
         shell(f"find {volume} -mindepth 1 -delete && cp -a saved/{volume}/. {volume}")
 
 
+def prepare_host() -> list[str]:
+    """Returns the older and the newer backup. The first test takes them for all."""
+    make_root()
+    if not (STACK / "saved").exists():
+        (STACK / "key").write_text(KEY)
+        os.chown(FAR, USER, USER)
+        with serving(HOST, until="backup: copied"):
+            add("Ann")
+            execute(HOST, "backup")
+        shell("mkdir saved && cp -a data far backups saved")
+    bring_back("data", "far", "backups")
+    return sorted(str(path.relative_to(FAR)) for path in FAR.glob("*/*"))
+
+
 def wrap(programs: str, lines: str) -> None:
     """With the variables WRAPPED, these lines run before each of the programs."""
     for program in programs.split():
@@ -97,7 +105,10 @@ def wrap(programs: str, lines: str) -> None:
         path.chmod(0o755)
 
 
-def lost_host() -> None:
+@pytest.mark.group("restore/a_leaver_stays_out_after_the_old_host_returns")
+def test_lost_host() -> None:
+    _, newer = prepare_host()
+    first_id = own_id()
     left_set = HOST | {"ROLLCALL_RESTORE": "rollcall"}
     lose_volumes()
     log = refused(left_set)
@@ -110,7 +121,7 @@ def lost_host() -> None:
         same(send(PORT, "DELETE", "/users/1", headers=bearer(TOKEN) | CLOSE).status, 204)
         add("Dee")
         assert "verified" in execute(HOST, "verify", text=KEY)
-    second, report = cluster(), (NODE / "restore-report").read_text()
+    second, report = own_name(), (NODE / "restore-report").read_text()
     assert re.fullmatch(r"rollcall-2-[0-9a-f]{8}", second) and report in said
     for text in newer, "last_write", "\n4. ", f"vault:/far/rollcall-2/rollcall-{first_id}-*":
         assert text in report, report
@@ -132,8 +143,10 @@ def lost_host() -> None:
         same(names(), ["Dee"])
 
 
-def package() -> None:
+@pytest.mark.group("restore/a_leaver_stays_out_after_the_old_host_returns")
+def test_package() -> None:
     """Root types `deploy/backup --verify`, without any variable of Rollcall."""
+    prepare_host()
     shell("umask 022 && mkdir -p etc/rollcall && cp -a top/etc/{alternatives,passwd} etc")
     (STACK / "etc/rollcall/rollcall.conf").write_text(
         "ROLLCALL_DIR=/data/node/wal\nROLLCALL_SOCKET=/data/node/raft.sock\n"
@@ -147,13 +160,16 @@ def package() -> None:
     same(shell(f"find data far -mindepth 1 ! -uid {USER}"), "")
 
 
-def same_host() -> None:
+@pytest.mark.group("restore/one_host_is_taken_back_again_and_again")
+def test_same_host() -> None:
+    older, newer = prepare_host()
+    first_id = own_id()
     assert older in declines("the volume has data")
     restore(older)
     with serving(UNREACHABLE | {"ROLLCALL_ADMIN_TOKEN": ""}, until="backup: saved"):
         same(names(), [])
     assert "another cluster" not in LOG.read_text()
-    second, second_id = cluster(), own_id()
+    second, second_id = own_name(), own_id()
     for name in second, "rollcall-2":
         assert "needs a new name" in execute({"ROLLCALL_CLUSTER": name}, "restore", "-", code=1)
 
@@ -164,13 +180,16 @@ def same_host() -> None:
     execute({"ROLLCALL_CLUSTER": "named"}, "restore", "/backups/plain")
     assert predecessors() == {first_id, second_id}
     with serving(HOST | {"ROLLCALL_CLUSTER": "named"}, until="backup: copied"):
-        same([names(), cluster()], [["Ann"], "named"])
+        same([names(), own_name()], [["Ann"], "named"])
     same(len(list(NODE.glob("backups/rollcall-*"))), 4)
     lose_volumes()
     assert "restored named/" in restore()
 
 
-def trial() -> None:
+@pytest.mark.group("restore/one_host_is_taken_back_again_and_again")
+def test_trial() -> None:
+    _, newer = prepare_host()
+    first_id = own_id()
     declines("needs an empty volume", newer, "--trial")
     lose_volumes()
     declines("yes or no", variables=HOST | {"ROLLCALL_RESTORE_TRIAL": "true"})
@@ -180,7 +199,7 @@ def trial() -> None:
         execute(HOST, "backup")
         assert "is a trial" in execute(HOST, "verify", text=KEY, code=1)
     shell("diff -r saved/far far && test ! -e data/node/wal/uncopied")
-    tried, tried_id = cluster(), own_id()
+    tried, tried_id = own_name(), own_id()
     restore(tried)
     assert predecessors() == {first_id, tried_id} and not (NODE / "wal/trial").exists()
     shell("rm -r data/node/wal data/node/.before-*")  # Only the trial's backups are left.
@@ -190,13 +209,17 @@ def trial() -> None:
 def plant(name: str, digit: str, year: int, record: str = "") -> None:
     """Adds a cluster with one backup from this year."""
     series = f"{name}/rollcall-{digit * 12}-1"
-    shell(f"install -D -m 644 far/{newer} 'far/{series}-00000001-{year}0101T000000Z.backup.age'")
+    newer = max(FAR.glob("rollcall-2/*.age"))
+    shell(f"install -D -m 644 {newer} 'far/{series}-00000001-{year}0101T000000Z.backup.age'")
     if record:
         (FAR / f"{series}.restored").write_text(f"\n{series}.restored {record}\n")
         (FAR / f"{series}.restored").chmod(0o644)
 
 
-def succession() -> None:
+@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
+def test_succession() -> None:
+    prepare_host()
+    first_id = own_id()
     lose_volumes()
     plant("next", "b", 1999)
     plant("$(touch hit)\x1b[2J", "d", 1999)
@@ -216,14 +239,18 @@ def succession() -> None:
     assert "had been replaced by next" in restore("rollcall-2")
 
 
-def damaged() -> None:
+@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
+def test_damaged() -> None:
+    older, newer = prepare_host()
     shell(f"truncate -s -1 data/node/backups/{Path(newer).name}")
     assert f"fetching {newer}" in restore("rollcall-2")
     shell(f"truncate -s -1 far/{newer}")
     assert older in declines(f"{newer} is damaged", "rollcall-2")
 
 
-def local_backups() -> None:
+@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
+def test_local_backups() -> None:
+    older, newer = prepare_host()
     shell(f"rm far/{newer} && truncate -s 100 data/node/wal/hardstate")
     assert newer in declines("cannot be listed", "rollcall-2", variables=UNREACHABLE)
     restore(newer, variables=UNREACHABLE)
@@ -233,7 +260,10 @@ def local_backups() -> None:
     restore(older, variables=WRAPPED)
 
 
-def mistyped_prefix() -> None:
+@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
+def test_mistyped_prefix() -> None:
+    _, newer = prepare_host()
+    first_id = own_id()
     lose_volumes()
     shell(f"chown {USER} backups")
     with serving(HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/backups"}, until="backup: copied"):
@@ -243,7 +273,9 @@ def mistyped_prefix() -> None:
     assert predecessors() == {first_id, empty_id}
 
 
-def refusals() -> None:
+@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
+def test_refusals() -> None:
+    _, newer = prepare_host()
     declines("larger cluster", newer, variables=HOST | {"ROLLCALL_JOIN": f"127.0.0.1:{PORT}"})
     declines("peer certificates", newer, variables=HOST | {"ROLLCALL_PEER_TLS": "require"})
     for argument in "../x", "--trail", "a/b/c":
@@ -272,7 +304,9 @@ def peer_settings(name: str) -> Variables:
             "ROLLCALL_PEER_KEY": f"{folder}/node-1/node.key"}
 
 
-def unusable_settings() -> None:
+@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
+def test_unusable_settings() -> None:
+    _, newer = prepare_host()
     shell(f"age -d -i key far/{newer} >backups/plain")
     for name, value, reason in (
         ("BRAMD", "x", "ROLLCALL_BRAMD"),
@@ -303,7 +337,9 @@ def unusable_settings() -> None:
         same(names(), ["Ann"])
 
 
-def other_redis() -> None:
+@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
+def test_other_redis() -> None:
+    _, newer = prepare_host()
     shell(f"age -d -i key far/{newer} >backups/plain && install -m 644 /dev/null backups/password")
     password = STACK / "backups/password"
     password.write_text("wrong")
@@ -324,8 +360,10 @@ def other_redis() -> None:
     redis.wait()
 
 
-def grown() -> None:
+@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
+def test_grown() -> None:
     """The volume's log names a second node, which is lost."""
+    _, newer = prepare_host()
     one_of_two = HOST | {"ROLLCALL_RAFT": f"127.0.0.1:{PORT + 1}",
                          "ROLLCALL_JOIN": f"127.0.0.1:{PORT + 2}"}
     member = '"$ROLLCALL_BIN/rollcallctl" member {} --socket data/node/raft.sock'
@@ -351,8 +389,10 @@ def grown() -> None:
         same(names(), ["Ann", "Dee"])
 
 
-def through_a_pipe() -> None:
+@pytest.mark.group("restore/scripts_of_earlier_releases_work")
+def test_through_a_pipe() -> None:
     """In Kubernetes, the decrypted and still compressed backup is the input of `restore -`."""
+    _, newer = prepare_host()
     shell(f"age -d -i key far/{newer} >packed && gzip -t <packed")
     packed, old = (STACK / "packed").read_bytes(), data()
     for given, code in (packed[:-1], 3), (packed, 0):
@@ -363,8 +403,10 @@ def through_a_pipe() -> None:
     assert re.search(b"event=restore_ready .* users=1", done.stdout), done
 
 
-def released_scripts() -> None:
+@pytest.mark.group("restore/scripts_of_earlier_releases_work")
+def test_released_scripts() -> None:
     """They read the events of a restore, and may start the entry through a command of their own."""
+    _, newer = prepare_host()
     shell(f"age -d -i key far/{newer} >backups/plain")
     said = execute({"ROLLCALL_CLUSTER": "named"}, "restore", "/backups/plain")
     assert "event=last_write at=" in said and re.search("event=restore_ready .* users=1", said)
@@ -382,8 +424,10 @@ def read_until(screen: int, text: str) -> str:
     return shown.decode(errors="replace")
 
 
-def pasted_keys() -> None:
+@pytest.mark.group("restore/a_terminal_keeps_no_key")
+def test_pasted_keys() -> None:
     """Whatever the command leaves unread goes to the operator's shell, and into its history."""
+    _, newer = prepare_host()
     two_keys = "Public key: age1\n" + shell("age-keygen") + KEY
     in_foreground = "env", "--default-signal=INT", "setsid", "--ctty"
     for text, code in ("\x03", 1), ("age1public\n", 1), (two_keys, 0):
@@ -402,7 +446,9 @@ def pasted_keys() -> None:
         same(typed.returncode, code)
 
 
-def secrecy() -> None:
+@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
+def test_secrecy() -> None:
+    _, newer = prepare_host()
     shell("install -m 666 /dev/null backups/seen")
     wrap("age rclone rollcallctl readlink setpriv tr", '{ echo "$@"; env; } >>/backups/seen')
     watched = WRAPPED | {"ROLLCALL_RESTORE_KEY": SECRET}
@@ -432,8 +478,10 @@ def secrecy() -> None:
     assert SECRET[20:40] not in said
 
 
-def kills() -> None:
+@pytest.mark.group("restore/a_kill_leaves_all_the_old_data_or_all_the_new")
+def test_kills() -> None:
     """Root restores, and is killed before each change in turn. The volume's owner comes next."""
+    older, newer = prepare_host()
     shell(f"age -d -i key far/{older} >backups/plain")
     wrap("mkdir mv rm sync",
          'echo >>/backups/steps; [ $(wc -l </backups/steps) != $STEP ] || kill -9 0')
@@ -466,17 +514,3 @@ def kills() -> None:
         assert not list(NODE.glob(".restor*"))
         shell("diff -r {saved/,}data/node/tokens && test -e data/node/backups/" + Path(newer).name)
     assert re.fullmatch("o+n+h+n+", outcomes), outcomes
-
-
-make_root()
-os.chown(FAR, USER, USER)
-with serving(HOST, until="backup: copied"):
-    add("Ann")
-    execute(HOST, "backup")
-older, newer = sorted(str(path.relative_to(FAR)) for path in FAR.glob("*/*"))
-first_id = own_id()
-shell("mkdir saved && cp -a data far backups saved")
-for case in sys.argv[1:]:
-    bring_back("data", "far", "backups")
-    globals()[case]()
-print("passed")

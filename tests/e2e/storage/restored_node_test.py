@@ -1,27 +1,26 @@
-#!/usr/bin/python3 -B
-# test: restoring/records_and_reports nodes=1 records report progress interruption
-# test: restoring/a_trial_stays_alone nodes=1 trial_members
-# test: restoring/a_trial_delivers_and_runs_nothing nodes=1 trial_effects
-#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk
 """What `rollcallctl restore` leaves and prints, and what the node of a trial refuses."""
 import os
 import pty
 import re
 import select
 import subprocess
-import sys
 import time
 from datetime import datetime
 from pathlib import Path
 
+import pytest
+
 from harness import STACK, down, kill, shell, up
-from scim import same, wait_until
+from scim import same
+from waiting import wait_until
 from webhooks import ROOT, Endpoint, Receiver, request
 
 CTL = os.environ["ROLLCALL_BIN"] + "/rollcallctl"
 NODE = ('timeout 60 "$ROLLCALL_BIN"/rollcall-node --id 1 --cluster second --redis $N/redis.sock '
         "--socket $D/other.sock")
 ACME = "/directories/acme"
+
+pytestmark = pytest.mark.usefixtures("own_cluster")
 
 
 def ctl(words: str, code: int = 0) -> str:
@@ -46,7 +45,8 @@ def add_source() -> None:
     request("POST", ACME + "/source/runs", {"type": "ldap"}, 201)
 
 
-def records() -> None:
+@pytest.mark.group("restoring/records_and_reports")
+def test_records() -> None:
     def now() -> str:
         return time.strftime("time=%Y%m%dT%H%M%SZ", time.gmtime(time.time()))
 
@@ -108,7 +108,8 @@ def interruption() -> None:
     assert "was interrupted" in shell(f"{NODE} --dir cut 2>&1", 3)
 
 
-def trial_members() -> None:
+@pytest.mark.group("restoring/a_trial_stays_alone")
+def test_trial_members() -> None:
     own, other = "127.0.0.1:$((P + 101))", "127.0.0.1:$((P + 102))"
     replace_cluster("--trial")
     for change in f"add 2 {other}", f"add 2 {other} --learner", f"replace 1 2 {other}":
@@ -127,7 +128,9 @@ def trial_members() -> None:
     shell(re.findall(r"(mkdir .*), or delete", said)[0] + " && test -e misplaced/node-1/wal/trial")
 
 
-def trial_effects() -> None:
+@pytest.mark.group("restoring/a_trial_delivers_and_runs_nothing")
+@pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk")
+def test_trial_effects() -> None:
     receiver = Receiver()
     add_source()
     old = Endpoint(receiver.url, None, sync=True)
@@ -165,6 +168,8 @@ def trial_effects() -> None:
     request("POST", ACME + "/source/runs", {"type": "ldap"}, 201)
 
 
-for name in sys.argv[1:]:
-    globals()[name]()
-print("passed")
+@pytest.mark.group("restoring/records_and_reports")
+def test_report_progress_and_interruption() -> None:
+    report()
+    progress()
+    interruption()

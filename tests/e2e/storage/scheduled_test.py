@@ -1,17 +1,4 @@
-#!/usr/bin/python3 -B
-# test: scheduled/backups_are_pruned_only_after_a_success
-#   settings mistyped_key pruning clock failures loop sleeps early_signal
-# test: scheduled/backups_pause_after_a_failure_and_need_less_memory_than_their_size pauses memory
-# test: scheduled/backups_are_thinned_and_copied thinning copies no_tmp hanging_copy
-# test: scheduled/backups_survive_a_full_disk needs=mounts full_disk full_log shared_disk
-# test: scheduled/backups_are_restored_from_an_encrypted_file
-#   ROLLCALL_BACKUP_DIR=/only/for/metrics three_users encrypted remembered another_cluster
-# test: scheduled/restores_warn_with_the_time_since_which_writes_are_lost
-#   last_write recovered restored_again all_dismissed
-# test: scheduled/recover_reads_a_snapshot_for_as_long_as_redis_answers three_users slow_redis
-# test: scheduled/backups_of_three_nodes_share_a_folder_and_operators_leave_lines
-#   nodes=3 shared logged
-"""deploy/backup at real nodes. The arguments name the functions to run."""
+"""deploy/backup at real nodes."""
 import os
 import re
 import secrets
@@ -19,23 +6,30 @@ import select
 import signal
 import socket
 import subprocess
-import sys
 import time
 from datetime import datetime
 from pathlib import Path
 
+import pytest
+
 from harness import down, shell, up
-from scim import FRONT, request, same, wait_until
+from scim import FRONT, request, same
+from waiting import wait_until
 
 STACK, SCRIPT = Path(os.environ["D"]), os.environ["ROOT"] + "/deploy/backup"
 CTL = os.environ["ROLLCALL_BIN"] + "/rollcallctl"
 STAMP = STACK / "node-1/wal/backed-up"
-os.chdir(STACK)
+FOLDER = STACK / "the [1] backups"  # The script must quote this name, also in its patterns.
+
+
+@pytest.fixture(autouse=True)
+def in_own_cluster(own_cluster: Path) -> None:
+    os.chdir(own_cluster)
 
 
 def start(command, node=1, **settings):
     settings = {f"BACKUP_{key.upper()}": value
-                for key, value in ({"dir": folder} | settings).items()}
+                for key, value in ({"dir": FOLDER} | settings).items()}
     settings |= {"SOCKET": f"node-{node}/raft.sock", "DIR": f"node-{node}/wal"}
     env = os.environ | {f"ROLLCALL_{key}": str(value) for key, value in settings.items()}
     return subprocess.Popen(["bash", "-c", command], env=env, text=True, start_new_session=True,
@@ -50,11 +44,11 @@ def run(command=SCRIPT, code=0, says="", **settings):
 
 
 def files():
-    return {path.name: path.read_bytes() for path in folder.iterdir() if path.suffix != ".lock"}
+    return {path.name: path.read_bytes() for path in FOLDER.iterdir() if path.suffix != ".lock"}
 
 
 def serials():
-    return sorted(int(path.name.split("-")[3]) for path in folder.glob("rollcall-*"))
+    return sorted(int(path.name.split("-")[3]) for path in FOLDER.glob("rollcall-*"))
 
 
 def key(name="first"):
@@ -74,11 +68,12 @@ def spoiled(tail):
     return f"ROLLCALL_BIN={STACK} exec {SCRIPT}"
 
 
-def settings():
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_settings():
     same([run(f"{SCRIPT} --if-due", dir=""), metric("interval")], ["", 0])
     private = "AGE-SECRET-KEY-1" + "Q" * 58
     for name, value in [("dir", ""), ("dir", "relative"), ("keep", 0), ("keep", "2x"),
-                        ("dir", f'"{folder}"'), ("keep", "2\r"), ("recipients", f"{key()}\r\n"),
+                        ("dir", f'"{FOLDER}"'), ("keep", "2\r"), ("recipients", f"{key()}\r\n"),
                         ("interval_s", "1d"), ("recipients", f"{key()} {private}"),
                         ("recipients", f"{key()},{key()}"), ("recipients", key()[:-1]),
                         ("keep", " 2")]:
@@ -87,13 +82,14 @@ def settings():
     for at in (4, 30, 61):
         typo = good[:at] + "qp"[good[at] == "q"] + good[at + 1:]
         run(code=1, says="word 2 is not a public key", recipients=f"{good} {typo}")
-    said = run(code=1, says="install -d", dir=folder / "unmounted")
-    assert not folder.exists() and not STAMP.exists()
+    said = run(code=1, says="install -d", dir=FOLDER / "unmounted")
+    assert not FOLDER.exists() and not STAMP.exists()
     run(said.split("this creates it: ")[1])
-    assert (folder / "unmounted").is_dir()
+    assert (FOLDER / "unmounted").is_dir()
 
 
-def mistyped_key():
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_mistyped_key():
     typo = "age1" + "q" * 58
     Path("typo.conf").write_text(f"ROLLCALL_BACKUP_RECIPIENTS={typo}\n")
     Path("worse.conf").write_text(f"ROLLCALL_BACKUP_RECIPIENTS={typo}\nROLLCALL_WORKERS=0\n")
@@ -110,14 +106,15 @@ def mistyped_key():
         same(metric("last_success_timestamp"), 0)
 
 
-def pruning():
-    run(keep="08\n", dir=f"{folder}\n")
-    first, = folder.glob("*.backup")
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_pruning():
+    run(keep="08\n", dir=f"{FOLDER}\n")
+    first, = FOLDER.glob("*.backup")
     same(first.stat().st_mode & 0o777, 0o600)
-    foreign = [folder / name for name in ("notes", f"{first.name}.keep", f"old-{first.name}")]
+    foreign = [FOLDER / name for name in ("notes", f"{first.name}.keep", f"old-{first.name}")]
     for path in foreign:
         path.touch()
-    link = folder / first.name.replace("-00000001-", "-00000000-")
+    link = FOLDER / first.name.replace("-00000001-", "-00000000-")
     link.symlink_to("notes")
     for _ in range(9):
         run(keep=2)
@@ -126,11 +123,12 @@ def pruning():
     same(serials(), [9, 10])
 
 
-def clock():
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_clock():
     for year in ("2999", "1999", "2030"):
         run(keep=2)
-        newest = max(folder.glob("*.backup"))
-        renamed = newest.rename(folder / re.sub(r"\d{4}(?=\d{4}T)", year, newest.name))
+        newest = max(FOLDER.glob("*.backup"))
+        renamed = newest.rename(FOLDER / re.sub(r"\d{4}(?=\d{4}T)", year, newest.name))
         STAMP.with_name("backup-serial").write_text(renamed.name)
     same(serials(), [2, 3])
     for age_s, kept in [(80000, [2, 3]), (86400, [3, 4]), (10**9, [4, 5]), (-10**8, [5, 6])]:
@@ -140,7 +138,8 @@ def clock():
     run(f"{SCRIPT} --if-due", recipients=key(), says=".backup.age")
 
 
-def failures():
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_failures():
     run(f"{SCRIPT} && {SCRIPT}")
     before = files(), STAMP.stat().st_mtime_ns
     for recipients in ("", key()):
@@ -169,13 +168,14 @@ def make_older(path, seconds):
     os.utime(path, (time.time() - seconds,) * 2)
 
 
-def pauses():
+@pytest.mark.group("scheduled/backups_pause_after_a_failure_and_need_less_memory_than_their_size")
+def test_pauses():
     run(dir=STACK / "before")
     due = f"{SCRIPT} --if-due"
     for _ in range(2):
         run(spoiled("--socket absent.sock") + " --if-due", 1, "nothing was written")
     assert not STAMP.exists(), "the success in another folder still counts"
-    lock, = folder.glob(".*.lock")
+    lock, = FOLDER.glob(".*.lock")
     for tail, code, pause in [("; kill -9 0", -9, 300), ("; exit 1", 1, 600)]:
         run(spoiled(tail) + " --if-due", code)
         run(f"flock '{lock}' true")
@@ -197,16 +197,18 @@ def import_kilobytes(count):
     run(f"{CTL} import many")
 
 
-def memory():
+@pytest.mark.group("scheduled/backups_pause_after_a_failure_and_need_less_memory_than_their_size")
+def test_memory():
     import_kilobytes(12000)
     is_sanitized = b"__asan_init" in Path(CTL).read_bytes()  # It maps terabytes.
     static_kib = int(run(f"size {CTL}").splitlines()[1].split()[2]) // 1024
     limit = "" if is_sanitized else f"ulimit -d {static_kib + 10000};"
-    run(f"{limit} {SCRIPT} && {CTL} check '{folder}'/*.backup", says="users=12000 ")
+    run(f"{limit} {SCRIPT} && {CTL} check '{FOLDER}'/*.backup", says="users=12000 ")
     assert len(*files().values()) > 10000 * 1024
 
 
-def loop():
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_loop():
     process = start(f"exec {SCRIPT} --loop", interval_s=1)
     try:
         wait_until(lambda: len(serials()) >= 2)
@@ -216,7 +218,8 @@ def loop():
     same(process.returncode, 0)
 
 
-def sleeps() -> None:
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_sleeps() -> None:
     """The loop's pauses double at once here, because its `sleep` only notes them."""
     run()
     make_older(STAMP, 60)
@@ -231,17 +234,19 @@ def sleeps() -> None:
     assert 128 < int(Path("slept").read_text().split()[7]) <= 240
 
 
-def early_signal() -> None:
+@pytest.mark.group("scheduled/backups_are_pruned_only_after_a_success")
+def test_early_signal() -> None:
     """The signal comes before the copy has started anything in the background."""
     run()
     Path("signal").write_text("cksum() { kill $$; }")
     same(run(f"BASH_ENV=./signal {SCRIPT} --copy", copy="true"), "")
 
 
-def thinning():
+@pytest.mark.group("scheduled/backups_are_thinned_and_copied")
+def test_thinning():
     run(code=1, says="ROLLCALL_BACKUP_KEEP_DAYS", keep_days="1w")
     run()
-    first, = folder.glob("*.backup")
+    first, = FOLDER.glob("*.backup")
     first.unlink()
     now, hour, day = int(time.time()), 3600, 86400
     midnight, full_hour = now - now % day, now - now % hour
@@ -250,7 +255,7 @@ def thinning():
              full_hour - 3 * hour, full_hour - 2 * hour, full_hour - 2 * hour + 300]
     for serial, made in enumerate(times, 1):
         middle = time.strftime(f"{serial:08}-%Y%m%dT%H%M%S", time.gmtime(made))
-        (folder / re.sub(r"\d{8}-\d{8}T\d{6}", middle, first.name)).touch()
+        (FOLDER / re.sub(r"\d{8}-\d{8}T\d{6}", middle, first.name)).touch()
     for kept in [11, 12], [12, 13]:
         run(f"TZ=XXX-9 {SCRIPT}", keep=2, keep_days=7, interval_s=300, copy="false")
         same(serials(), [3, 5, 7, 9, 10, *kept])
@@ -261,7 +266,8 @@ def thinning():
     same(metric("uncopied_timestamp"), 0)
 
 
-def copies():
+@pytest.mark.group("scheduled/backups_are_thinned_and_copied")
+def test_copies():
     def copied(command=f"{SCRIPT} --copy", copy="cp -t far", **settings):
         said = run(command, copy=copy, **settings)
         return [int(serial) for serial in re.findall(r"copied .*-(\d{8})-", said)]
@@ -281,11 +287,13 @@ def copies():
     same(len(files()), 1)
 
 
-def no_tmp():
+@pytest.mark.group("scheduled/backups_are_thinned_and_copied")
+def test_no_tmp():
     run(f"{SCRIPT} && TMPDIR={STACK}/absent {SCRIPT} --copy", copy="true", says="copied")
 
 
-def hanging_copy():
+@pytest.mark.group("scheduled/backups_are_thinned_and_copied")
+def test_hanging_copy():
     Path("hang").write_text("echo $$ >>hanging; exec sleep 100")
     process = start(f"exec {SCRIPT} --loop", interval_s=1, copy="sh hang")
     try:
@@ -300,32 +308,36 @@ def hanging_copy():
     same(run(f"{SCRIPT} --copy", copy="sh hang").count("copied"), len(serials()))
 
 
-def full_disk():
-    folder.mkdir()
-    run(f"mount -t tmpfs -o size=64k backups '{folder}' && {SCRIPT} && {SCRIPT}")
-    run(f"head -c 1M /dev/zero >'{folder}/filler'", 1)
+@pytest.mark.group("scheduled/backups_survive_a_full_disk")
+@pytest.mark.needs("mounts")
+def test_full_disk():
+    FOLDER.mkdir()
+    run(f"mount -t tmpfs -o size=64k backups '{FOLDER}' && {SCRIPT} && {SCRIPT}")
+    run(f"head -c 1M /dev/zero >'{FOLDER}/filler'", 1)
     before = files(), STAMP.stat().st_mtime_ns
     for recipients in ("", key()):
         run(code=1, says="space left", keep=1, recipients=recipients)
     assert (files(), STAMP.stat().st_mtime_ns) == before
-    (folder / "filler").unlink()
+    (FOLDER / "filler").unlink()
     run(keep=1)
     same(serials(), [3])
 
 
 def small_log():
     """Returns a folder that stands for the log, on a disk of 64 KiB."""
-    log = Path(folder.name.split()[-1]).absolute()
+    log = STACK / "small"
     run(f"mkdir {log} && mount -t tmpfs -o size=64k log {log} && touch {log}/hardstate")
     return log
 
 
-def full_log():
+@pytest.mark.group("scheduled/backups_survive_a_full_disk")
+@pytest.mark.needs("mounts")
+def test_full_log():
     log = small_log()
     due = f"ROLLCALL_DIR={log} {SCRIPT} --if-due"
     run(f"head -c 1M /dev/zero >{log}/filler", 1)
     for kept in [1], [1, 2], [2, 3]:
-        for spare in folder.glob(".*.stamp"):
+        for spare in FOLDER.glob(".*.stamp"):
             make_older(spare, 86400)
         run(f"{due}; {due}", 1, "does not report", keep=2)
         same(serials(), kept)
@@ -334,7 +346,9 @@ def full_log():
     same([serials(), len(files()), (log / "backed-up").stat().st_mtime], [[2, 3], 2, taken])
 
 
-def shared_disk():
+@pytest.mark.group("scheduled/backups_survive_a_full_disk")
+@pytest.mark.needs("mounts")
+def test_shared_disk():
     log = small_log()
     run(f"ROLLCALL_DIR={log} {SCRIPT}", dir=log / "backups")
     import_kilobytes(40)
@@ -424,8 +438,10 @@ def three_users():
     Path("users").write_bytes(request("GET", "/users").body)
 
 
-def slow_redis():
+@pytest.mark.group("scheduled/recover_reads_a_snapshot_for_as_long_as_redis_answers")
+def test_slow_redis():
     """A proxy makes the first HSCAN take as long as reading a large snapshot does."""
+    three_users()
     run("kill -USR1 $(cat node-1/raft.pid)")
     saved = "redis-cli -s node-1/redis.sock HGET rollcall:rollcall:1:meta users"
     wait_until(lambda: run(saved) == "3")
@@ -450,9 +466,9 @@ def encrypted():
     same([metric("interval"), metric("last_success_timestamp")], [86400, 0])
     run(recipients=f"{key()} {key('second')}")
     name, = files()
-    run(f"age -d -i first.key '{folder}/{name}' | {CTL} check -", says="users=3")
-    run(f"{CTL} check '{folder}/{name}'", 3, "age -d -i KEY")
-    run(f"! {CTL} restore '{folder}/{name}' --dir new --cluster new", says="age -d -i KEY")
+    run(f"age -d -i first.key '{FOLDER}/{name}' | {CTL} check -", says="users=3")
+    run(f"{CTL} check '{FOLDER}/{name}'", 3, "age -d -i KEY")
+    run(f"! {CTL} restore '{FOLDER}/{name}' --dir new --cluster new", says="age -d -i KEY")
     run(f"{CTL} backup - | age -a -r {key()} | {CTL} check -", 3, "age -d -i KEY")
 
 
@@ -463,7 +479,7 @@ def remembered():
 
 
 def another_cluster():
-    old, = STACK.glob("*encrypted/*.age")
+    old, = FOLDER.glob("*.age")
     down()
     shell(f"rm -r $N && age -d -i second.key '{old}' | {CTL} restore - --dir $N/wal --cluster new")
     up()
@@ -498,7 +514,25 @@ def logged():
     same([line for line in lines("members_changed") if line.startswith("index=0 ")], [])
 
 
-for argument in sys.argv[1:]:
-    folder = STACK / f"the [1] {argument}"
-    globals()[argument]()
-    print("passed:", argument)
+@pytest.mark.group("scheduled/backups_are_restored_from_an_encrypted_file")
+@pytest.mark.cluster(ROLLCALL_BACKUP_DIR="/only/for/metrics")
+def test_backups_are_restored_from_an_encrypted_file() -> None:
+    three_users()
+    encrypted()
+    remembered()
+    another_cluster()
+
+
+@pytest.mark.group("scheduled/restores_warn_with_the_time_since_which_writes_are_lost")
+def test_restores_warn_with_the_time_since_which_writes_are_lost() -> None:
+    last_write()
+    recovered()
+    restored_again()
+    all_dismissed()
+
+
+@pytest.mark.group("scheduled/backups_of_three_nodes_share_a_folder_and_operators_leave_lines")
+@pytest.mark.cluster(nodes=3)
+def test_backups_of_three_nodes_share_a_folder_and_operators_leave_lines() -> None:
+    shared()
+    logged()

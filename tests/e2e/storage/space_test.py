@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: space/backups_give_way_to_writes_on_a_small_volume needs=mounts
 """The log, Redis' files and the backups of a real node share a small tmpfs."""
 import os
 import secrets
@@ -7,8 +5,11 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from harness import STACK, down, shell, up
-from scim import same, wait_until
+import pytest
+
+from harness import STACK, shell, up
+from scim import same
+from waiting import wait_until
 
 MIB = 1 << 20
 SCRIPT = os.environ["ROOT"] + "/deploy/backup"
@@ -116,18 +117,21 @@ def a_volume_that_backups_have_filled_takes_writes_again() -> None:
     write_users(9000)  # They need a new segment of the log.
 
 
-down()
-shell(f"mkdir {VOLUME} && mount -t tmpfs -o size=96m,mode=700 volume {VOLUME}")
-try:
-    up(folder=str(VOLUME))
-    write_users(1200)
-    copied_files_give_way()
-    an_idle_timer_leaves_the_remote_alone()
-    files_without_a_copy_go_last_and_with_a_warning()
-    a_backup_fails_before_a_write_and_the_newest_stays()
-    copies_of_a_replaced_cluster_give_way()
-    data_grows_between_backups()
-    a_volume_that_backups_have_filled_takes_writes_again()
-finally:
-    shell(f'"$ROOT"/deploy/local down --dir {VOLUME} && umount --lazy {VOLUME}')
-print("passed")
+@pytest.mark.group("space/backups_give_way_to_writes_on_a_small_volume")
+@pytest.mark.needs("mounts")
+@pytest.mark.cluster(nodes=0)
+@pytest.mark.usefixtures("own_cluster")
+def test_backups_give_way_to_writes_on_a_small_volume() -> None:
+    shell(f"mkdir {VOLUME} && mount -t tmpfs -o size=96m,mode=700 volume {VOLUME}")
+    try:
+        up(folder=str(VOLUME))
+        write_users(1200)
+        copied_files_give_way()
+        an_idle_timer_leaves_the_remote_alone()
+        files_without_a_copy_go_last_and_with_a_warning()
+        a_backup_fails_before_a_write_and_the_newest_stays()
+        copies_of_a_replaced_cluster_give_way()
+        data_grows_between_backups()
+        a_volume_that_backups_have_filled_takes_writes_again()
+    finally:
+        shell(f'"$ROOT"/deploy/local down --dir {VOLUME} && umount --lazy {VOLUME}')

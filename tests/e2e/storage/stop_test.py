@@ -1,21 +1,23 @@
-#!/usr/bin/python3 -B
-# test: stop/saves_what_the_next_start_would_replay nodes=1 saves
-# test: stop/saves_at_each_node_of_three nodes=3 saves
-# test: stop/after_a_restart_of_redis_saves_only_a_difference nodes=1 restarted
-# test: stop/ends_although_redis_is_down_or_hangs nodes=1 without_redis
-# test: stop/and_each_kind_of_load_keep_all_users nodes=3 loads
 """The snapshot that a node saves when it stops, and the loads that follow. `make test-threads` runs
 these tests under ThreadSanitizer."""
+import os
 import re
-import sys
+
+import pytest
 
 from harness import STACK, down, kill, shell, up
-from scim import FRONT, wait_until
+from scim import FRONT
+from waiting import wait_until
 from web import CLOSE, send
 
 CTL = '"$ROLLCALL_BIN"/rollcallctl'
 PEOPLE = 6000
-NODES = range(1, len(list(STACK.glob("node-*"))) + 1)
+
+pytestmark = pytest.mark.usefixtures("own_cluster")
+
+
+def nodes() -> range:
+    return range(1, int(os.environ["NODES"]) + 1)
 
 
 def logged(event, field, node=1):
@@ -26,7 +28,7 @@ def logged(event, field, node=1):
 def finds(stem):
     """Searches an index at each node, which has then applied every write."""
     path = f"/users?email={stem}{PEOPLE}@example.org"
-    for node in NODES:
+    for node in nodes():
         answer = send(FRONT + node, "GET", path, headers=CLOSE)
         if answer.status != 200 or f"{stem} {PEOPLE}" not in str(answer.json):
             return False
@@ -46,13 +48,25 @@ def saves():
     down()
     up()
     wait_until(lambda: finds("ann"))
-    for node in NODES:
+    for node in nodes():
         assert logged("snapshot_loaded", "users", node) == [str(PEOPLE)]
     down()
     assert logged("snapshot_done", "kind") == ["full"], "a stop without new writes saves nothing"
 
 
-def restarted():
+@pytest.mark.group("stop/saves_what_the_next_start_would_replay")
+def test_saves_what_the_next_start_would_replay() -> None:
+    saves()
+
+
+@pytest.mark.group("stop/saves_at_each_node_of_three")
+@pytest.mark.cluster(nodes=3)
+def test_saves_at_each_node_of_three() -> None:
+    saves()
+
+
+@pytest.mark.group("stop/after_a_restart_of_redis_saves_only_a_difference")
+def test_restarted():
     saves()
     up()
     add_people("bob")
@@ -64,7 +78,8 @@ def restarted():
     assert logged("snapshot_loaded", "users")[-1] == str(3 * PEOPLE)
 
 
-def without_redis():
+@pytest.mark.group("stop/ends_although_redis_is_down_or_hangs")
+def test_without_redis():
     add_people("ann")
     shell("kill -STOP $(cat $N/redis.pid)")
     kill("raft")
@@ -78,11 +93,13 @@ def without_redis():
     assert finds("ann") and finds("bob")
 
 
-def loads():
+@pytest.mark.group("stop/and_each_kind_of_load_keep_all_users")
+@pytest.mark.cluster(nodes=3)
+def test_loads():
     for count, stem in enumerate(("ann", "bob"), 1):
         add_people(stem)
         shell("kill -USR1 $(cat $D/node-*/raft.pid)")
-        for node in NODES:
+        for node in nodes():
             wait_until(lambda: len(logged("snapshot_done", "index", node)) >= count)
     shell(f"{CTL} backup saved --socket $N/raft.sock")
     shell('"$ROOT"/deploy/node down --dir $N && rm -r $N/wal $N/redis')
@@ -90,12 +107,8 @@ def loads():
     wait_until(lambda: finds("ann") and finds("bob"))
     assert logged("snapshot_fetching", "text")
     down()
-    for node in NODES:
+    for node in nodes():
         shell(f"rm -r node-{node} && mkdir node-{node}")
         shell(f"{CTL} restore saved --dir node-{node}/wal --cluster again")
     up("ROLLCALL_CLUSTER=again")
     wait_until(lambda: finds("ann") and finds("bob"))
-
-
-globals()[sys.argv[1]]()
-print("passed")
