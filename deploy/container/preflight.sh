@@ -55,6 +55,23 @@ check_other_redis() {
     said=$(timeout 20 "$REDIS_CLI" "${options[@]}" ping 2>&1)
     [[ $said == @(PONG|LOADING|NOPERM)* ]] ||
         fail "ROLLCALL_REDIS: start that Redis, or check its address, user and password: ${said:-no answer within 20 s}"
+    check_redis_settings timeout 20 "$REDIS_CLI" "${options[@]}"
+}
+
+# With these settings, raft/redis/confirm.c counts no snapshot. A setting that Redis does not show passes.
+check_redis_settings() { # the command that asks Redis…
+    local append advice=''
+    append=" $("$@" config get '*append*' 2>&1 | tr '\n' ' ')"
+    if [[ $("$@" info memory 2>&1) == *maxmemory_policy:allkeys* ]]; then
+        advice='maxmemory-policy noeviction'
+    elif [[ $append == *' appendonly no '* ]]; then
+        [ "$("$@" config get save 2>&1)" != save ] || advice='appendonly yes and appendfsync always'
+    elif [[ $append == *' appendfsync no '* ]]; then
+        advice='appendfsync always'
+    elif [[ $append == *@( appendfsync everysec | no-appendfsync-on-rewrite yes )* ]]; then
+        [[ $("$@" waitaof 0 0 0 2>&1) == @([0-9]|LOADING)* ]] || advice='appendfsync always and no-appendfsync-on-rewrite no'
+    fi
+    [ -z "$advice" ] || fail "ROLLCALL_REDIS: that Redis cannot confirm that it keeps a snapshot. Give it $advice"
 }
 
 # This changes variables and exits at a fault, so it needs a subshell.

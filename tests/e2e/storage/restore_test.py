@@ -353,6 +353,13 @@ def test_other_redis() -> None:
     wait_until(lambda: "NOAUTH" in shell(f"redis-cli -p {PORT + 3} ping 2>&1 || true"))
     declines_file("WRONGPASS", settings)
     password.write_bytes("\ufefftwo words\r\n".encode())
+    configure = f"redis-cli -p {PORT + 3} -a 'two words' config set"
+    for wrong, right in [("maxmemory-policy allkeys-lru", "maxmemory-policy noeviction"),
+                         ("appendfsync no", "appendfsync always"),
+                         ("appendonly no save ''", "appendonly yes")]:
+        shell(f"{configure} {wrong}")
+        declines_file(f"Give it {right}", settings)
+        shell(f"{configure} {right}")
     restore(newer, variables=settings)
     with serving(settings):
         same(names(), ["Ann"])
