@@ -126,10 +126,3 @@ def script():
         return done.stdout
 
     return run
-
-
-def pytest_ignore_collect(collection_path):
-    """A script that has not been converted would run when it is imported."""
-    if collection_path.name.endswith("_test.py"):
-        text = collection_path.read_text()
-        return "# test:" in text or "def test_" not in text or None
