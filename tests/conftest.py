@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import signal
 import subprocess
 import sys
 from contextlib import chdir
@@ -19,6 +20,11 @@ local_stack.reserve()  # Modules read the port and the folder when they are impo
 def pytest_addoption(parser):
     parser.addoption("--group", help="run only the tests of this group")
     parser.addoption("--list-groups", metavar="FILE", help="write each group's files and needs")
+
+
+def pytest_configure():
+    # After an interruption, pytest ends the fixtures, and so the clusters.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
 
 
 def pytest_unconfigure():
