@@ -368,6 +368,16 @@ def test_other_redis() -> None:
 
 
 @pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
+def test_a_refusal_reads_its_input() -> None:
+    """An engine that cannot write the whole file shows its own error instead of the refusal."""
+    make_root()
+    with subprocess.Popen([*ENTRY, "restore", "-"], env=BASE | {"ROLLCALL_JOIN": "127.0.0.1:1"},
+                          stdin=subprocess.PIPE, stderr=subprocess.PIPE) as entry:
+        entry.stdin.write(bytes(1 << 20))
+        assert b"ROLLCALL_JOIN" in entry.communicate()[1] and entry.returncode == 1
+
+
+@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
 def test_grown() -> None:
     """The volume's log names a second node, which is lost."""
     _, newer = prepare_host()
