@@ -65,6 +65,8 @@ def found():
     create(1, "Stays", "Leaves")
     for host in ALL:
         wait_until(lambda: users(host) == {1: "Stays", 2: "Leaves"})
+    # A node whose copy lacks an entry could win no election.
+    wait_until(lambda: len({ask(host, "GET", "/cluster").json["applied"] for host in ALL}) == 1)
     crash(ALL)
     on(ALL, "cp -a node-HOST/wal copy-HOST")
 
