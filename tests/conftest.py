@@ -43,7 +43,27 @@ def needs_of(item):
     return [name for mark in item.iter_markers("needs") for name in mark.args]
 
 
+def wrong_marks(item):
+    for name in needs_of(item):
+        if name not in NEEDS:
+            yield f"there is no need {name!r}. The needs are: {', '.join(NEEDS)}"
+    # A fixture sees only the marks of the file, class or test for which it is made.
+    if "own_cluster" in item.fixturenames:
+        owner = item.getparent(pytest.Class) or item
+        remedy = "A class shares its `own_cluster`, so mark the class."
+    else:
+        owner = item.getparent(pytest.Module)
+        remedy = "Use the fixture `own_cluster`, or move the mark to the file's `pytestmark`."
+    mark = item.get_closest_marker("cluster")
+    if mark != owner.get_closest_marker("cluster"):
+        yield f"its mark `cluster` would be ignored. {remedy}"
+    elif mark and mark.args:
+        yield "the mark `cluster` takes only keywords, such as nodes=3."
+
+
 def pytest_collection_modifyitems(config, items):
+    if faults := [f"{item.nodeid}: {fault}" for item in items for fault in wrong_marks(item)]:
+        raise pytest.UsageError(*faults)
     if config.option.group:
         items[:] = [item for item in items if group_of(item) == config.option.group]
     if config.option.list_groups:
