@@ -1,7 +1,6 @@
 #include "app/shared/timestamp.h"
 
 #include "raft/base/json.h"
-#include "raft/sys/clock.h"
 
 #include <ctype.h>
 #include <regex.h>
@@ -84,11 +83,4 @@ void timestamp_add(struct writer *out, const char *name, uint64_t ms)
         put_decimal(out, ms % 10);
     }
     put_text(out, "Z\"");
-}
-
-uint64_t timestamp_of_past(uint64_t ms)
-{
-    const uint64_t minute_ms = 60000;
-    uint64_t now_ms = clock_wall_ms();
-    return ms > now_ms + 60 * minute_ms ? now_ms - now_ms % minute_ms : ms;
 }

@@ -12,11 +12,5 @@ bool timestamp_is_cut(struct bytes text);
 
 /* Adds the time in UTC as a field of a JSON object. Milliseconds are omitted if they are zero. */
 void timestamp_add(struct writer *out, const char *name, uint64_t ms);
-/*
- * Returns the time to show for something that has happened. The state keeps the latest time of a
- * request or sign-in, so one from a clock that was ahead outlasts the clock's correction. A time
- * more than an hour ahead is shown as the current minute, which is the latest that it can be.
- */
-uint64_t timestamp_of_past(uint64_t ms);
 
 #endif

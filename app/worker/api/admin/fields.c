@@ -307,13 +307,6 @@ static void add_types(struct writer *out, const char *label, uint64_t types)
     json_end(out, ']');
 }
 
-/* Returns true for a time that only rises, so that no later request corrects it. */
-static bool is_last_time(const struct admin_field *field)
-{
-    return strcmp(field->label, "last_request") == 0 || strcmp(field->label, "last_refusal") == 0 ||
-           strcmp(field->label, "last_used") == 0;
-}
-
 static void add_field(struct writer *out, const struct exchange *x,
                       const struct admin_object *object, const struct admin_field *field)
 {
@@ -346,7 +339,7 @@ static void add_field(struct writer *out, const struct exchange *x,
         json_add_string(out, field->label, bytes_of_text(field->words[number % (field->max + 1)]));
         return;
     case AS_TIME:
-        timestamp_add(out, field->label, is_last_time(field) ? timestamp_of_past(number) : number);
+        timestamp_add(out, field->label, number);
         return;
     case AS_ROLE:
         number = number <= TOKEN_SUPPORT ? number : TOKEN_NONE;

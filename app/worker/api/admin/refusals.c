@@ -11,7 +11,7 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
     struct refusal refusal = get_refusal(in);
     (void)x;
     json_begin(out, NULL, '{');
-    timestamp_add(out, "time", timestamp_of_past(refusal.time_us / 1000));
+    timestamp_add(out, "time", refusal.time_us / 1000);
     json_add_u64(out, "count", refusal.count);
     json_add_string(out, "method", refusal.method);
     json_add_string(out, "path", refusal.path);

@@ -12,7 +12,7 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
     enum miss_reason reason = sign_in_reason(&miss);
     (void)x;
     json_begin(out, NULL, '{');
-    timestamp_add(out, "time", timestamp_of_past(miss.time_us / 1000));
+    timestamp_add(out, "time", miss.time_us / 1000);
     json_add_u64(out, "count", miss.count);
     json_add_string(out, "key", miss.key);
     if (miss.user != 0)
@@ -37,7 +37,7 @@ void sign_ins_get(struct exchange *x)
 static void add_time(struct writer *out, const char *label, uint64_t time_ms)
 {
     if (time_ms != 0)
-        timestamp_add(out, label, timestamp_of_past(time_ms));
+        timestamp_add(out, label, time_ms);
     else
         json_add_raw(out, label, bytes_of_text("null"));
 }
