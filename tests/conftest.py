@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 from contextlib import chdir
+from fnmatch import fnmatch
 from unittest.mock import patch
 
 import pytest
@@ -64,6 +65,10 @@ def wrong_marks(item):
 def pytest_collection_modifyitems(config, items):
     if faults := [f"{item.nodeid}: {fault}" for item in items for fault in wrong_marks(item)]:
         raise pytest.UsageError(*faults)
+    if pattern := os.environ.get("CASES"):
+        for item in items:
+            if not fnmatch(item.originalname.removeprefix("test_"), pattern):
+                item.add_marker(pytest.mark.skip("CASES leaves it out"))
     if config.option.group:
         items[:] = [item for item in items if group_of(item) == config.option.group]
     if config.option.list_groups:
