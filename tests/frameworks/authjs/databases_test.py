@@ -2,10 +2,13 @@
 
 import subprocess
 
+import pytest
+
 from example import HERE, first_migration
 from postgres import postgres, query
 
 
+@pytest.mark.usefixtures("cluster")
 def test_the_adapters_pass_their_scripts() -> None:
     # Each adapter must choose READ COMMITTED itself.
     with postgres(default_transaction_isolation="serializable"):
