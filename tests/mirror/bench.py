@@ -62,9 +62,9 @@ def compare(folder, options):
     # The tests' modules read the cluster's folder and port when they are imported.
     os.environ.update(D=str(folder), P=str(options.port))
     sys.path.append(str(ROOT / "tests/e2e"))
-    from customer import application
+    from customer import application, by_the_guide
 
-    with application("go", "postgresql") as new_customer:
+    with application(by_the_guide("go"), "postgresql") as new_customer:
         c = new_customer()
         fill(c, options.people)
         print(f"{options.people:,} people, {os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")

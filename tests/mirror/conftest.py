@@ -4,18 +4,24 @@ from collections.abc import Callable, Iterator
 import pytest
 
 import local_stack
-from customer import Customer, application
+from customer import Customer, Install, application, by_the_guide
 
-pytest.register_assert_rewrite("everyday", "faults")
+pytest.register_assert_rewrite("everyday", "faults", "life")
 
 
 @pytest.fixture(scope="module")
-def new_customer(request: pytest.FixtureRequest, language: str,
+def install(language: str) -> Install:
+    """A framework's file of tests overrides this fixture, to use its own migration and program."""
+    return by_the_guide(language)
+
+
+@pytest.fixture(scope="module")
+def new_customer(request: pytest.FixtureRequest, install: Install,
                  database: str) -> Iterator[Callable[[], Customer]]:
     """Tests restore the cluster, so each application has its own, as the mark `cluster` sets it."""
     mark = request.node.get_closest_marker("cluster")
     with local_stack.running(**(mark.kwargs if mark else {})):
-        with application(language, database) as create:
+        with application(install, database) as create:
             yield create
 
 

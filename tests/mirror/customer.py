@@ -5,14 +5,16 @@ another domain, so the guide's `create` declines it.
 """
 import itertools
 import sys
+from collections.abc import Callable
 from contextlib import ExitStack, closing, contextmanager
+from pathlib import Path
 from typing import NamedTuple
 
 from harness import STACK
 from job import ROOT, Job, build
 from scim import FRONT, same
 from server import api, new_token, url_of
-from shop import DATABASES
+from shop import DATABASES, Shop
 
 sys.path.append(str(ROOT / "deploy/examples"))
 from provider import Entra, Okta  # noqa: E402
@@ -20,6 +22,8 @@ from provider import Entra, Okta  # noqa: E402
 PROVIDERS = {"entra": Entra, "okta": Okta}
 EACH_LANGUAGE = [("go", "postgresql"), ("ruby", "postgresql"), ("php", "mariadb")]
 numbers = itertools.count(1)
+#: Adds the mirror's tables to the shop, builds a program in a folder, and returns its command.
+Install = Callable[[Shop, Path], list]
 
 
 class Member(NamedTuple):
@@ -27,13 +31,21 @@ class Member(NamedTuple):
     role: str
 
 
+def by_the_guide(language: str) -> Install:
+    def install(shop: Shop, folder: Path) -> list:
+        shop.follow_guide()
+        return build(language, folder)
+
+    return install
+
+
 @contextmanager
-def application(language, database):
+def application(install, database):
     """Yields a function that returns a new customer."""
     for role in "admin", "member":
         api("POST", "/roles", {"name": role})
-    settings = build(language, STACK), STACK / "job.log", url_of(FRONT), new_token("support")
     with DATABASES[database]() as shop, ExitStack() as cleanup:
+        settings = install(shop, STACK), STACK / "job.log", url_of(FRONT), new_token("support")
         jobs = [cleanup.enter_context(closing(Job(*settings))) for _ in range(3)]
         yield lambda: Customer(shop, jobs)
 

@@ -36,6 +36,8 @@ NEEDS = {
     "mirror": Need("deploy/packages --check mirror",
                    "`deploy/packages mirror` has not installed Go, Ruby, PHP and the databases",
                    "deploy/packages mirror"),
+    "mysql": Need("test -e build/mysql/installed",
+                  "tests/mirror/setup-mysql has not installed MySQL", "tests/mirror/setup-mysql"),
     "samba": Need("deploy/packages --check samba && command -v samba-tool",
                   "`deploy/packages samba` has not installed Samba", "deploy/packages samba"),
     "dirsrv": Need("deploy/packages --check dirsrv",
