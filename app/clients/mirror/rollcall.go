@@ -1,7 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Package rollcall makes an application's memberships follow each customer's directory in Rollcall.
 //
-// Copy this file, implement App, and call CatchUp every minute for each customer.
-// Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
+// Require the module or copy this file, implement App, and call CatchUp every minute for each
+// customer. Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md the rules.
 // The file has four parts: the decision, the job, the tables and the requests.
 package rollcall
 
@@ -21,6 +23,9 @@ import (
 	"strings"
 	"time"
 )
+
+// Version is the release of Rollcall that this file belongs to.
+const Version = "0.10.0"
 
 // App is the application's side. An org is a customer's id, and a login is an account's id.
 type App interface {
@@ -746,6 +751,8 @@ type Dialect int
 const (
 	PostgreSQL Dialect = iota
 	MariaDB
+	MySQL
+	SQLite // Set the driver's busy timeout, so that overlapping runs wait for each other.
 )
 
 // Bind turns each question mark of a query into the database's placeholder.
@@ -775,7 +782,7 @@ func (m Mirror) readCustomer(ctx context.Context, org string) (customer, error) 
 // so that rule 8 still protects former members' logins.
 func (m Mirror) follow(ctx context.Context, org, created string) error {
 	onConflict := "ON CONFLICT (customer) DO UPDATE SET"
-	if m.Dialect == MariaDB {
+	if m.Dialect == MariaDB || m.Dialect == MySQL {
 		onConflict = "ON DUPLICATE KEY UPDATE"
 	}
 	tx, err := m.DB.BeginTx(ctx, nil)
@@ -923,13 +930,14 @@ func (m Mirror) createSetupLink(ctx context.Context, org string, options Options
 }
 
 // A member whose email Rollcall already has, or refuses, just stays unmanaged.
+// If the directory is frozen (429) or full (507), the next run tries again.
 func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 	body := map[string]any{"name": member.Name, "email": member.Email}
 	if strings.TrimSpace(member.Name) == "" {
 		body["name"] = member.Email
 	}
-	return m.request(ctx, "POST", pathOf(org)+"/users", body, new(any),
-		http.StatusConflict, http.StatusUnprocessableEntity)
+	return m.request(ctx, "POST", pathOf(org)+"/users", body, nil, http.StatusConflict,
+		http.StatusUnprocessableEntity, http.StatusTooManyRequests, http.StatusInsufficientStorage)
 }
 
 func (m Mirror) readDirectory(ctx context.Context, org string) (directory, error) {
@@ -1032,7 +1040,7 @@ func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, e
 	}
 }
 
-// request decodes a successful answer, or one with a tolerated status, into result.
+// request decodes a successful answer, or one with a tolerated status, into result unless that is nil.
 func (m Mirror) request(ctx context.Context, method, path string, body map[string]any, result any, tolerated ...int) error {
 	route, _, _ := strings.Cut(path, "?") // The query may hold an email.
 	status, text, err := m.send(ctx, method, path, body)
@@ -1049,7 +1057,7 @@ func (m Mirror) request(ctx context.Context, method, path string, body map[strin
 		detail := strings.ReplaceAll(problem.Detail, m.Token, "")
 		return fmt.Errorf("rollcall: %s %s: status %d %s; %s", method, route, status, detail, adviceFor(status))
 	}
-	if json.Unmarshal(text, result) != nil {
+	if result != nil && json.Unmarshal(text, result) != nil {
 		return errIncomplete
 	}
 	return nil
@@ -1068,6 +1076,7 @@ func (m Mirror) send(ctx context.Context, method, path string, body map[string]a
 	}
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(m.Token))
 	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("User-Agent", "rollcall-mirror-go/"+Version)
 	client := http.Client{
 		Timeout: orDefault(m.Timeout, 10*time.Second),
 		// A redirect could carry the token elsewhere.
