@@ -41,7 +41,9 @@ final class Shop implements App
         if (!self::isTaken($db, $person->email)) {
             query($db, 'INSERT INTO logins (email, name, verified) VALUES (?, ?, true)', $person->email, $person->name);
         }
-        return value($db, 'SELECT id FROM logins WHERE email = ? AND verified', $person->email);
+        // MySQL finds rene@ when it is asked for rené@, so the email is compared again.
+        $login = query($db, 'SELECT id, email FROM logins WHERE email = ? AND verified', $person->email)->fetch();
+        return $login && mb_strtolower($login['email']) === $person->email ? (string) $login['id'] : null;
     }
 
     /** The person is null for a leaver, and `roles` before going live. */
@@ -64,7 +66,7 @@ final class Shop implements App
         self::rename($db, $org, $login, $person->email);
     }
 
-    /** Renames only within proved domains, and never another customer's member. */
+    /** Renames only within verified domains, and never another customer's member. */
     private static function rename(PDO $db, string $org, string $login, string $email): void
     {
         $old = value($db, 'SELECT email FROM logins WHERE id = ?', $login);
@@ -81,8 +83,9 @@ final class Shop implements App
 
     private static function owns(PDO $db, string $org, string $email): bool
     {
-        $domain = explode('@', $email, 2)[1] ?? '';
-        return value($db, 'SELECT org FROM domains WHERE org = ? AND domain = ?', $org, $domain) !== null;
+        $domain = explode('@', mb_strtolower($email), 2)[1] ?? '';
+        $verified = query($db, 'SELECT domain FROM domains WHERE org = ?', $org)->fetchAll(PDO::FETCH_COLUMN);
+        return in_array($domain, array_map(mb_strtolower(...), $verified), true);
     }
 
     private static function isTaken(PDO $db, string $email): bool
