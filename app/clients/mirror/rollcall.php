@@ -3,17 +3,20 @@
 /**
  * Makes an application's memberships follow each customer's directory in Rollcall.
  *
- * Copy this file, implement App, and call Mirror::catchUp every minute for each customer.
+ * Install rollcall/mirror or copy this file, implement App, and call Mirror::catchUp every minute for each customer.
  * Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
  *
  * PHP turns the array key "7" into an integer, and takes "1e3" == "1000" for true. So a login that
  * comes from an array's key is cast to a string, and all comparisons are strict.
+ *
+ * SPDX-License-Identifier: Apache-2.0
  */
 
 declare(strict_types=1);
 
 namespace Rollcall;
 
+use Closure;
 use CurlHandle;
 use PDO;
 use PDOStatement;
@@ -21,6 +24,8 @@ use RuntimeException;
 use SensitiveParameter;
 use SensitiveParameterValue;
 use Throwable;
+
+const VERSION = '0.10.0';
 
 const FOREIGN = 'Rollcall: this is not the directory that the customer is connected to; '
     . "check Rollcall's URL, or delete the directory and connect again";
@@ -59,20 +64,22 @@ final class Member
 final class Person
 {
     /**
+     * The defaults are for tests of callbacks, as in `new Person(email: 'ann@maple.example')`.
+     *
      * @param string $key the provider's externalId, whose case matters
      * @param ?list<string> $roles null leaves the roles alone, whereas empty means none
      * @param bool $confirmed false after a restore, until the provider writes the user
      * @param string $version a hash of name, addresses and roles
      */
     public function __construct(
-        public readonly string $id,
-        public readonly string $key,
-        public readonly string $name,
-        public readonly string $email,
-        public readonly string $userName,
-        public readonly ?array $roles,
-        public readonly bool $confirmed,
-        public readonly string $version,
+        public readonly string $id = '',
+        public readonly string $key = '',
+        public readonly string $name = '',
+        public readonly string $email = '',
+        public readonly string $userName = '',
+        public readonly ?array $roles = null,
+        public readonly bool $confirmed = true,
+        public readonly string $version = '',
     ) {
     }
 
@@ -493,28 +500,34 @@ final class Decision
     }
 }
 
-/** The application's entry. It serves all customers, and commits by itself. */
-final class Mirror
+/** The application's entry. It serves all customers, and commits by itself. Tests may mock it. */
+class Mirror
 {
     private readonly Http $http;
+    private readonly Database $db;
+    private readonly Closure $onError;
 
     /**
      * @param string $token its role is `support`
-     * @param PDO $db the database that has the memberships
+     * @param PDO|Closure(): PDO $db the database that has the memberships; in Laravel, `DB::getPdo(...)`
      * @param float $timeout the limit for each request, in seconds
      * @param float $budget after so many seconds, a run only removes members
+     * @param ?Closure(Closure): mixed $transaction runs its argument in a transaction on $db, and throws
+     *     unless that commits; Laravel needs `DB::transaction(...)`, because it counts transactions itself
+     * @param ?Closure(Throwable): mixed $onError gets the errors of single steps, instead of error_log
      */
     public function __construct(
         string $url,
         #[SensitiveParameter] string $token,
-        private readonly PDO $db,
+        PDO|Closure $db,
         private readonly App $app,
         float $timeout = 10,
         private readonly float $budget = 30,
+        ?Closure $transaction = null,
+        ?Closure $onError = null,
     ) {
-        if ($db->getAttribute(PDO::ATTR_ERRMODE) !== PDO::ERRMODE_EXCEPTION) {
-            throw new RuntimeException('Rollcall: a failed query would go unnoticed; set PDO::ERRMODE_EXCEPTION');
-        }
+        $this->db = new Database($db, $transaction);
+        $this->onError = $onError ?? fn (Throwable $error): bool => error_log((string) $error);
         $this->http = new Http(rtrim($url, '/'), new SensitiveParameterValue(trim($token)), $timeout);
     }
 
@@ -547,7 +560,7 @@ final class Mirror
 
     /**
      * Compares one customer's directory with its members. Leavers stay while it throws or returns
-     * `failing`, so alert on both. Errors of single steps go to error_log.
+     * `failing`, so alert on both.
      */
     public function catchUp(string $org): Status
     {
@@ -555,7 +568,7 @@ final class Mirror
         if ($store->directory === '') {
             return new Status();
         }
-        $run = new Run($org, new Directory($this->http, $org), $store, $this->db, $this->app);
+        $run = new Run($org, new Directory($this->http, $org), $store, $this->db, $this->app, $this->onError);
         return $run->call($this->budget);
     }
 
@@ -598,8 +611,9 @@ final class Run
         private readonly string $org,
         private readonly Directory $directory,
         private readonly Store $store,
-        private readonly PDO $db,
+        private readonly Database $db,
         private readonly App $app,
+        private readonly Closure $onError,
     ) {
         $this->status = new Status();
     }
@@ -643,13 +657,19 @@ final class Run
     private function readFacts(array $found): Facts
     {
         $links = $this->store->readLinks();
-        $members = $this->app->list($this->db, $this->org);
+        $members = $this->members();
         $people = $this->directory->people();
         $leavers = $this->directory->leavers();
         // The directory may have been replaced or restored between the pages.
         $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
         $restored = in_array('restored', array_column($warnings, 'kind'), true);
         return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
+    }
+
+    /** @return array<Member> by login */
+    private function members(): array
+    {
+        return $this->db->read(fn (): array => $this->app->list($this->db->pdo(), $this->org));
     }
 
     private function carryOut(Plan $plan): void
@@ -719,7 +739,10 @@ final class Run
             return false;
         }
         try {
-            $this->store->commit($step->link, fn (): string => $this->runCallbacks($step));
+            $hookError = $this->store->commit($step->link, fn (): string => $this->runCallbacks($step));
+            if ($hookError !== null) {
+                $this->report($step, $hookError);
+            }
             return true;
         } catch (Declined) {
             $this->status->waiting[] = $step->person;
@@ -728,9 +751,19 @@ final class Run
             $this->isOvertaken = true;
             return false;
         } catch (Throwable $error) {
-            $subject = "{$step->action->value} of login '{$step->login}', user '{$step->link->id}'";
-            error_log("Rollcall: {$this->org}: $subject: $error");
+            $this->report($step, $error);
             return false;
+        }
+    }
+
+    private function report(Step $step, Throwable $cause): void
+    {
+        $subject = "{$step->action->value} of login '{$step->login}', user '{$step->link->id}'";
+        $error = new RuntimeException("Rollcall: {$this->org}: $subject: {$cause->getMessage()}", previous: $cause);
+        try {
+            ($this->onError)($error);
+        } catch (Throwable) {
+            error_log((string) $error); // A broken logger must not hold up the next leaver.
         }
     }
 
@@ -738,7 +771,7 @@ final class Run
     {
         $login = $step->action === Action::Create ? $this->newLogin($step->person) : $step->login;
         if ($step->action !== Action::Link) {
-            $this->app->changed($this->db, $this->org, $login, $step->person);
+            $this->app->changed($this->db->pdo(), $this->org, $login, $step->person);
         }
         return $login;
     }
@@ -746,7 +779,7 @@ final class Run
     /** Rule 8: `create` may find a login by its email. If that is or was a member, it is somebody else's. */
     private function newLogin(Person $person): string
     {
-        $login = $this->app->create($this->db, $this->org, $person) ?? '';
+        $login = $this->app->create($this->db->pdo(), $this->org, $person) ?? '';
         if ($login === '' || $this->store->hasLink($login) || isset($this->facts->members[$login])) {
             throw new Declined();
         }
@@ -773,7 +806,7 @@ final class Run
         if ($removed === []) {
             return;
         }
-        $members = $this->app->list($this->db, $this->org);
+        $members = $this->members();
         foreach ($removed as $login) {
             if (isset($members[$login])) {
                 $this->status->failing[] = $login;
@@ -793,10 +826,10 @@ final class Store
     /** @var array<Link> by login */
     private array $links = [];
 
-    public function __construct(private readonly PDO $db, private readonly string $org)
+    public function __construct(private readonly Database $db, private readonly string $org)
     {
-        $found = $this->query('SELECT directory, revision FROM rollcall_directories WHERE customer = ?', $org);
-        [$directory, $revision] = $found->fetch(PDO::FETCH_NUM) ?: ['', 0];
+        $found = $this->select('SELECT directory, revision FROM rollcall_directories WHERE customer = ?');
+        [$directory, $revision] = $found[0] ?? ['', 0];
         $this->directory = $directory;
         $this->revision = (int) $revision;
     }
@@ -805,7 +838,7 @@ final class Store
     public function readLinks(): array
     {
         $sql = 'SELECT login, user_id, user_key, state FROM rollcall_links WHERE customer = ?';
-        foreach ($this->query($sql, $this->org)->fetchAll(PDO::FETCH_NUM) as [$login, $id, $key, $state]) {
+        foreach ($this->select($sql) as [$login, $id, $key, $state]) {
             $this->links[$login] = new Link($id, $key, $state);
         }
         return $this->links;
@@ -822,14 +855,14 @@ final class Store
      */
     public function follow(string $created): void
     {
-        $this->transaction(function () use ($created): void {
-            $isMariaDb = $this->db->getAttribute(PDO::ATTR_DRIVER_NAME) === 'mysql';
-            $onConflict = $isMariaDb ? 'ON DUPLICATE KEY UPDATE' : 'ON CONFLICT (customer) DO UPDATE SET';
+        $this->db->transaction(function () use ($created): void {
+            $isMySql = $this->db->pdo()->getAttribute(PDO::ATTR_DRIVER_NAME) === 'mysql';
+            $onConflict = $isMySql ? 'ON DUPLICATE KEY UPDATE' : 'ON CONFLICT (customer) DO UPDATE SET';
             $sql = "INSERT INTO rollcall_directories (customer, directory) VALUES (?, ?)
                 $onConflict directory = ?, revision = rollcall_directories.revision + 1";
-            $this->query($sql, $this->org, $created, $created);
+            $this->db->query($sql, $this->org, $created, $created);
             $sql = "UPDATE rollcall_links SET user_id = '', user_key = '', state = '' WHERE customer = ?";
-            $this->query($sql, $this->org);
+            $this->db->query($sql, $this->org);
         });
     }
 
@@ -837,27 +870,57 @@ final class Store
      * Rule 10: callbacks and link commit together, so that a crash leaves both or neither.
      *
      * @param callable(): string $callbacks returns the link's login
+     * @return ?Throwable the error of a hook that ran after the commit
      */
-    public function commit(Link $link, callable $callbacks): void
+    public function commit(Link $link, callable $callbacks): ?Throwable
     {
-        $login = $this->transaction(function () use ($link, $callbacks): string {
-            $this->advance();
-            $login = $callbacks();
-            $this->save($login, $link);
-            return $login;
-        });
+        $saved = null;
+        $error = null;
+        try {
+            $this->db->transaction(function () use ($link, $callbacks, &$saved): void {
+                $this->advance();
+                $login = $callbacks();
+                $this->save($login, $link);
+                $saved = $login;
+            });
+        } catch (Throwable $error) {
+            if ($saved === null || !$this->hasCommitted($saved, $link)) {
+                throw $error;
+            }
+        }
         $this->revision++;
-        $this->links[$login] = $link;
+        $this->links[$saved] = $link;
+        return $error;
+    }
+
+    /**
+     * A framework throws both if the commit fails and if a hook fails after it, so the rows decide.
+     * The revision alone would not do, because another job may have raised it.
+     */
+    private function hasCommitted(string $login, Link $link): bool
+    {
+        $stored = new self($this->db, $this->org);
+        if ($stored->revision !== $this->revision + 1 || $stored->directory !== $this->directory) {
+            return false;
+        }
+        $expected = [$login => $link] + $this->links;
+        foreach ($stored->readLinks() as $other => $found) {
+            if (!$found->equals($expected[$other] ?? null)) {
+                return false;
+            }
+        }
+        return $stored->hasLink($login);
     }
 
     /**
      * Rule 13: if another job has written since this one read, this plan could readmit a leaver.
-     * The update notices that, and locks the customer until the commit.
+     * The update notices that, and locks the customer until the commit. It comes before any read,
+     * because only then does SQLite wait for another writer instead of failing.
      */
     private function advance(): void
     {
         $sql = 'UPDATE rollcall_directories SET revision = revision + 1 WHERE customer = ? AND revision = ?';
-        if ($this->query($sql, $this->org, $this->revision)->rowCount() === 0) {
+        if ($this->db->query($sql, $this->org, $this->revision)->rowCount() === 0) {
             throw new Overtaken();
         }
     }
@@ -868,28 +931,101 @@ final class Store
         $sql = $this->hasLink($login)
             ? 'UPDATE rollcall_links SET user_id = ?, user_key = ?, state = ? WHERE customer = ? AND login = ?'
             : 'INSERT INTO rollcall_links (user_id, user_key, state, customer, login) VALUES (?, ?, ?, ?, ?)';
-        $this->query($sql, $link->id, $link->key, $link->state, $this->org, $login);
+        $this->db->query($sql, $link->id, $link->key, $link->state, $this->org, $login);
     }
 
-    private function transaction(callable $work): mixed
+    /** @return list<list<mixed>> */
+    private function select(string $sql): array
     {
-        $this->db->beginTransaction();
+        return $this->db->read(fn (): array => $this->db->query($sql, $this->org)->fetchAll(PDO::FETCH_NUM));
+    }
+}
+
+/** @internal The application's connection, and its way of running a transaction. */
+final class Database
+{
+    public function __construct(private readonly PDO|Closure $db, private readonly ?Closure $framework)
+    {
+        if ($db instanceof PDO) {
+            self::checked($db);
+        }
+    }
+
+    /** The result is never kept, because a framework replaces its PDO when it reconnects. */
+    public function pdo(): PDO
+    {
+        return $this->db instanceof PDO ? $this->db : self::checked(($this->db)());
+    }
+
+    public function query(string $sql, string|int ...$values): PDOStatement
+    {
+        $statement = $this->pdo()->prepare($sql);
+        $statement->execute($values);
+        return $statement;
+    }
+
+    /** Reads in the framework's transaction, which renews a lost connection and avoids the replicas. */
+    public function read(Closure $work): mixed
+    {
+        return $this->framework === null ? $work() : $this->transaction($work);
+    }
+
+    public function transaction(Closure $work): mixed
+    {
+        return match (true) {
+            $this->framework !== null => $this->inFramework($work),
+            $this->pdo()->inTransaction() => $this->inSavepoint($work),
+            default => $this->inOwnTransaction($work),
+        };
+    }
+
+    private function inFramework(Closure $work): mixed
+    {
+        ($this->framework)(function () use ($work, &$result): void {
+            if (!$this->pdo()->inTransaction()) {
+                throw new RuntimeException('Rollcall: `transaction` has begun no transaction on `db`; '
+                    . "pass a closure that returns that connection's current PDO, such as db: DB::getPdo(...)");
+            }
+            $result = $work();
+        });
+        return $result;
+    }
+
+    private function inSavepoint(Closure $work): mixed
+    {
+        $db = $this->pdo();
+        $db->exec('SAVEPOINT rollcall');
+        try {
+            return $work();
+        } catch (Throwable $error) {
+            $db->exec('ROLLBACK TO SAVEPOINT rollcall');
+            throw $error;
+        } finally {
+            $db->exec('RELEASE SAVEPOINT rollcall');
+        }
+    }
+
+    private function inOwnTransaction(Closure $work): mixed
+    {
+        $db = $this->pdo();
+        $db->beginTransaction();
         try {
             $result = $work();
-            $this->db->commit();
+            $db->commit();
             return $result;
         } finally {
-            if ($this->db->inTransaction()) {
-                $this->db->rollBack();
+            if ($db->inTransaction()) {
+                $db->rollBack();
             }
         }
     }
 
-    private function query(string $sql, string|int ...$values): PDOStatement
+    private static function checked(PDO $db): PDO
     {
-        $statement = $this->db->prepare($sql);
-        $statement->execute($values);
-        return $statement;
+        if ($db->getAttribute(PDO::ATTR_ERRMODE) !== PDO::ERRMODE_EXCEPTION) {
+            throw new RuntimeException('Rollcall: a failed query would go unnoticed; set PDO::ERRMODE_EXCEPTION');
+        }
+        return $db;
     }
 }
 
@@ -925,11 +1061,11 @@ final class Directory
         return $this->http->request('POST', '/tokens', $body)['url'];
     }
 
-    /** A member whose email Rollcall already has, or refuses, just stays unmanaged. */
+    /** If Rollcall has or refuses the email, or the directory is frozen or full, the member stays unmanaged. */
     public function announce(Member $member): void
     {
         $body = ['name' => trim($member->name) === '' ? $member->email : $member->name, 'email' => $member->email];
-        $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422]);
+        $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422, 429, 507]);
     }
 
     /** @return array<string, mixed> */
@@ -1042,7 +1178,15 @@ final class Http
             CURLOPT_HTTPHEADER => ['Authorization: Bearer ' . $token->getValue(), 'Content-Type: application/json'],
             CURLOPT_RETURNTRANSFER => true,
             CURLOPT_TIMEOUT_MS => (int) ceil($timeout * 1000),
+            CURLOPT_USERAGENT => 'rollcall-mirror-php/' . VERSION,
         ]);
+        // libcurl ignores OpenSSL's variables, which name a private certificate authority. php.ini comes first.
+        if (is_file((string) getenv('SSL_CERT_FILE')) && !ini_get('curl.cainfo') && !ini_get('openssl.cafile')) {
+            curl_setopt($this->curl, CURLOPT_CAINFO, getenv('SSL_CERT_FILE'));
+        }
+        if (getenv('SSL_CERT_DIR')) {
+            curl_setopt($this->curl, CURLOPT_CAPATH, getenv('SSL_CERT_DIR'));
+        }
     }
 
     /**

@@ -1,0 +1,79 @@
+<?php
+
+declare(strict_types=1);
+
+namespace App;
+
+use Illuminate\Support\Facades\DB;
+use PDO;
+use Rollcall\App;
+use Rollcall\Member;
+use Rollcall\Person;
+
+/** The callbacks of docs/guides/mirror.md in Laravel. Queries and models join the transaction without $db. */
+class Shop implements App
+{
+    public function list(PDO $db, string $org): array
+    {
+        $rows = DB::table('memberships')->join('logins', 'logins.id', 'login_id')->where('org', $org)->get();
+        $members = [];
+        foreach ($rows as $row) {
+            $keep = in_array($row->role, ['owner', 'guest'], true);
+            $members[$row->login_id] = new Member($row->verified ? $row->email : null, $row->name ?? '', $keep);
+        }
+        return $members;
+    }
+
+    public function create(PDO $db, string $org, Person $person): ?string
+    {
+        if (!$this->owns($org, $person->email)) {
+            return null;
+        }
+        $login = DB::table('logins')->where('email', $person->email)->first();
+        if ($login === null) {
+            $fields = ['email' => $person->email, 'name' => $person->name, 'verified' => true];
+            return (string) DB::table('logins')->insertGetId($fields);
+        }
+        // MySQL finds rene@ when it is asked for rené@, so the email is compared again.
+        return $login->verified && mb_strtolower($login->email) === $person->email ? (string) $login->id : null;
+    }
+
+    /** The person is null for a leaver, and `roles` before going live. */
+    public function changed(PDO $db, string $org, string $login, ?Person $person): void
+    {
+        $membership = ['org' => $org, 'login_id' => $login];
+        $account = DB::table('logins')->find($login);
+        if ($person === null || $account === null) {
+            DB::table('memberships')->where($membership)->delete();
+            return;
+        }
+        $role = DB::table('memberships')->where($membership)->value('role');
+        if ($role === 'owner') {
+            return;
+        }
+        if ($role === null || $person->roles !== null) {
+            $wanted = in_array('admin', $person->roles ?? [], true) ? 'admin' : 'member';
+            DB::table('memberships')->updateOrInsert($membership, ['role' => $wanted]);
+        }
+        $this->rename($org, $account, $person->email);
+    }
+
+    /** Renames only within verified domains, and never another customer's member. */
+    private function rename(string $org, object $account, string $email): void
+    {
+        if ($account->email === $email || DB::table('logins')->where('email', $email)->exists()) {
+            return;
+        }
+        $isShared = DB::table('memberships')->where('login_id', $account->id)->count() > 1;
+        if (!$isShared && $this->owns($org, $account->email) && $this->owns($org, $email)) {
+            DB::table('logins')->where('id', $account->id)->update(['email' => $email]);
+        }
+    }
+
+    private function owns(string $org, string $email): bool
+    {
+        $domain = explode('@', mb_strtolower($email), 2)[1] ?? '';
+        $verified = DB::table('domains')->where('org', $org)->pluck('domain')->all();
+        return in_array($domain, array_map(mb_strtolower(...), $verified), true);
+    }
+}
