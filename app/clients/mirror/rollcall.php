@@ -118,13 +118,17 @@ final class Status
     public array $differing = [];
 }
 
-/** Says whose a login is or was, and outlasts the membership. It is closed when its person leaves. */
+/** Says whose a login is or was, and outlasts the membership. It is closed once its person has left. */
 final class Link
 {
     /** The state of an active person who must not become a member without an invitation. */
     public const OUT = 'out';
+    /** The state from the start of a removal until `list` lacks the member. */
+    public const LEAVING = 'leaving';
+    /** Follows the version if the provider has given the login's email to another person. */
+    public const CONTESTED = '!';
 
-    /** @param string $state the person's version that was last applied, or OUT, or '' if closed */
+    /** @param string $state the person's version that was last applied, or OUT or LEAVING, or '' if closed */
     public function __construct(
         public readonly string $id = '',
         public readonly string $key = '',
@@ -135,6 +139,31 @@ final class Link
     public function isOpen(): bool
     {
         return $this->state !== '';
+    }
+
+    public function isLeaving(): bool
+    {
+        return $this->state === self::LEAVING;
+    }
+
+    public function hasLeft(): bool
+    {
+        return !$this->isOpen() || $this->isLeaving();
+    }
+
+    public function isContested(): bool
+    {
+        return str_ends_with($this->state, self::CONTESTED);
+    }
+
+    public function version(): string
+    {
+        return rtrim($this->state, self::CONTESTED);
+    }
+
+    public function withState(string $state): self
+    {
+        return new self($this->id, $this->key, $state);
     }
 
     public function closed(): self
@@ -199,7 +228,7 @@ enum Action: string
     case Link = 'link';
 }
 
-/** One transaction, which runs the action's callbacks and saves the link. */
+/** An action on one login, and the link to save when it has succeeded. */
 final class Step
 {
     public function __construct(
@@ -238,9 +267,12 @@ final class Matching
     private array $people = [];
     /** @var array<Person> those who are members, by key */
     private array $members = [];
+    /** @var array<string> by id */
+    private readonly array $leaverEmails;
 
     public function __construct(private readonly Facts $facts)
     {
+        $this->leaverEmails = array_column($facts->leavers, 'email', 'id');
         $this->matchByLink();
         $this->matchByAddress(fn (Person $person): string => $person->email);
         $this->matchByAddress(fn (Person $person): string => $person->userName);
@@ -312,8 +344,20 @@ final class Matching
         if ($member === null || $member->email === '') {
             return false;
         }
-        $person = $this->personOf($login);
-        return $person === null ? !$this->facts->linkOf($login)->isOpen() : !$person->isAssigned();
+        $link = $this->facts->linkOf($login);
+        return $this->personOf($login) === null && (!$link->isOpen() || $this->isSuperseded($link, $member->email));
+    }
+
+    /**
+     * A new provider that knows a person by another email creates a second user, and going live
+     * deactivates the first. The login then follows its email.
+     */
+    private function isSuperseded(Link $link, string $email): bool
+    {
+        if ($link->key !== '' || $link->isLeaving() || $link->isContested()) {
+            return false;
+        }
+        return isset($this->leaverEmails[$link->id]) && $this->leaverEmails[$link->id] !== $email;
     }
 }
 
@@ -324,6 +368,8 @@ final class Decision
     private readonly Matching $matching;
     /** @var array<Person> */
     private readonly array $activeByEmail;
+    /** @var array<Person> */
+    private readonly array $assignedByAddress;
     /** @var array<Link> */
     private readonly array $linkById;
     /** @var array<Leaver> */
@@ -340,6 +386,8 @@ final class Decision
         $this->plan = new Plan();
         $this->matching = new Matching($facts);
         $this->activeByEmail = array_column($facts->people, null, 'email');
+        $assigned = array_filter($facts->people, fn (Person $person): bool => $person->isAssigned());
+        $this->assignedByAddress = array_column($assigned, null, 'email') + array_column($assigned, null, 'userName');
         $this->linkById = array_column($facts->links, null, 'id');
         $this->leaverById = array_column($facts->leavers, null, 'id');
         $this->leaverByEmail = array_column($facts->leavers, null, 'email');
@@ -385,19 +433,35 @@ final class Decision
     private function stepWithoutPerson(string $login, Link $link, ?Member $member): Step
     {
         // Rule 5: a restore loses those who joined after the backup. They have not left.
-        if ($this->facts->restored && $link->isOpen() && !isset($this->leaverById[$link->id])) {
+        if ($this->facts->restored && !$link->hasLeft() && !isset($this->leaverById[$link->id])) {
             return new Step(Action::Link, $login, $link);
         }
         // Rule 5: a leaver goes even with `keep`, after each invitation, and if `list` has missed them.
         if ($link->key !== '') {
             return self::removeIf($member !== null || $link->isOpen(), $login, $link->closed());
         }
-        // Rule 6: a change of provider has released the keys, and the new one has not assigned this person.
         if ($link->isOpen()) {
-            return self::removeIf($member !== null && !$member->keep, $login, $link->closed());
+            return self::stepWithoutKey($login, $link, $member);
         }
-        // Rule 6: going live deactivates the announced users, so their members have a leaver's email.
-        // The link remembers that leaver, so that a member who is invited again stays.
+        return $this->stepByEmail($login, $link, $member);
+    }
+
+    /** Rule 6: a removal is unfinished, or a new provider has not assigned this person. */
+    private static function stepWithoutKey(string $login, Link $link, ?Member $member): Step
+    {
+        if ($link->isLeaving() || !$member?->keep) {
+            return self::removeIf($member !== null, $login, $link->closed());
+        }
+        // A contested link stays open, or rule 4 would give the login to the other person.
+        return new Step(Action::Link, $login, $link->isContested() ? $link : $link->closed());
+    }
+
+    /**
+     * Rule 6: going live deactivates the announced users, so their members have a leaver's email.
+     * The link remembers that leaver, so that a member who is invited again stays.
+     */
+    private function stepByEmail(string $login, Link $link, ?Member $member): Step
+    {
         if ($member !== null && $this->isUnlisted($member)) {
             // If several leavers have the email, the owner is unknown, so even an invited member is removed.
             if (($this->leaverCountByEmail[$member->email] ?? 0) > 1) {
@@ -429,6 +493,10 @@ final class Decision
     private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
     {
         $this->served[$person->key] = $person;
+        // Rule 5: a restore has revived a leaver whose removal is unfinished.
+        if (!$person->confirmed && $link->isLeaving()) {
+            return new Step(Action::Remove, $login, $person->link()->withState(Link::OUT));
+        }
         // A restore may have brought back older roles, so a change waits until the person is confirmed.
         if (!$person->confirmed && $link->isOpen() && $link->state !== Link::OUT) {
             return new Step(Action::Link, $login, new Link($person->id, $person->key, $link->state));
@@ -437,13 +505,27 @@ final class Decision
         if ($member->email !== '' && $member->email === $person->userName) {
             $person = $person->withEmail($member->email);
         }
-        if ($link->state !== $person->version) {
-            return new Step(Action::Change, $login, $person->link(), $person);
+        $differs = $member->email !== '' && $member->email !== $person->email;
+        $next = $person->link();
+        if ($differs && $this->isContested($link, $member->email, $person)) {
+            $next = $next->withState($person->version . Link::CONTESTED);
         }
-        if ($member->email !== '' && $member->email !== $person->email) {
+        if ($link->version() !== $person->version) {
+            return new Step(Action::Change, $login, $next, $person);
+        }
+        if ($differs) {
             $this->plan->differing[$login] = $person->email;
         }
-        return new Step(Action::Link, $login, $person->link());
+        return new Step(Action::Link, $login, $next);
+    }
+
+    /**
+     * Rule 4: two users whom one provider has assigned are two people. The link remembers that,
+     * because after a change of provider they would look like one person with a new email.
+     */
+    private function isContested(Link $link, string $email, Person $person): bool
+    {
+        return $person->isAssigned() ? isset($this->assignedByAddress[$email]) : $link->isContested();
     }
 
     private function stepForFormerMember(string $login, Link $link, Person $person): Step
@@ -454,7 +536,7 @@ final class Decision
         }
         $this->served[$person->key] = $person;
         // Rule 7: a leaver who is assigned again returns to the old login.
-        if (!$link->isOpen() && $person->confirmed) {
+        if ($link->hasLeft() && $person->confirmed) {
             return new Step(Action::Change, $login, $person->link(), $person);
         }
         // Rule 7: the application has removed this member, or a restore has revived a leaver.
@@ -701,13 +783,22 @@ final class Run
         $removed = [];
         foreach ($steps as $step) {
             $this->confirmRemoval($step);
-            if ($this->attempt($step)) {
-                $removed[] = $step->login;
+            if ($this->remove($step->login, $step->link->withState(Link::LEAVING))) {
+                $removed[] = $step;
             } else {
                 $this->noteUnfinished($step);
             }
         }
-        $this->verifyRemovals($removed);
+        $this->closeLinks($removed);
+    }
+
+    /** Rule 11: the mark commits first, so that it protects the login even if `changed` fails. */
+    private function remove(string $login, Link $mark): bool
+    {
+        if (!$mark->equals($this->facts->linkOf($login)) && !$this->attempt(new Step(Action::Link, $login, $mark))) {
+            return false;
+        }
+        return $this->attempt(new Step(Action::Remove, $login, $mark));
     }
 
     /**
@@ -796,21 +887,21 @@ final class Run
     }
 
     /**
-     * Rule 11: a callback can silently do nothing, so a removal counts only if `list` agrees.
-     * Otherwise the earlier link is put back, because rule 4 takes a member with a closed one for invited.
+     * Rule 11: a callback can silently do nothing, so a link closes only when `list` agrees.
      *
-     * @param list<string> $removed
+     * @param list<Step> $removals
      */
-    private function verifyRemovals(array $removed): void
+    private function closeLinks(array $removals): void
     {
-        if ($removed === []) {
+        if ($removals === []) {
             return;
         }
         $members = $this->members();
-        foreach ($removed as $login) {
-            if (isset($members[$login])) {
-                $this->status->failing[] = $login;
-                $this->attempt(new Step(Action::Link, $login, $this->facts->linkOf($login)));
+        foreach ($removals as $step) {
+            if (isset($members[$step->login])) {
+                $this->status->failing[] = $step->login;
+            } else {
+                $this->attempt(new Step(Action::Link, $step->login, $step->link));
             }
         }
     }
