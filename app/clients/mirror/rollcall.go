@@ -79,18 +79,34 @@ type Status struct {
 //	differing            an object from login to email
 
 // A link says whose a login is or was, and outlasts the membership. An empty link has three
-// empty strings. A link is open while it has a state, and is closed when its person leaves.
+// empty strings. A link is open while it has a state, and is closed once its person has left.
 // Rule 6 makes closed links that have only an id. Links are compared by value.
 type link struct {
 	ID    string `json:"id"`
 	Key   string `json:"key"`
-	State string `json:"state"` // The person's version that was last applied, or stateOut.
+	State string `json:"state"` // The person's version that was last applied, stateOut or stateLeaving.
 }
 
-// stateOut marks an active person who must not become a member without an invitation.
-const stateOut = "out"
+const (
+	// stateOut marks an active person who must not become a member without an invitation.
+	stateOut = "out"
+	// stateLeaving lasts from the start of a removal until List lacks the member.
+	stateLeaving = "leaving"
+	// contestedSuffix follows the version if the provider has given the login's email to another person.
+	contestedSuffix = "!"
+)
 
 func (l link) isOpen() bool { return l.State != "" }
+
+func (l link) isLeaving() bool { return l.State == stateLeaving }
+
+func (l link) hasLeft() bool { return !l.isOpen() || l.isLeaving() }
+
+func (l link) isContested() bool { return strings.HasSuffix(l.State, contestedSuffix) }
+
+func (l link) version() string { return strings.TrimSuffix(l.State, contestedSuffix) }
+
+func (l link) leaving() link { return link{l.ID, l.Key, stateLeaving} }
 
 func (l link) closed() link { return link{l.ID, l.Key, ""} }
 
@@ -124,7 +140,7 @@ const (
 	actionLink   action = "link"   // Calls nothing.
 )
 
-// A step is one transaction, which runs the action's callbacks and saves the link.
+// A step is an action on one login, and the link to save when it has succeeded.
 type step struct {
 	action action
 	login  string
@@ -144,14 +160,15 @@ type plan struct {
 type decision struct {
 	facts
 	plan
-	logins       []string           // All with a link or a member, sorted as text: "10" precedes "9".
-	personOf     map[string]*Person // By login.
-	memberKeys   map[string]bool    // The keys of the people who are members.
-	servedKeys   map[string]bool    // The keys of the people who need no new login.
-	activeEmails map[string]bool
-	linkedIDs    map[string]bool
-	leaverIDs    map[string]bool
-	leaversWith  map[string][]string // Leavers' ids, by email.
+	logins            []string           // All with a link or a member, sorted as text: "10" precedes "9".
+	personOf          map[string]*Person // By login.
+	memberKeys        map[string]bool    // The keys of the people who are members.
+	servedKeys        map[string]bool    // The keys of the people who need no new login.
+	activeEmails      map[string]bool
+	assignedAddresses map[string]bool
+	linkedIDs         map[string]bool
+	leaverEmails      map[string]string   // By id.
+	leaversWith       map[string][]string // Leavers' ids, by email.
 }
 
 // decide applies the rules 3 to 9.
@@ -185,15 +202,16 @@ func decide(f facts) plan {
 
 func newDecision(f facts) *decision {
 	d := &decision{
-		facts:        f,
-		plan:         plan{differing: map[string]string{}},
-		personOf:     map[string]*Person{},
-		memberKeys:   map[string]bool{},
-		servedKeys:   map[string]bool{},
-		activeEmails: map[string]bool{},
-		linkedIDs:    map[string]bool{},
-		leaverIDs:    map[string]bool{},
-		leaversWith:  map[string][]string{},
+		facts:             f,
+		plan:              plan{differing: map[string]string{}},
+		personOf:          map[string]*Person{},
+		memberKeys:        map[string]bool{},
+		servedKeys:        map[string]bool{},
+		activeEmails:      map[string]bool{},
+		assignedAddresses: map[string]bool{},
+		linkedIDs:         map[string]bool{},
+		leaverEmails:      map[string]string{},
+		leaversWith:       map[string][]string{},
 	}
 	for login, stored := range f.Links {
 		d.linkedIDs[stored.ID] = true
@@ -207,9 +225,13 @@ func newDecision(f facts) *decision {
 	sort.Strings(d.logins)
 	for _, person := range f.People {
 		d.activeEmails[person.Email] = true
+		if isAssigned(&person) {
+			d.assignedAddresses[person.Email] = true
+			d.assignedAddresses[person.UserName] = true
+		}
 	}
 	for _, one := range f.Leavers {
-		d.leaverIDs[one.ID] = true
+		d.leaverEmails[one.ID] = one.Email
 		d.leaversWith[one.Email] = append(d.leaversWith[one.Email], one.ID)
 	}
 	return d
@@ -269,13 +291,22 @@ func (d *decision) matchByAddress(addressOf func(*Person) string) {
 
 // An open link without a person is a leaver's. A new person with that email must not take it.
 func (d *decision) isFree(login string) bool {
-	if member, isMember := d.Members[login]; !isMember || member.Email == "" {
+	email := d.Members[login].Email
+	if email == "" || d.personOf[login] != nil {
 		return false
 	}
-	if person := d.personOf[login]; person != nil {
-		return !isAssigned(person)
+	stored := d.Links[login]
+	return !stored.isOpen() || d.isSuperseded(stored, email)
+}
+
+// A new provider that knows a person by another email creates a second user, and going live
+// deactivates the first. The login then follows its email.
+func (d *decision) isSuperseded(stored link, email string) bool {
+	if stored.Key != "" || stored.isLeaving() || stored.isContested() {
+		return false
 	}
-	return !d.Links[login].isOpen()
+	leaverEmail, isLeaver := d.leaverEmails[stored.ID]
+	return isLeaver && leaverEmail != email
 }
 
 func (d *decision) stepFor(login string) step {
@@ -296,16 +327,15 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	isRemovable := isMember && !member.Keep
 
 	// Rule 5: a restore loses those who joined after the backup. They have not left.
-	if d.Restored && stored.isOpen() && !d.leaverIDs[stored.ID] {
+	if d.Restored && !stored.hasLeft() && !has(d.leaverEmails, stored.ID) {
 		return step{actionLink, login, stored, nil}
 	}
 	// Rule 5: a leaver goes even with Keep, after each invitation, and if List has missed them.
 	if stored.Key != "" {
 		return removeIf(isMember || stored.isOpen(), login, stored.closed())
 	}
-	// Rule 6: a change of provider has released the keys, and the new one has not assigned this person.
 	if stored.isOpen() {
-		return removeIf(isRemovable, login, stored.closed())
+		return d.stepWithoutKey(login, stored)
 	}
 	// Rule 6: going live deactivates the announced users, so their members have a leaver's email.
 	// The link remembers that leaver, so that a member who is invited again stays.
@@ -326,6 +356,19 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	return step{actionLink, login, stored, nil}
 }
 
+// Rule 6: a removal is unfinished, or a new provider has not assigned this person.
+func (d *decision) stepWithoutKey(login string, stored link) step {
+	member, isMember := d.Members[login]
+	if stored.isLeaving() || !member.Keep {
+		return removeIf(isMember, login, stored.closed())
+	}
+	// A contested link stays open, or rule 4 would give the login to the other person.
+	if stored.isContested() {
+		return step{actionLink, login, stored, nil}
+	}
+	return step{actionLink, login, stored.closed(), nil}
+}
+
 func removeIf(leaves bool, login string, next link) step {
 	if leaves {
 		return step{actionRemove, login, next, nil}
@@ -341,6 +384,10 @@ func (d *decision) isUnlisted(member Member) bool {
 // Rule 7: Changed is called only for a new version, so a role given by hand lasts until then.
 func (d *decision) stepForMember(login string, stored link, person Person) step {
 	d.servedKeys[person.Key] = true
+	// Rule 5: a restore has revived a leaver whose removal is unfinished.
+	if !person.Confirmed && stored.isLeaving() {
+		return step{actionRemove, login, link{person.ID, person.Key, stateOut}, nil}
+	}
 	// A restore may have brought back older roles, so a change waits until the person is confirmed.
 	if !person.Confirmed && stored.isOpen() && stored.State != stateOut {
 		return step{actionLink, login, link{person.ID, person.Key, stored.State}, nil}
@@ -350,13 +397,27 @@ func (d *decision) stepForMember(login string, stored link, person Person) step 
 	if email != "" && email == person.UserName {
 		person.Email = email
 	}
-	if stored.State != person.Version {
-		return step{actionChange, login, linkTo(person), &person}
+	differs := email != "" && email != person.Email
+	next := linkTo(person)
+	if differs && d.isContested(stored, email, person) {
+		next.State += contestedSuffix
 	}
-	if email != "" && email != person.Email {
+	if stored.version() != person.Version {
+		return step{actionChange, login, next, &person}
+	}
+	if differs {
 		d.differing[login] = person.Email
 	}
-	return step{actionLink, login, linkTo(person), nil}
+	return step{actionLink, login, next, nil}
+}
+
+// Rule 4: two users whom one provider has assigned are two people. The link remembers that,
+// because after a change of provider they would look like one person with a new email.
+func (d *decision) isContested(stored link, email string, person Person) bool {
+	if isAssigned(&person) {
+		return d.assignedAddresses[email]
+	}
+	return stored.isContested()
 }
 
 func (d *decision) stepForFormerMember(login string, stored link, person Person) step {
@@ -366,7 +427,7 @@ func (d *decision) stepForFormerMember(login string, stored link, person Person)
 	}
 	d.servedKeys[person.Key] = true
 	// Rule 7: a leaver who is assigned again returns to the old login.
-	if !stored.isOpen() && person.Confirmed {
+	if stored.hasLeft() && person.Confirmed {
 		return step{actionChange, login, linkTo(person), &person}
 	}
 	// Rule 7: the application has removed this member, or a restore has revived a leaver.
@@ -598,7 +659,7 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 }
 
 func (r *run) removeLeavers(ctx context.Context, steps []step) error {
-	var reversals []step
+	var finished []step
 	for _, next := range steps {
 		if next.action != actionRemove {
 			continue
@@ -606,14 +667,19 @@ func (r *run) removeLeavers(ctx context.Context, steps []step) error {
 		if err := r.confirmRemoval(ctx, next); err != nil {
 			return err
 		}
-		reversal := step{actionLink, next.login, r.Links[next.login], nil}
-		if r.attempt(ctx, next) {
-			reversals = append(reversals, reversal)
+		if r.remove(ctx, next.login, next.link.leaving()) {
+			finished = append(finished, next)
 		} else {
 			r.noteUnfinished(next)
 		}
 	}
-	return r.verifyRemovals(ctx, reversals)
+	return r.closeLinks(ctx, finished)
+}
+
+// Rule 11: the mark commits first, so that it protects the login even if Changed fails.
+func (r *run) remove(ctx context.Context, login string, mark link) bool {
+	isMarked := r.Links[login] == mark || r.attempt(ctx, step{actionLink, login, mark, nil})
+	return isMarked && r.attempt(ctx, step{actionRemove, login, mark, nil})
 }
 
 func (r *run) isLate() bool { return time.Now().After(r.deadline) }
@@ -716,20 +782,20 @@ func (r *run) noteUnfinished(s step) {
 	}
 }
 
-// Rule 11: a callback can silently do nothing, so a removal counts only if List agrees.
-// Otherwise the earlier link is put back, because rule 4 takes a member with a closed one for invited.
-func (r *run) verifyRemovals(ctx context.Context, reversals []step) error {
-	if len(reversals) == 0 {
+// Rule 11: a callback can silently do nothing, so a link closes only when List agrees.
+func (r *run) closeLinks(ctx context.Context, removals []step) error {
+	if len(removals) == 0 {
 		return nil
 	}
 	members, err := r.listMembers(ctx)
 	if err != nil {
 		return err
 	}
-	for _, reversal := range reversals {
-		if has(members, reversal.login) {
-			r.status.Failing = append(r.status.Failing, reversal.login)
-			r.attempt(ctx, reversal)
+	for _, removal := range removals {
+		if has(members, removal.login) {
+			r.status.Failing = append(r.status.Failing, removal.login)
+		} else {
+			r.attempt(ctx, step{actionLink, removal.login, removal.link, nil})
 		}
 	}
 	return nil
