@@ -12,12 +12,16 @@ import (
 
 	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/lib/pq"
+	_ "github.com/mattn/go-sqlite3"
 
 	"rollcall"
 	shop "rollcall/example"
 )
 
 var input = json.NewDecoder(os.Stdin)
+
+// gorm.go replaces this function, if it is built too.
+var newMirror = shop.NewMirror
 
 type request struct {
 	Call, Org, URL, Token, Provider string
@@ -73,12 +77,11 @@ func (w watched) Changed(ctx context.Context, tx *sql.Tx, org, login string, per
 	return err
 }
 
-func perform(db *sql.DB, dialect rollcall.Dialect, r request) (any, error) {
-	mirror := rollcall.Mirror{
-		URL: r.URL, Token: r.Token, DB: db, Dialect: dialect, App: shop.Shop{Dialect: dialect},
-		Timeout: time.Duration(r.Timeout * float64(time.Second)),
-		Budget:  time.Duration(r.Budget * float64(time.Second)),
-	}
+func perform(mirror rollcall.Mirror, r request) (any, error) {
+	mirror.URL = r.URL
+	mirror.Token = r.Token
+	mirror.Timeout = time.Duration(r.Timeout * float64(time.Second))
+	mirror.Budget = time.Duration(r.Budget * float64(time.Second))
 	if r.Watch {
 		mirror.App = watched{mirror.App}
 	}
@@ -94,17 +97,32 @@ func perform(db *sql.DB, dialect rollcall.Dialect, r request) (any, error) {
 	}
 }
 
-func main() {
-	driver, source, dialect := "postgres", "", rollcall.PostgreSQL
-	if socket := os.Getenv("MARIADB_SOCKET"); socket != "" {
-		driver, source, dialect = "mysql", "root@unix("+socket+")/shop", rollcall.MariaDB
+// database returns what MIRROR_DATABASE names. See ../shop.py.
+func database() (driver, source string, dialect rollcall.Dialect) {
+	socket := "root@unix(" + os.Getenv("MARIADB_SOCKET") + ")/shop"
+	switch os.Getenv("MIRROR_DATABASE") {
+	case "mariadb":
+		return "mysql", socket, rollcall.MariaDB
+	case "mysql":
+		return "mysql", socket, rollcall.MySQL
+	case "sqlite":
+		return "sqlite3", os.Getenv("SQLITE_FILE") + "?_busy_timeout=300000&_sync=0", rollcall.SQLite
+	default:
+		return "postgres", "", rollcall.PostgreSQL
 	}
+}
+
+func main() {
+	driver, source, dialect := database()
 	db, err := sql.Open(driver, source)
 	must(err)
+	// Applications on SQLite often have one connection, so the mirror must never wait for a second.
+	db.SetMaxOpenConns(1)
+	mirror := newMirror(db, dialect)
 	for input.More() {
 		var r request
 		must(input.Decode(&r))
-		if result, err := perform(db, dialect, r); err != nil {
+		if result, err := perform(mirror, r); err != nil {
 			send(map[string]any{"error": err.Error()})
 		} else {
 			send(map[string]any{"result": result})
