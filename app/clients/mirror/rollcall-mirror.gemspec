@@ -1,0 +1,17 @@
+# frozen_string_literal: true
+
+Gem::Specification.new do |spec|
+  spec.name = 'rollcall-mirror'
+  spec.version = '0.10.0'
+  spec.summary = "Keeps an application's members in step with its customers' SCIM directories in Rollcall."
+  spec.authors = ['The Rollcall maintainers']
+  spec.license = 'Apache-2.0'
+  spec.metadata['rubygems_mfa_required'] = 'true'
+
+  # The gem includes this file, so that Bundler can use it unpacked.
+  spec.files = Dir.glob(%w[rollcall.rb generators/**/*.rb README.md LICENSE *.gemspec], base: __dir__)
+  spec.require_paths = ['.']
+
+  spec.required_ruby_version = '>= 3.1'
+  spec.add_dependency 'activerecord', '>= 6.1'
+end
