@@ -5,10 +5,14 @@ require 'active_record'
 require 'rollcall'
 require 'shop'
 
-if (socket = ENV.fetch('MARIADB_SOCKET', nil))
-  ActiveRecord::Base.establish_connection(adapter: 'mysql2', socket:, database: 'shop', encoding: 'utf8mb4')
-else
+case ENV.fetch('MIRROR_DATABASE')
+when 'postgresql'
   ActiveRecord::Base.establish_connection(adapter: 'postgresql', database: 'postgres')
+when 'sqlite'
+  ActiveRecord::Base.establish_connection(adapter: 'sqlite3', database: ENV.fetch('SQLITE_FILE'), timeout: 300_000)
+else
+  ActiveRecord::Base.establish_connection(adapter: 'mysql2', socket: ENV.fetch('MARIADB_SOCKET'), username: 'root',
+                                          database: 'shop', encoding: 'utf8mb4')
 end
 
 class Domain < ActiveRecord::Base
