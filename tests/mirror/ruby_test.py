@@ -1,0 +1,159 @@
+"""What only the Ruby file must do, because of Net::HTTP and Active Record."""
+import base64
+import os
+import socket
+import ssl
+import subprocess
+import threading
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+
+from customer import Customer
+from harness import STACK
+from job import MIRROR, ROOT
+from scim import FRONT, request
+from server import new_token, url_of
+from web import CLOSE, PATIENCE_S
+
+pytestmark = [
+    pytest.mark.group("mirror/ruby_fits_its_libraries"),
+    pytest.mark.needs("mirror"),
+    pytest.mark.parametrize("language, database", [("ruby", "sqlite")], scope="module"),
+]
+
+MODELS = """
+    require 'rollcall'
+    require 'shop'
+    class ShopRecord < ActiveRecord::Base
+      self.abstract_class = true
+    end
+    class Login < ShopRecord; end
+    class Membership < ShopRecord
+      belongs_to :login
+    end
+    DATABASE = { adapter: 'sqlite3', database: ENV['SQLITE_FILE'] }
+    ActiveRecord::Base.establish_connection(DATABASE)
+    org, url, token = ARGV
+    mirror = Rollcall::Mirror.new(url:, token:, app: Shop.new, timeout: 300)
+"""
+# Ruby uses no proxy for loopback, so its lookup fails here. The sockets do not use that method.
+REMOTE_RUN = """
+    def IPSocket.getaddress(_) = raise(SocketError)
+    puts mirror.catch_up(org).state
+"""
+
+
+def _ruby(c: Customer, script: str, url: str = "", **variables: str) -> str:
+    inherited = {name: value for name, value in os.environ.items()
+                 if not name.lower().endswith("_proxy")}
+    command = ["ruby", "-I", ROOT / MIRROR, "-I", STACK, "-e", MODELS + script,
+               c.org, url or url_of(FRONT), new_token("support")]
+    return subprocess.run(command, env=inherited | variables, text=True, timeout=PATIENCE_S,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout.strip()
+
+
+@dataclass
+class Gateway:
+    """One port that serves the cluster over TLS, directly or after a CONNECT."""
+    certificate: str
+    address: str = ""
+    connections: int = 0
+    tunnels: list[str | None] = field(default_factory=list)  # the credentials of each
+
+    def run(self, c: Customer, **variables: str) -> str:
+        return _ruby(c, REMOTE_RUN, f"https://{self.address}",
+                     **{"SSL_CERT_FILE": self.certificate} | variables)
+
+
+@pytest.fixture
+def gateway(tmp_path: Path) -> Iterator[Gateway]:
+    seen, key = Gateway(str(tmp_path / "certificate")), tmp_path / "key"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=test",
+                    "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
+                    "-out", seen.certificate], check=True, capture_output=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(seen.certificate, key)
+
+    class Handler(BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def handle(self) -> None:
+            seen.connections += 1
+            if self.request.recv(1, socket.MSG_PEEK) == b"C":
+                self.handle_one_request()
+            with tls.wrap_socket(self.request, server_side=True) as self.request:
+                self.setup()
+                super().handle()
+
+        def do_CONNECT(self) -> None:
+            seen.tunnels.append(self.headers["Proxy-Authorization"])
+            self.send_response(200)
+            self.end_headers()
+
+        def do_GET(self) -> None:
+            answer = request("GET", self.path,
+                             headers={"Authorization": self.headers["Authorization"]} | CLOSE)
+            self.send_response(answer.status)
+            self.send_header("Content-Length", str(len(answer.body)))
+            self.end_headers()
+            self.wfile.write(answer.body)
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as listener:
+        seen.address = f"127.0.0.1:{listener.server_port}"
+        threading.Thread(target=listener.serve_forever, args=[0.01]).start()
+        yield seen
+        listener.shutdown()
+
+
+def test_a_run_needs_one_connection_and_a_known_authority(c: Customer, gateway: Gateway) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    assert gateway.run(c) == "live"
+    assert (list(c.members()), gateway.connections) == (["owner"], 1)
+    assert "certificate verify failed" in gateway.run(c, SSL_CERT_FILE=os.devnull)
+
+
+def test_https_obeys_https_proxy_and_no_proxy(c: Customer, gateway: Gateway) -> None:
+    c.begin()
+    proxy = f"http://ann:a%40b+c@{gateway.address}"
+    for variables, tunnels in [
+        ({"https_proxy": proxy}, ["Basic " + base64.b64encode(b"ann:a@b+c").decode()]),
+        ({"HTTPS_PROXY": gateway.address}, [None]),
+        ({"http_proxy": proxy}, []),
+        ({"https_proxy": proxy, "no_proxy": "other.example, 127.0.0.1"}, []),
+        ({"https_proxy": proxy, "NO_PROXY": "*"}, []),
+    ]:
+        gateway.tunnels.clear()
+        assert (gateway.run(c, **variables), gateway.tunnels) == ("live", tunnels), variables
+
+
+def test_a_malformed_proxy_is_named_without_its_password(c: Customer, gateway: Gateway) -> None:
+    c.begin()
+    output = gateway.run(c, https_proxy=f"http://ann:top secret@{gateway.address}")
+    assert "https_proxy must have the form" in output and "secret" not in output
+
+
+def test_the_query_cache_misleads_neither_the_mirror_nor_its_caller(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    assert _ruby(c, """
+        ActiveRecord::Base.cache do
+          p [Shop.new.list(org).size, mirror.catch_up(org).failing, Shop.new.list(org).size]
+        end
+    """) == "[2, [], 1]"
+
+
+def test_the_tables_can_be_in_a_second_database(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    assert _ruby(c, """
+        ActiveRecord::Base.establish_connection(adapter: 'sqlite3', database: ':memory:')
+        ShopRecord.establish_connection(DATABASE)
+        Rollcall.base_class = 'ShopRecord'
+        p mirror.catch_up(org).failing
+    """) == "[]"
+    assert list(c.members()) == ["owner"]
