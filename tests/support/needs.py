@@ -40,6 +40,8 @@ NEEDS = {
                   "tests/mirror/setup-mysql has not installed MySQL", "tests/mirror/setup-mysql"),
     "samba": Need("deploy/packages --check samba && command -v samba-tool",
                   "`deploy/packages samba` has not installed Samba", "deploy/packages samba"),
+    "rails": Need("deploy/packages --check rails",
+                  "`deploy/packages rails` has not installed Rails", "deploy/packages rails"),
     "dirsrv": Need("deploy/packages --check dirsrv",
                    "`deploy/packages dirsrv` has not installed 389 Directory Server"),
     "mounts": Need("unshare -rm true", "this machine permits no mounts", launcher="unshare -rm"),

@@ -1,0 +1,32 @@
+"""Makes a Rails application with the gem, the guide's code, and the files of the folder `rails`."""
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+from job import ROOT, build, guide_block
+from shop import Shop
+
+UNUSED = ["bundle", "git", "spring", "listen", "bootsnap", "javascript", "action-cable",
+          "action-mailbox", "action-text", "active-storage"]
+JOB = "app/jobs/rollcall_job.rb"
+TEST = "test/models/shop_test.rb"
+
+
+def rails(folder: Path, *arguments: str, **variables: str) -> str:
+    done = subprocess.run(["rails", *arguments], cwd=folder, env=os.environ | variables, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    assert done.returncode == 0, done.stdout
+    return done.stdout
+
+
+def install_rails(shop: Shop, folder: Path) -> list:
+    build("ruby", folder)
+    rails(folder, "new", "storefront", "--api", *(f"--skip-{part}" for part in UNUSED))
+    app = shutil.copytree(ROOT / "tests/mirror/rails", folder / "storefront", dirs_exist_ok=True)
+    shutil.copy(folder / "shop.rb", app / "app/models")
+    for path in JOB, TEST:
+        (app / path).write_text(guide_block(f"# {path}"))
+    rails(app, "generate", "rollcall:install")
+    rails(app, "db:create", "db:migrate")
+    return ["ruby", app / "job.rb"]

@@ -1,0 +1,134 @@
+"""The mirror among Rails' transactions, hooks, roles, jobs and tests."""
+from typing import Any
+
+import pytest
+
+from customer import Customer, Install
+from harness import STACK
+from job import Refused, raises
+from rails_app import TEST, install_rails, rails
+from scim import same
+from shop import DATABASES, pairs
+
+pytestmark = [
+    pytest.mark.group("mirror/fits_rails_on_{database}"),
+    pytest.mark.needs("mirror", "rails"),
+    pytest.mark.parametrize("language, database", pairs(["rails"], DATABASES), scope="module"),
+]
+
+
+@pytest.fixture(scope="module")
+def install(language: str) -> Install:
+    return install_rails
+
+
+def ruby(c: Customer, code: str, **options: str) -> Any:
+    return c.jobs[0].call("ruby", c.org, code=code, **options)
+
+
+def mails(c: Customer) -> list[str]:
+    sent = ruby(c, "ActionMailer::Base.deliveries.flat_map(&:to)")
+    return [to.partition("@")[0] for to in sent if to.endswith(c.email(""))]
+
+
+def passes(c: Customer, count: int, *files: str) -> None:
+    settings = c.jobs[0].defaults
+    output = rails(STACK / "storefront", "test", *files, PARALLEL_WORKERS="1", ORG=c.org,
+                   ROLLCALL_URL=settings["url"], ROLLCALL_TOKEN=settings["token"])
+    assert f"\n{count} runs," in output and "0 failures, 0 errors, 0 skips" in output, output
+
+
+def test_the_guides_job_removes_leavers_and_raises_if_one_stays(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    ruby(c, "RollcallJob.enqueue_all")
+    same(list(c.members()), ["owner"])
+    c.leave("owner")
+    with raises(Refused, c.org):
+        ruby(c, f"RollcallJob.perform_now('{c.org}')", quirk="abort")
+
+
+def test_the_guides_test_and_a_whole_run_pass_in_a_transaction(c: Customer) -> None:
+    c.connect()
+    c.join("ann")
+    passes(c, 2, TEST, "test/mirror_test.rb")
+
+
+def test_the_migration_survives_schema_rb_and_keeps_released_tables(c: Customer) -> None:
+    passes(c, 3, "test/migration_test.rb")
+
+
+def test_the_gem_lets_initializers_configure_active_record(c: Customer) -> None:
+    same(ruby(c, "Login.cache_timestamp_format"), "number")
+
+
+def test_a_callback_may_nest_transactions(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    c.join("bob")
+    c.ends_with("owner", "bob", quirk="nested")
+    c.reports()
+    same([c.login("undone"), mails(c)], [None, ["bob"]])
+
+
+def test_a_run_commits_or_rolls_back_with_the_callers_transaction(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    c.join("bob")
+    run = f"RollcallJob.mirror.catch_up('{c.org}')"
+    ruby(c, f"Login.transaction {{ {run}; raise ActiveRecord::Rollback }}", quirk="nested")
+    same([sorted(c.members()), mails(c)], [["ann", "owner"], []])
+    same(ruby(c, f"Login.transaction {{ {run}.failing }}", quirk="nested"), [])
+    same([sorted(c.members()), mails(c)], [["bob", "owner"], ["bob"]])
+
+
+def test_a_login_that_is_rolled_back_gets_no_mail(c: Customer) -> None:
+    c.begin()
+    c.join("ann")
+    c.ends_with("owner", quirk="seat_limit")
+    c.reports(pending=["ann"])
+    same([c.login("ann"), mails(c)], [None, []])
+    c.ends_with("owner", "ann", quirk="nested")
+    same(mails(c), ["ann"])
+
+
+def test_a_hook_that_raises_after_the_commit_holds_up_nobody(c: Customer) -> None:
+    before = c.begin("ann", "bob")
+    c.leave("ann", "bob")
+    c.join("cem", "dan")
+    c.ends_with("owner", "cem", "dan", quirk="raising_hook")
+    c.reports()
+    c.come_back("ann")
+    same(c.ends_with("owner", "ann", "cem", "dan")["ann"], before["ann"])
+
+
+def test_every_call_uses_the_primary_under_the_reading_role(c: Customer) -> None:
+    with raises(Refused, "logins"):
+        ruby(c, "Login.count", role="reading")
+    c.jobs[0].call("connect", c.org, provider="entra", role="reading")
+    c.begin("ann")
+    c.leave("ann")
+    c.join("bob")
+    c.ends_with("owner", "bob", role="reading")
+    c.jobs[0].call("disconnect", c.org, role="reading")
+    c.leave("bob")
+    c.ends_with("owner", "bob")
+
+
+@pytest.mark.parametrize("quirk", ["abort", "silent_abort"])
+def test_a_protected_owners_login_does_not_go_to_a_new_person(c: Customer, quirk: str) -> None:
+    """The first run ends before it can see that the owner has stayed."""
+    calls = []
+
+    def fail_later_lists(callback: str, **_: str) -> str:
+        calls.append(callback)
+        return "fail" if callback == "list" and "changed" in calls else "run"
+
+    c.begin("tom")
+    c.delete("owner", "tom")
+    with raises(Refused, "makes this callback fail"):
+        c.run(quirk=quirk, watch=fail_later_lists)
+    c.join("owner")
+    c.ends_with("owner", quirk=quirk)
+    c.reports(failing=["owner"], waiting=["owner"])
+    c.ends_with()
