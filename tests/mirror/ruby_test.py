@@ -157,3 +157,21 @@ def test_the_tables_can_be_in_a_second_database(c: Customer) -> None:
         p mirror.catch_up(org).failing
     """) == "[]"
     assert list(c.members()) == ["owner"]
+
+
+def test_a_column_that_ignores_case_gives_no_link_to_another_login(c: Customer) -> None:
+    c.connect()
+    c.join("ann", "bob")
+    assert _ruby(c, """
+        ActiveRecord::Base.connection.execute(<<~SQL)
+          CREATE TEMP TABLE rollcall_links (id integer PRIMARY KEY, customer text,
+            login text COLLATE NOCASE, user_id text, user_key text, state text,
+            UNIQUE (customer, login))
+        SQL
+        class Shop
+          def list(org) = { 'Ab' => member('ann', org), 'aB' => member('bob', org) }
+          def member(name, org) = Rollcall::Member.new(email: "#{name}@#{org}.example")
+          def changed(*) = nil
+        end
+        puts mirror.catch_up(org).failing, Rollcall::LinkRecord.pluck(:login, :user_key)
+    """).splitlines()[-3:] == ["aB", "Ab", c.people["ann"].key]
