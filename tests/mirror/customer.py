@@ -83,6 +83,12 @@ class Customer:
         token = new_token("write", port, directory=self.org)
         self.idp = PROVIDERS[provider](f"{url_of(port)}{self.root}/scim/v2", token)
 
+    def change_provider(self, provider: str) -> None:
+        api("POST", f"{self.root}/release-keys")
+        self.shop.sql("UPDATE rollcall_links SET user_key = '' WHERE customer = %s", self.org)
+        api("PATCH", self.root, {"provider": provider, "leavers_lose_groups": provider == "okta"})
+        self.use(provider)
+
     def join(self, *names, groups=(), key=None):
         for name in names:
             person = self.people[name] = self.idp.person("Kim Lee", self.email(name))

@@ -9,6 +9,7 @@ from harness import STACK
 from job import ROOT, Job, build
 from scim import FRONT, same
 from server import new_token, url_of
+from takeovers import Silent
 
 pytestmark = [
     pytest.mark.group("mirror/{language}_shares_its_links_with_0_10_0"),
@@ -50,6 +51,15 @@ def _hand_over(c: Customer, first: Job, second: Job) -> None:
     c.come_back("dan")
     same(c.ends_with("owner", "bob", "dan", "gil")["dan"], before["dan"])
     c.reports(unmanaged=["gil"], waiting=["cem"])
+
+    # One mirror begins a removal, and the other finishes it.
+    c.leave("bob")
+    c.run(watch=Silent(before["bob"].login))
+    c.jobs = [second]
+    c.join("bob")
+    c.run(watch=Silent(before["bob"].login))
+    c.reports(unmanaged=["gil"], failing=["bob"], waiting=["bob", "cem"])
+    c.ends_with("owner", "dan", "gil")
 
 
 def test_the_new_mirror_continues_on_the_released_links(c: Customer, new_job: Job) -> None:

@@ -2,7 +2,8 @@
 import json
 import threading
 import uuid
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from harness import shell, up
@@ -53,27 +54,14 @@ def response(body, status=200):
 
 
 @contextmanager
-def short_pages(edit=lambda number, page: None):
-    """Yields the URL of a proxy that asks for two users or events a page.
-
-    `edit` sees each page of the access list, counted from 1, and may return another response.
-    """
-    pages = []
-
+def _proxy(respond: Callable[[str, dict[str, str]], bytes]) -> Iterator[str]:
+    """Yields a URL. `respond` gets the path of each GET, and the headers to forward."""
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
-            route, _, query = self.path.partition("?")
-            if route.endswith(("/access-list", "/events")):
-                kept = [one for one in query.split("&") if one and not one.startswith("limit=")]
-                query = "&".join([*kept, "limit=2"])
-            answer = request("GET", f"{route}?{query}", headers=dict(self.headers) | CLOSE
-                             | {"Accept-Encoding": "identity"})
-            edited = None
-            if route.endswith("/access-list"):
-                pages.append(answer.json)
-                edited = edit(len(pages), answer.json)
+            headers = dict(self.headers) | CLOSE | {"Accept-Encoding": "identity"}
+            answer = respond(self.path, headers)
             with suppress(ConnectionError):
-                self.wfile.write(edited or response(answer.body, answer.status))
+                self.wfile.write(answer)
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as proxy:
         threading.Thread(target=proxy.serve_forever, args=[0.01]).start()
@@ -81,4 +69,39 @@ def short_pages(edit=lambda number, page: None):
             yield url_of(proxy.server_port)
         finally:
             proxy.shutdown()
+
+
+def failing_requests(fails: Callable[[], bool]) -> AbstractContextManager[str]:
+    """Yields the URL of a proxy that answers 503 whenever `fails` returns true."""
+    def respond(path: str, headers: dict[str, str]) -> bytes:
+        if fails():
+            return response({}, 503)
+        answer = request("GET", path, headers=headers)
+        return response(answer.body, answer.status)
+
+    return _proxy(respond)
+
+
+@contextmanager
+def short_pages(edit=lambda number, page: None):
+    """Yields the URL of a proxy that asks for two users or events a page.
+
+    `edit` sees each page of the access list, counted from 1, and may return another response.
+    """
+    pages = []
+
+    def respond(path: str, headers: dict[str, str]) -> bytes:
+        route, _, query = path.partition("?")
+        if route.endswith(("/access-list", "/events")):
+            kept = [one for one in query.split("&") if one and not one.startswith("limit=")]
+            query = "&".join([*kept, "limit=2"])
+        answer = request("GET", f"{route}?{query}", headers=headers)
+        edited = None
+        if route.endswith("/access-list"):
+            pages.append(answer.json)
+            edited = edit(len(pages), answer.json)
+        return edited or response(answer.body, answer.status)
+
+    with _proxy(respond) as url:
+        yield url
     assert pages, "the job has not asked for the access list"

@@ -1,0 +1,192 @@
+"""No login passes to another person through a collation, an interrupted run or a new provider.
+
+The tests have no parameters, because pytest would then start the application again for each.
+"""
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+
+from customer import Customer
+from job import Crashed, Refused, raises
+from scim import same
+from server import failing_requests
+
+NewCustomer = Callable[[], Customer]
+
+
+def test_an_accented_email_takes_no_other_login(c: Customer) -> None:
+    c.begin()
+    others = {c.shop.sign_up(c.email(name)) for name in ("rene", "zoë", "strasse")}
+    names = ["rené", "straße", "zoe"]
+    c.join(*names)
+    members = c.run()
+    assert not others & {member.login for member in members.values()}, members
+    waiting = [person["email"].partition("@")[0] for person in c.status["waiting"]]
+    same(sorted([*members, *waiting]), ["owner", *names])
+
+
+def test_an_accented_domain_is_not_the_verified_one(c: Customer) -> None:
+    c.begin("ann")
+    before = sorted(c.shop.members(c.org))
+    c.idp.join(c.idp.person("Kim Lee", f"bob@{c.org}.exámple"))
+    c.idp.rename(c.people["ann"], f"anna@{c.org}.exámple")
+    c.run()
+    same(sorted(c.shop.members(c.org)), before)
+    c.run()
+    c.reports(waiting=["bob"], differing=["ann"])
+
+
+class Silent:
+    """Lets `changed` do nothing for a login. `then` gives the verdict for the next `list`."""
+
+    def __init__(self, login: str, then: Callable[[], str | None] | None = None) -> None:
+        self.login = login
+        self.then = then
+        self.has_skipped = False
+
+    def __call__(self, callback: str, login: str, key: str) -> str | None:
+        if callback == "changed" and login == self.login:
+            self.has_skipped = True
+            return "skip"
+        if callback == "list" and self.has_skipped and self.then:
+            then, self.then = self.then, None
+            return then()
+        return None
+
+
+def _stays_failing(new_customer: NewCustomer, interrupt: Callable[[Customer, str], None]) -> None:
+    for cause in "leaving", "going live":
+        c = new_customer()
+        # Removals go by login. The first is stuck, so that a request for the second follows it.
+        login, name = min((c.invite(name), name) for name in ("sam", "tom"))
+        if cause == "leaving":
+            c.begin("sam", "tom")
+            c.leave("sam", "tom")
+        else:
+            c.invite("owner", "owner")
+            c.connect()
+            c.join("owner")
+            c.run()
+            c.go_live()
+        interrupt(c, login)
+        c.ends_with("owner", name, watch=Silent(login))
+        c.reports(failing=[name])
+        if cause == "leaving":
+            c.join(name)
+            c.ends_with("owner", name, watch=Silent(login))
+            c.reports(failing=[name], waiting=[name])
+        c.ends_with("owner")
+
+
+def test_a_stuck_leaver_stays_failing_after_a_failed_request(new_customer: NewCustomer) -> None:
+    def interrupt(c: Customer, login: str) -> None:
+        watch = Silent(login)
+        with failing_requests(lambda: watch.has_skipped) as url, raises(Refused, "503"):
+            c.run(watch=watch, url=url)
+
+    _stays_failing(new_customer, interrupt)
+
+
+def test_a_stuck_leaver_stays_failing_after_a_failed_list(new_customer: NewCustomer) -> None:
+    def interrupt(c: Customer, login: str) -> None:
+        with raises(Refused, "the test makes"):
+            c.run(watch=Silent(login, lambda: "fail"))
+
+    _stays_failing(new_customer, interrupt)
+
+
+def test_a_stuck_leaver_stays_failing_after_a_crash(new_customer: NewCustomer) -> None:
+    def interrupt(c: Customer, login: str) -> None:
+        with raises(Crashed, ""):
+            c.run(watch=Silent(login, lambda: "crash"))
+
+    _stays_failing(new_customer, interrupt)
+
+
+def test_a_stuck_leaver_stays_failing_after_a_lost_database(new_customer: NewCustomer) -> None:
+    def interrupt(c: Customer, login: str) -> None:
+        # A driver that reconnects lets the run end without an error.
+        with ExitStack() as stack, suppress(Refused):
+            watch = Silent(login, lambda: stack.enter_context(c.shop.outage()))
+            c.run(watch=watch)
+        for job in c.jobs:
+            job.close()
+        assert not watch.then, "the outage has not begun"
+
+    _stays_failing(new_customer, interrupt)
+
+
+def test_a_stuck_leaver_stays_failing_after_another_run(new_customer: NewCustomer) -> None:
+    def interrupt(c: Customer, login: str) -> None:
+        def overtake() -> None:
+            c.idp.set_groups(c.people["owner"], ["Admins"])  # This makes the other run write.
+            same(c.jobs[1].call("catch_up", c.org, Silent(login))["failing"], [login])
+
+        watch = Silent(login, overtake)
+        c.run(watch=watch)
+        assert not watch.then, "the other run has not begun"
+        assert login in c.status["failing"], c.status
+
+    _stays_failing(new_customer, interrupt)
+
+
+def test_a_stuck_leaver_was_invited_again(new_customer: NewCustomer) -> None:
+    for verdict in "skip", "fail":
+        c = new_customer()
+        c.begin("ann")
+        c.leave("ann")
+        c.ends_with("owner")
+        c.invite("ann")
+        c.run(watch=lambda callback, **_: callback == "changed" and verdict)
+        c.reports(failing=["ann"])
+        c.join("ann")
+        c.ends_with("owner")
+        c.reports(waiting=["ann"])
+
+
+def test_a_stuck_leaver_stays_failing_with_a_new_provider(new_customer: NewCustomer) -> None:
+    for role in "member", "owner":
+        c = new_customer()
+        login = c.invite("ann", role)
+        c.begin("ann")
+        c.delete("ann")
+        c.run(watch=Silent(login))
+        c.change_provider("okta")
+        c.join("owner", "ann")
+        c.go_live()
+        c.run(watch=Silent(login))
+        c.reports(failing=["ann"], waiting=["ann"])
+        c.ends_with("owner")
+
+
+def _let_a_newcomer_arrive_first(c: Customer, role: str) -> str:
+    """Returns Lee's login, which still has the email that the providers give to the newcomer."""
+    login = c.invite("sam", role)
+    c.begin("sam")
+    c.rename("sam", "lee")
+    c.join("sam")
+    c.run(watch=Silent(login))
+    c.change_provider("okta")
+    c.join("owner", "sam")
+    c.run(watch=Silent(login))
+    return login
+
+
+def test_a_login_follows_its_renamed_person_to_a_new_provider(c: Customer) -> None:
+    login = _let_a_newcomer_arrive_first(c, "owner")
+    c.join("lee")
+    c.run()
+    c.go_live()
+    same(c.ends_with("owner", "sam")["sam"], [login, "owner"])
+    c.leave("lee")
+    c.ends_with("owner")
+    c.reports(waiting=["sam"])
+
+
+def test_a_new_provider_omits_the_renamed_person(new_customer: NewCustomer) -> None:
+    for role, named in ("member", {}), ("owner", {"unmanaged": ["sam"]}):
+        c = new_customer()
+        _let_a_newcomer_arrive_first(c, role)
+        c.go_live()
+        for _ in range(2):
+            c.run()
+            c.reports(waiting=["sam"], **named)
