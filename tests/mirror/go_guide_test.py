@@ -1,0 +1,57 @@
+"""Compiles and runs the Go code of docs/guides/mirror.md."""
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from harness import STACK
+from job import MIRROR, ROOT, guide_block
+from scim import FRONT
+from server import api, new_token, url_of
+from shop import on_postgresql
+from waiting import wait_until
+
+IMPORTS = {"provisioning.go": '"context"; "log"; "time"; "rollcall"',
+           "provisioning_test.go": '"context"; "testing"; "rollcall"'}
+
+
+def _compile() -> Path:
+    package = shutil.copytree(ROOT / MIRROR, STACK / "go/src/rollcall") / "example"
+    shutil.copy(ROOT / "tests/mirror/go_guide/guide_test.go", package)
+    for name, imports in IMPORTS.items():
+        code = guide_block(f"// {name}")
+        (package / name).write_text(f"package shop\nimport ({imports})\n{code}")
+    settings = {"GO111MODULE": "off", "GOPATH": f"{STACK}/go:/usr/share/gocode",
+                "GOCACHE": str(ROOT / "build/go-cache")}
+    subprocess.run(["go", "test", "-c", "-o", STACK / "shop.test", "rollcall/example"],
+                   env=os.environ | settings, check=True)
+    return STACK / "shop.test"
+
+
+@pytest.mark.group("mirror/the_guide_works_in_go")
+@pytest.mark.needs("mirror")
+@pytest.mark.usefixtures("cluster")
+def test_the_guide_works_in_go() -> None:
+    program = _compile()
+    api("POST", "/roles", {"name": "member"})
+    with on_postgresql() as shop:
+        env = os.environ | {"ROLLCALL_URL": url_of(FRONT), "ROLLCALL_TOKEN": new_token("support")}
+        shop.follow_guide()
+        shop.add_customer("maple", "maple.example")
+        output = subprocess.run([program, "-test.v", "-test.run=Create|SetupLink"], env=env,
+                                capture_output=True, text=True)
+        assert output.stdout.count("--- PASS") == 2, output
+
+        # The job must report the customer whose directory is missing, and go on to the next.
+        shop.sql("INSERT INTO rollcall_directories VALUES ('deleted', '2020', 0)")
+        shop.invite("maple", shop.sign_up("ann@maple.example"), "member")
+        job = subprocess.Popen([program, "-test.run=Reconcile"], env=env, text=True,
+                               stderr=subprocess.PIPE)
+        try:
+            wait_until(lambda: api("GET", "/directories/maple/users"))
+        finally:
+            job.kill()
+            _, log = job.communicate()
+        assert "ALERT: deleted" in log
