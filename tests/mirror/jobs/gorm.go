@@ -1,0 +1,53 @@
+// Built together with job.go, this file replaces the callbacks with the example for GORM.
+package main
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+
+	"gorm.io/driver/mysql"
+	"gorm.io/driver/sqlite"
+	"gorm.io/gorm"
+	"gorm.io/gorm/logger"
+	"gorm.io/plugin/dbresolver"
+
+	"rollcall"
+	shop "rollcall/example/gorm"
+)
+
+func init() { newMirror = newGORMMirror }
+
+func newGORMMirror(pool *sql.DB, dialect rollcall.Dialect) rollcall.Mirror {
+	primary := mysql.New(mysql.Config{Conn: pool})
+	if dialect == rollcall.SQLite {
+		primary = sqlite.New(sqlite.Config{Conn: pool})
+	}
+	db, err := gorm.Open(primary, &gorm.Config{Logger: logger.Discard, PrepareStmt: true})
+	must(err)
+	// The replica has no tables, so any read from it fails.
+	replicas := []gorm.Dialector{sqlite.Open(":memory:")}
+	must(db.Use(dbresolver.Register(dbresolver.Config{Replicas: replicas})))
+	mirror, err := shop.NewMirror(db, dialect)
+	must(err)
+	mirror.App = nesting{shop.Shop{DB: db}}
+	return mirror
+}
+
+// nesting follows each change with a nested transaction that fails. That must undo only itself.
+type nesting struct{ shop.Shop }
+
+func (n nesting) Changed(ctx context.Context, tx *sql.Tx, org, login string, person *rollcall.Person) error {
+	if err := n.Shop.Changed(ctx, tx, org, login, person); err != nil {
+		return err
+	}
+	undo := errors.New("undo")
+	err := n.Join(ctx, tx).Transaction(func(db *gorm.DB) error {
+		must(db.Delete(&shop.Membership{}, "org = ?", org).Error)
+		return undo
+	})
+	if errors.Is(err, undo) {
+		return nil
+	}
+	return err
+}
