@@ -493,7 +493,7 @@ final class Decision
     private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
     {
         $this->served[$person->key] = $person;
-        // Rule 5: a restore has revived a leaver whose removal is unfinished.
+        // Rule 7: a restore has revived a leaver whose removal is unfinished.
         if (!$person->confirmed && $link->isLeaving()) {
             return new Step(Action::Remove, $login, $person->link()->withState(Link::OUT));
         }
@@ -681,6 +681,11 @@ final class Overtaken extends RuntimeException
 {
 }
 
+/** @internal The directory is frozen or full, or has had too many requests. */
+final class Limited extends RuntimeException
+{
+}
+
 /** @internal One call of Mirror::catchUp. */
 final class Run
 {
@@ -764,11 +769,25 @@ final class Run
                 $this->noteUnfinished($step);
             }
         }
-        foreach ($plan->announce as $login) {
-            if ($this->isOvertaken || $this->isLate()) {
-                break;
+        $this->announce($plan->announce);
+    }
+
+    /**
+     * Rule 9: a frozen or full directory takes no users, so a later run announces the rest.
+     *
+     * @param list<string> $logins
+     */
+    private function announce(array $logins): void
+    {
+        try {
+            foreach ($logins as $login) {
+                if ($this->isOvertaken || $this->isLate()) {
+                    break;
+                }
+                $this->directory->announce($this->facts->members[$login]);
             }
-            $this->directory->announce($this->facts->members[$login]);
+        } catch (Limited $error) {
+            $this->report($error);
         }
     }
 
@@ -832,7 +851,7 @@ final class Run
         try {
             $hookError = $this->store->commit($step->link, fn (): string => $this->runCallbacks($step));
             if ($hookError !== null) {
-                $this->report($step, $hookError);
+                $this->reportStep($step, $hookError);
             }
             return true;
         } catch (Declined) {
@@ -842,15 +861,20 @@ final class Run
             $this->isOvertaken = true;
             return false;
         } catch (Throwable $error) {
-            $this->report($step, $error);
+            $this->reportStep($step, $error);
             return false;
         }
     }
 
-    private function report(Step $step, Throwable $cause): void
+    private function reportStep(Step $step, Throwable $cause): void
     {
         $subject = "{$step->action->value} of login '{$step->login}', user '{$step->link->id}'";
-        $error = new RuntimeException("Rollcall: {$this->org}: $subject: {$cause->getMessage()}", previous: $cause);
+        $message = "Rollcall: {$this->org}: $subject: {$cause->getMessage()}";
+        $this->report(new RuntimeException($message, previous: $cause));
+    }
+
+    private function report(Throwable $error): void
+    {
         try {
             ($this->onError)($error);
         } catch (Throwable) {
@@ -1152,11 +1176,11 @@ final class Directory
         return $this->http->request('POST', '/tokens', $body)['url'];
     }
 
-    /** If Rollcall has or refuses the email, or the directory is frozen or full, the member stays unmanaged. */
+    /** A member whose email Rollcall already has, or refuses, just stays unmanaged. */
     public function announce(Member $member): void
     {
         $body = ['name' => trim($member->name) === '' ? $member->email : $member->name, 'email' => $member->email];
-        $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422, 429, 507]);
+        $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422]);
     }
 
     /** @return array<string, mixed> */
@@ -1313,8 +1337,10 @@ final class Http
             401, 403 => 'check that the token is valid and has the role support',
             404 => "check Rollcall's URL, or connect again if the directory was deleted",
             400, 422 => "correct the call's arguments",
+            429, 507 => 'check whether the directory is frozen or has reached a limit',
             default => "check Rollcall's URL and health, and try again",
         };
-        return new RuntimeException("Rollcall: $method $route: $cause; $advice");
+        $message = "Rollcall: $method $route: $cause; $advice";
+        return in_array($status, [429, 507], true) ? new Limited($message) : new RuntimeException($message);
     }
 }
