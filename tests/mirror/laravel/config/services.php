@@ -1,0 +1,5 @@
+<?php
+
+return [
+    // From the guide: config/services.php
+];
