@@ -1,11 +1,14 @@
 """Random stories of the mirror: MIRROR_STORIES of them, from SEED on.
 
-Up to five things happen between two runs, and in some runs callbacks fail or the time is up. The
-model never reads the links. It learns whose a login is from invitations and from `changed`.
+Up to five things happen between two runs, and the customer may change its provider. In some runs,
+callbacks or requests fail, the time is up, or another run overlaps. For a protected login,
+`changed` silently does nothing. The model never reads the links. It learns whose a login is from
+invitations and from `changed`.
 
-1. A leaver who is still a member is named in the result. Only a faulty run leaves one `failing`.
-2. A login goes to another person only by its email, and only as the guide warns: it is an invited
-   member whom no run has matched since, or no run has linked it yet.
+1. A leaver who is still a member is named in the result, and is `failing` once a removal was tried.
+   After a run without faults, only protected logins are `failing`.
+2. A login goes to another person only by its email, and only as the guide warns: it is an unmatched
+   member whom no run has tried to remove, or no run has linked it yet.
 3. No run removes the login that it has given to a person who is still assigned.
 4. After a run without faults, each assigned person is a member or `waiting`.
 """
@@ -13,12 +16,16 @@ import itertools
 import os
 import random
 from collections import Counter
+from contextlib import nullcontext
 
 import pytest
 
 from customer import EACH_LANGUAGE
+from job import Refused
+from server import failing_requests
 
 RUNS = 10
+FAULTS = [None] * 5 + ["fail", "skip", "late", "request", "list", "overlap"]
 FIRST_SEED = int(os.environ.get("SEED") or 1)
 SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("MIRROR_STORIES", 10)))
 
@@ -32,6 +39,11 @@ class Story:
         self.owners = {}  # the person of each login
         self.invited = set()  # logins for which `changed` has not run since their invitation
         self.linked = set()
+        self.protected = set()
+        self.stuck = set()  # logins whose removal was tried in vain
+        self.unsent = []  # active people whom a new provider has not assigned yet
+        self.forgotten = []  # leavers of an earlier provider
+        self.emails = {}  # of the members, at the start of the last run
         self.log = []
         self.seen = Counter()
 
@@ -40,7 +52,7 @@ class Story:
 
     def join(self, email):
         person = self.c.idp.person("Kim Lee", email)
-        person.key = f"key{len(self.people)}"
+        person.key = f"key{next(self.numbers)}"
         self.people[person.key] = person
         self.c.idp.join(person)
         return person
@@ -51,9 +63,17 @@ class Story:
     def invite(self, person):
         login = self.c.shop.sign_up(person.email)
         if login not in self.members():
-            self.c.shop.invite(self.c.org, login, self.random.choice(["member", "member", "guest"]))
+            self.c.shop.invite(self.c.org, login, self.random.choice(["member", "owner", "guest"]))
             self.owners.setdefault(login, person)
             self.invited.add(login)
+            self.stuck.discard(login)
+            if self.random.random() < 0.4:
+                self.protected.add(login)
+
+    def pass_email_on(self, person):
+        email = person.email
+        self.c.idp.rename(person, self.new_email())
+        self.join(email)
 
     def acts_for(self, person):
         idp, shop = self.c.idp, self.c.shop
@@ -63,79 +83,150 @@ class Story:
             acts["leave"] = lambda: idp.leave(person)
             acts["delete"] = lambda: getattr(idp, "delete", idp.leave)(person)
             acts["rename"] = lambda: idp.rename(person, self.new_email())
+            acts["pass the email on"] = lambda: self.pass_email_on(person)
             acts["role"] = lambda: idp.set_groups(person, [] if person.groups else ["Admins"])
             acts["expel"] = lambda: shop.expel(self.c.org, login)
         elif not any(one.active and one.email == person.email for one in self.people.values()):
-            acts["return"] = lambda: idp.join(person)
+            if person not in self.forgotten:
+                acts["return"] = lambda: idp.join(person)
             acts["reuse the email"] = lambda: self.join(person.email)
         if not person.active and login not in self.members():
             acts["free the email"] = lambda: shop.set_email(login, self.new_email())
+        if login in self.stuck & self.protected:
+            acts["stop protecting"] = lambda: self.protected.remove(login)
         return acts
 
     def act(self):
-        person = self.random.choice(list(self.people.values()))
+        stuck = [owner for login, owner in self.owners.items() if login in self.stuck]
+        person = self.random.choice([*self.people.values(), *stuck * 2])
         name, act = self.random.choice(list(self.acts_for(person).items()))
         act()
         self.log.append(f"{name} {person.key} {person.email.partition('@')[0]}")
 
-    def run(self, fault=None):
-        changes = []
+    def change_provider(self):
+        """People arrive in any order and with new keys. Those who never arrive have left."""
+        self.run()
+        self.c.change_provider(self.random.choice(["okta", "entra"]))
+        self.log.append(f"NEW PROVIDER {type(self.c.idp).__name__}")
+        self.unsent = [person for person in self.people.values() if person.active]
+        for person in self.random.sample(self.unsent, len(self.unsent)):
+            if self.random.random() < 0.8:
+                self.send_again(person)
+            if self.random.random() < 0.4:
+                self.run(self.random.choice(FAULTS))
+        if not any(person.active and person not in self.unsent for person in self.people.values()):
+            self.join(self.new_email())
+        self.c.go_live()
+        self.log.append("LIVE")
+        for _, login, role in self.c.shop.members(self.c.org):
+            if role in ("owner", "guest") and self.owners[str(login)] in self.unsent:
+                self.invited.add(str(login))  # With `keep`, the member stays as `unmanaged`.
+        while self.unsent:
+            self.unsent.pop().active = False
+        self.forgotten = [person for person in self.people.values() if not person.active]
+
+    def send_again(self, person):
+        self.unsent.remove(person)
+        del self.people[person.key]
+        person.key, person.id, person.groups = f"new-{person.key}", None, []
+        self.people[person.key] = person
+        self.c.idp.join(person)
+        self.log.append(f"send {person.key}")
+
+    def run(self, fault=None, job=0):
+        lists, requests = itertools.count(1), itertools.count(1)
+        overlapped_list = self.random.choice([1, 2, 2])
+        failing_request = self.random.randint(1, 9)
 
         def watch(callback, login, key):
-            if callback != "changed":
-                return "run"
-            can_strike = fault == "fail" or (fault == "skip" and not key)
-            if can_strike and self.random.random() < 0.5:
-                return fault
-            changes.append((login, key))
-            return "run"
+            if callback != "list":
+                return self.changed(login, key, fault) if callback == "changed" else "run"
+            number = next(lists)
+            if fault == "overlap" and number == overlapped_list:
+                self.run(job=1)
+            return "fail" if fault == "list" and number == 2 else "run"
 
-        before = self.members()
-        self.c.run(watch=watch, budget=1e-9 if fault == "late" else 300)
-        self.log.append(f"RUN {fault or ''} {changes}")
-        for login, key in changes:
-            self.check_change(login, self.people.get(key), before.get(login))
-        self.check_result(fault)
+        self.log.append(f"RUN {fault or ''}")
+        before = self.emails = self.members()
+        staying = {login for login in before if self.owners[login].active} - self.invited
+        proxy = failing_requests(lambda: next(requests) == failing_request)
+        with proxy if fault == "request" else nullcontext(self.c.jobs[job].defaults["url"]) as url:
+            try:
+                status = self.c.jobs[job].call("catch_up", self.c.org, watch, url=url,
+                                               budget=1e-9 if fault == "late" else 300)
+            except Refused:
+                if fault not in ("request", "list"):
+                    raise
+                self.seen["interrupted runs"] += 1
+            else:
+                self.check_result({field: one or [] for field, one in status.items()}, fault)
+        assert staying <= self.members().keys(), f"rule 3: {staying - self.members().keys()}"
         if not fault:
             self.linked.update(before)
 
-    def check_change(self, login, person, email):
-        owner = self.owners.get(login, person)
-        if not person:
-            assert not owner.active or login in self.invited, f"rule 3: {login}"
-            self.seen["removals"] += 1
-        elif person is not owner:
-            is_invited = login in self.invited and email == person.email
-            is_unknown = login not in self.linked and login == self.c.shop.login(person.email)
-            assert is_invited or is_unknown, f"rule 2: {login}"
-            self.seen["logins handed over within the limits"] += 1
-        self.linked.add(login)
-        self.owners[login] = person or owner
-        self.invited.discard(login)
+    def changed(self, login, key, fault):
+        """Returns the verdict for a call of `changed`."""
+        verdict = "skip" if login in self.protected else "run"
+        if fault in ("fail", "skip") and self.random.random() < 0.5:
+            verdict = fault
+        self.log.append(f"({verdict} {login} {key})")
+        if key and verdict != "fail":
+            self.check_match(login, self.people[key])
+        elif not key and self.owners[login] not in self.unsent:  # Those have no key either.
+            self.check_removal(login, verdict)
+        return verdict
 
-    def check_result(self, fault):
-        status, members = self.c.status, self.members()
+    def check_match(self, login, person):
+        if person is not self.owners.get(login, person):
+            is_unmatched = login in self.invited and self.emails.get(login) == person.email
+            is_unknown = login not in self.linked and login == self.c.shop.login(person.email)
+            assert (is_unmatched or is_unknown) and login not in self.stuck, f"rule 2: {login}"
+            self.seen["logins handed over within the limits"] += 1
+        self.owners[login] = person
+        self.linked.add(login)
+        self.invited.discard(login)
+        self.stuck.discard(login)
+
+    def check_removal(self, login, verdict):
+        assert not self.owners[login].active or login in self.invited, f"rule 3: {login}"
+        self.seen["removals"] += 1
+        self.linked.add(login)
+        if verdict == "run":
+            self.stuck.discard(login)
+        else:
+            self.stuck.add(login)
+
+    def check_result(self, status, fault):
+        members = self.members()
         for login in members:
             if not self.owners[login].active:
-                is_unmanaged = login in status["unmanaged"] and login in self.invited
+                is_unmanaged = login in status["unmanaged"] and login in self.invited - self.stuck
                 assert is_unmanaged or login in status["failing"], f"rule 1: {login}"
                 self.seen["named leavers"] += 1
-        if not fault:
-            assert not status["failing"] and not status["pending"], f"rule 1: {status}"
-            known = {self.owners[login].key for login in members}
+        if fault:
+            return
+        assert set(status["failing"]) <= self.protected and not status["pending"], "rule 1"
+        if status["state"] == "live":
+            # A protected login stays out although `changed` has been told to add it.
+            known = {self.owners[login].key for login in members.keys() | self.protected}
             known |= {person["key"] for person in status["waiting"]}
             for key, person in self.people.items():
                 assert key in known or not person.active, f"rule 4: {key}"
 
     def tell(self):
         self.c.connect(self.random.choice(["okta", "entra"]))
+        self.log.append(type(self.c.idp).__name__)
         for _ in range(3):
             self.invite(self.join(self.new_email()))
         self.c.go_live()
-        for _ in range(RUNS):
+        provider_changes_at = self.random.randint(2, RUNS + 2)
+        for number in range(RUNS):
             for _ in range(self.random.randint(1, 5)):
                 self.act()
-            self.run(self.random.choice([None] * 6 + ["fail", "skip", "late"]))
+            if number == provider_changes_at:
+                self.change_provider()
+            self.run(self.random.choice(FAULTS))
+        self.protected.clear()
         self.run()
 
 
