@@ -384,7 +384,7 @@ func (d *decision) isUnlisted(member Member) bool {
 // Rule 7: Changed is called only for a new version, so a role given by hand lasts until then.
 func (d *decision) stepForMember(login string, stored link, person Person) step {
 	d.servedKeys[person.Key] = true
-	// Rule 5: a restore has revived a leaver whose removal is unfinished.
+	// Rule 7: a restore has revived a leaver whose removal is unfinished.
 	if !person.Confirmed && stored.isLeaving() {
 		return step{actionRemove, login, link{person.ID, person.Key, stateOut}, nil}
 	}
@@ -494,6 +494,7 @@ var (
 		"check Rollcall's URL, or delete the directory and connect again")
 	errIncomplete = errors.New("rollcall: an answer is incomplete or outdated; " +
 		"if the next run fails too, check Rollcall's URL and any proxy before it")
+	errLimited   = errors.New("check whether the directory is frozen or has reached a limit")
 	errDeclined  = errors.New("rollcall: the person gets no login")
 	errOvertaken = errors.New("rollcall: another job has changed the links")
 )
@@ -647,11 +648,21 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 			r.noteUnfinished(next)
 		}
 	}
-	for _, login := range p.announce {
+	return r.announceAll(ctx, p.announce)
+}
+
+// Rule 9: a frozen or full directory takes no users, so a later run announces the rest.
+func (r *run) announceAll(ctx context.Context, logins []string) error {
+	for _, login := range logins {
 		if r.isOvertaken || r.isLate() {
 			break
 		}
-		if err := r.announce(ctx, r.org, r.Members[login]); err != nil {
+		err := r.announce(ctx, r.org, r.Members[login])
+		if errors.Is(err, errLimited) {
+			log.Print(err)
+			break
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -996,14 +1007,13 @@ func (m Mirror) createSetupLink(ctx context.Context, org string, options Options
 }
 
 // A member whose email Rollcall already has, or refuses, just stays unmanaged.
-// If the directory is frozen (429) or full (507), the next run tries again.
 func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 	body := map[string]any{"name": member.Name, "email": member.Email}
 	if strings.TrimSpace(member.Name) == "" {
 		body["name"] = member.Email
 	}
-	return m.request(ctx, "POST", pathOf(org)+"/users", body, nil, http.StatusConflict,
-		http.StatusUnprocessableEntity, http.StatusTooManyRequests, http.StatusInsufficientStorage)
+	return m.request(ctx, "POST", pathOf(org)+"/users", body, new(any),
+		http.StatusConflict, http.StatusUnprocessableEntity)
 }
 
 func (m Mirror) readDirectory(ctx context.Context, org string) (directory, error) {
@@ -1106,7 +1116,7 @@ func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, e
 	}
 }
 
-// request decodes a successful answer, or one with a tolerated status, into result unless that is nil.
+// request decodes a successful answer, or one with a tolerated status, into result.
 func (m Mirror) request(ctx context.Context, method, path string, body map[string]any, result any, tolerated ...int) error {
 	route, _, _ := strings.Cut(path, "?") // The query may hold an email.
 	status, text, err := m.send(ctx, method, path, body)
@@ -1121,9 +1131,12 @@ func (m Mirror) request(ctx context.Context, method, path string, body map[strin
 		var problem struct{ Detail string }
 		_ = json.Unmarshal(text, &problem) // A proxy's page has no detail.
 		detail := strings.ReplaceAll(problem.Detail, m.Token, "")
+		if status == http.StatusTooManyRequests || status == http.StatusInsufficientStorage {
+			return fmt.Errorf("rollcall: %s %s: status %d %s; %w", method, route, status, detail, errLimited)
+		}
 		return fmt.Errorf("rollcall: %s %s: status %d %s; %s", method, route, status, detail, adviceFor(status))
 	}
-	if result != nil && json.Unmarshal(text, result) != nil {
+	if json.Unmarshal(text, result) != nil {
 		return errIncomplete
 	}
 	return nil
