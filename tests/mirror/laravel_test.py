@@ -78,10 +78,10 @@ def test_a_hook_runs_only_after_the_commit(c: Customer) -> None:
 
 def test_a_failing_hook_is_told_from_a_failing_commit(c: Customer) -> None:
     c.begin("ann", "bob")
-    c.leave("ann", "bob")
     c.join("cem", "dan")
     c.ends_with("owner", "ann", "bob", variant="failing commits")
-    c.reports(failing=["ann", "bob"], pending=["cem", "dan"])
+    c.reports(pending=["cem", "dan"])
+    c.leave("ann", "bob")
     c.ends_with("owner", "cem", "dan", variant="failing hook")
     c.reports()
     same(times_logged(f"ERROR: Rollcall: {c.org}:"), 4)
@@ -107,6 +107,18 @@ def test_a_worker_keeps_its_mirror_when_laravel_reconnects(c: Customer) -> None:
     c.ends_with("owner", variant="kept mirror", disconnect=False)
     with raises(Refused, "current PDO"):
         c.run(variant="outdated PDO")
+
+
+def test_a_connection_lost_in_a_step_is_reported_as_such(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    c.run(watch=lambda callback, **_: callback == "changed" and end_other_connections(c.shop))
+    if c.shop.database != "sqlite":
+        c.reports(failing=["ann"])
+        with raises(Refused, "no connection to the server|server has gone away"):
+            c.run()
+    c.jobs[0].close()
+    c.ends_with("owner")
 
 
 def test_the_migration_keeps_existing_links(c: Customer) -> None:

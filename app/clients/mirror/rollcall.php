@@ -19,6 +19,7 @@ namespace Rollcall;
 use Closure;
 use CurlHandle;
 use PDO;
+use PDOException;
 use PDOStatement;
 use RuntimeException;
 use SensitiveParameter;
@@ -1096,13 +1097,23 @@ final class Database
 
     private function inFramework(Closure $work): mixed
     {
-        ($this->framework)(function () use ($work, &$result): void {
+        $checkedWork = function () use ($work, &$result): void {
             if (!$this->pdo()->inTransaction()) {
                 throw new RuntimeException('Rollcall: `transaction` has begun no transaction on `db`; '
                     . "pass a closure that returns that connection's current PDO, such as db: DB::getPdo(...)");
             }
             $result = $work();
-        });
+        };
+        try {
+            ($this->framework)($checkedWork);
+        } catch (PDOException $error) {
+            // A PDO that lost its connection in a transaction refuses to begin another. The query throws
+            // the true cause instead, on which Laravel's queue worker ends, so that it is restarted.
+            if ($error->getMessage() === 'There is already an active transaction') {
+                $this->query('SELECT 1');
+            }
+            throw $error;
+        }
         return $result;
     }
 
