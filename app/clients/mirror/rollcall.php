@@ -629,7 +629,7 @@ class Mirror
         ?string $contact = null,
         array $settings = [],
     ): string {
-        $directory = new Directory($this->http, $org);
+        $directory = new Directory(clone $this->http, $org);
         $directory->create($provider, $settings + array_filter(['display_name' => $name]));
         self::adopt($directory, new Store($this->db, $org));
         return $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
@@ -651,7 +651,7 @@ class Mirror
         if ($store->directory === '') {
             return new Status();
         }
-        $run = new Run($org, new Directory($this->http, $org), $store, $this->db, $this->app, $this->onError);
+        $run = new Run($org, new Directory(clone $this->http, $org), $store, $this->db, $this->app, $this->onError);
         return $run->call($this->budget);
     }
 
@@ -1292,7 +1292,7 @@ final class Directory
 /** @internal Sends requests, and keeps the token out of errors. */
 final class Http
 {
-    private readonly CurlHandle $curl;
+    private CurlHandle $curl;
 
     public function __construct(
         private readonly string $url,
@@ -1313,6 +1313,12 @@ final class Http
         if (getenv('SSL_CERT_DIR')) {
             curl_setopt($this->curl, CURLOPT_CAPATH, getenv('SSL_CERT_DIR'));
         }
+    }
+
+    /** Each call of Mirror gets its own handle, because libcurl renews a handle's connection only five times. */
+    public function __clone()
+    {
+        $this->curl = curl_copy_handle($this->curl);
     }
 
     /**
