@@ -190,3 +190,32 @@ def test_a_new_provider_omits_the_renamed_person(new_customer: NewCustomer) -> N
         for _ in range(2):
             c.run()
             c.reports(waiting=["sam"], **named)
+
+
+def test_only_the_new_provider_assigns_the_former_email(new_customer: NewCustomer) -> None:
+    for role, named in ("member", {}), ("owner", {"unmanaged": ["sam"]}):
+        c = new_customer()
+        login = c.invite("sam", role)
+        c.begin("sam")
+        c.rename("sam", "lee")
+        for _ in range(2):
+            c.run(watch=Silent(login))
+        c.change_provider("okta")
+        c.join("owner", "sam")
+        c.run(watch=Silent(login))
+        c.go_live()
+        for _ in range(2):
+            c.run()
+            c.reports(waiting=["sam"], **named)
+
+
+def test_a_login_that_was_renamed_in_the_application_follows_its_email(c: Customer) -> None:
+    before = c.begin("liz")["liz"]
+    c.shop.set_email(before.login, c.email("beth"))
+    c.run()
+    c.reports(differing=["beth"])
+    c.change_provider("okta")
+    c.join("owner", "beth")
+    c.run()
+    c.go_live()
+    same(c.ends_with("owner", "beth")["beth"], before)

@@ -92,7 +92,7 @@ const (
 	stateOut = "out"
 	// stateLeaving lasts from the start of a removal until List lacks the member.
 	stateLeaving = "leaving"
-	// contestedSuffix follows the version if the provider has given the login's email to another person.
+	// contestedSuffix follows the version if the provider may give the login's email to another person.
 	contestedSuffix = "!"
 )
 
@@ -411,13 +411,13 @@ func (d *decision) stepForMember(login string, stored link, person Person) step 
 	return step{actionLink, login, next, nil}
 }
 
-// Rule 4: two users whom one provider has assigned are two people. The link remembers that,
-// because after a change of provider they would look like one person with a new email.
+// Rule 4: the provider may have renamed the person, or given the login's email to another. The link
+// remembers that, because a new provider's user with that email would look like the same person.
 func (d *decision) isContested(stored link, email string, person Person) bool {
-	if isAssigned(&person) {
-		return d.assignedAddresses[email]
+	if stored.isContested() {
+		return true
 	}
-	return stored.isContested()
+	return isAssigned(&person) && (stored.version() != person.Version || d.assignedAddresses[email])
 }
 
 func (d *decision) stepForFormerMember(login string, stored link, person Person) step {

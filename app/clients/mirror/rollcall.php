@@ -126,7 +126,7 @@ final class Link
     public const OUT = 'out';
     /** The state from the start of a removal until `list` lacks the member. */
     public const LEAVING = 'leaving';
-    /** Follows the version if the provider has given the login's email to another person. */
+    /** Follows the version if the provider may give the login's email to another person. */
     public const CONTESTED = '!';
 
     /** @param string $state the person's version that was last applied, or OUT or LEAVING, or '' if closed */
@@ -521,12 +521,16 @@ final class Decision
     }
 
     /**
-     * Rule 4: two users whom one provider has assigned are two people. The link remembers that,
-     * because after a change of provider they would look like one person with a new email.
+     * Rule 4: the provider may have renamed the person, or given the login's email to another. The link
+     * remembers that, because a new provider's user with that email would look like the same person.
      */
     private function isContested(Link $link, string $email, Person $person): bool
     {
-        return $person->isAssigned() ? isset($this->assignedByAddress[$email]) : $link->isContested();
+        if ($link->isContested()) {
+            return true;
+        }
+        $hasChanged = $link->version() !== $person->version;
+        return $person->isAssigned() && ($hasChanged || isset($this->assignedByAddress[$email]));
     }
 
     private function stepForFormerMember(string $login, Link $link, Person $person): Step
