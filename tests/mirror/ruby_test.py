@@ -131,6 +131,19 @@ def test_https_obeys_https_proxy_and_no_proxy(c: Customer, gateway: Gateway) -> 
         assert (gateway.run(c, **variables), gateway.tunnels) == ("live", tunnels), variables
 
 
+def test_https_falls_back_to_http_proxy(c: Customer, gateway: Gateway) -> None:
+    c.begin()
+    variables = {"http_proxy": f"http://{gateway.address}", "SSL_CERT_FILE": gateway.certificate}
+    with socket.socket() as blocked:
+        blocked.bind(("127.0.0.1", 0))
+        url = f"https://127.0.0.1:{blocked.getsockname()[1]}"
+        assert _ruby(c, REMOTE_RUN, url, **variables) == "live"
+        assert "refused" in _ruby(c, REMOTE_RUN, url, **variables, no_proxy="127.0.0.1")
+        blocked.listen()  # The port now stays silent, like a firewall that drops packets.
+        assert _ruby(c, REMOTE_RUN, url, **variables) == "live"
+    assert gateway.run(c, http_proxy="not a URL") == "live"
+
+
 def test_a_malformed_proxy_is_named_without_its_password(c: Customer, gateway: Gateway) -> None:
     c.begin()
     output = gateway.run(c, https_proxy=f"http://ann:top secret@{gateway.address}")
