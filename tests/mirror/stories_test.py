@@ -44,7 +44,6 @@ class Story:
         self.unsent = []  # active people whom a new provider has not assigned yet
         self.forgotten = []  # leavers of an earlier provider
         self.emails = {}  # of the members, at the start of the last run
-        self.keyless = set()  # members with `keep` whose new key no run may have stored
         self.departures = set()  # the key and the email with which people have left
         self.log = []
         self.seen = Counter()
@@ -113,8 +112,6 @@ class Story:
         self.c.change_provider(self.random.choice(["okta", "entra"]))
         self.log.append(f"NEW PROVIDER {type(self.c.idp).__name__}")
         self.unsent = [person for person in self.people.values() if person.active]
-        self.keyless = {str(login) for _, login, role in self.c.shop.members(self.c.org)
-                        if role in ("owner", "guest")}
         for person in self.random.sample(self.unsent, len(self.unsent)):
             if self.random.random() < 0.8:
                 self.send_again(person)
@@ -124,6 +121,9 @@ class Story:
             self.join(self.new_email())
         self.c.go_live()
         self.log.append("LIVE")
+        for _, login, role in self.c.shop.members(self.c.org):
+            if role in ("owner", "guest") and self.owners[str(login)] in self.unsent:
+                self.invited.add(str(login))  # With `keep`, the member stays as `unmanaged`.
         while self.unsent:
             self.unsent.pop().active = False
         self.forgotten = [person for person in self.people.values() if not person.active]
@@ -151,8 +151,6 @@ class Story:
 
         self.log.append(f"RUN {fault or ''}")
         before = self.emails = self.members()
-        # Such a leaver cannot be told from an owner who is not assigned, and so is `unmanaged`.
-        self.invited |= {login for login in self.keyless if not self.owners[login].active}
         staying = {login for login in before if self.owners[login].active} - self.invited
         proxy = failing_requests(lambda: next(requests) == failing_request)
         with proxy if fault == "request" else nullcontext(self.c.jobs[job].defaults["url"]) as url:
@@ -168,7 +166,6 @@ class Story:
         assert staying <= self.members().keys(), f"rule 3: {staying - self.members().keys()}"
         if not fault:
             self.linked.update(before)
-            self.keyless = {login for login in self.keyless if self.owners[login] in self.unsent}
 
     def changed(self, login, key, fault):
         """Returns the verdict for a call of `changed`."""
@@ -193,7 +190,6 @@ class Story:
         self.owners[login] = person
         self.linked.add(login)
         self.invited.discard(login)
-        self.keyless.discard(login)
         self.stuck.discard(login)
 
     def check_removal(self, login, verdict):

@@ -219,3 +219,16 @@ def test_a_login_that_was_renamed_in_the_application_follows_its_email(c: Custom
     c.run()
     c.go_live()
     same(c.ends_with("owner", "beth")["beth"], before)
+
+
+def test_owners_leave_before_a_run_has_seen_their_new_keys(c: Customer) -> None:
+    for name in "ann", "bob":
+        c.invite(name, "owner")
+    c.begin("ann", "bob")
+    c.change_provider("entra")
+    c.join("ann", "bob", "cem")
+    c.go_live()
+    c.leave("ann")
+    c.delete("bob")
+    c.ends_with("owner", "cem")
+    c.reports(unmanaged=["owner"])

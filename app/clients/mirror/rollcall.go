@@ -118,6 +118,7 @@ func isAssigned(person *Person) bool { return person != nil && person.Key != "" 
 type leaver struct {
 	ID    string `json:"id"`
 	Email string `json:"email"`
+	Key   string `json:"key"`
 }
 
 // facts is all that a run has read. Addresses are in lower case, and a missing string is "".
@@ -167,7 +168,7 @@ type decision struct {
 	activeEmails      map[string]bool
 	assignedAddresses map[string]bool
 	linkedIDs         map[string]bool
-	leaverEmails      map[string]string   // By id.
+	leaverByID        map[string]leaver   // By id.
 	leaversWith       map[string][]string // Leavers' ids, by email.
 }
 
@@ -210,7 +211,7 @@ func newDecision(f facts) *decision {
 		activeEmails:      map[string]bool{},
 		assignedAddresses: map[string]bool{},
 		linkedIDs:         map[string]bool{},
-		leaverEmails:      map[string]string{},
+		leaverByID:        map[string]leaver{},
 		leaversWith:       map[string][]string{},
 	}
 	for login, stored := range f.Links {
@@ -231,7 +232,7 @@ func newDecision(f facts) *decision {
 		}
 	}
 	for _, one := range f.Leavers {
-		d.leaverEmails[one.ID] = one.Email
+		d.leaverByID[one.ID] = one
 		d.leaversWith[one.Email] = append(d.leaversWith[one.Email], one.ID)
 	}
 	return d
@@ -305,8 +306,8 @@ func (d *decision) isSuperseded(stored link, email string) bool {
 	if stored.Key != "" || stored.isLeaving() || stored.isContested() {
 		return false
 	}
-	leaverEmail, isLeaver := d.leaverEmails[stored.ID]
-	return isLeaver && leaverEmail != email
+	former, isLeaver := d.leaverByID[stored.ID]
+	return isLeaver && former.Key == "" && former.Email != email
 }
 
 func (d *decision) stepFor(login string) step {
@@ -327,7 +328,7 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	isRemovable := isMember && !member.Keep
 
 	// Rule 5: a restore loses those who joined after the backup. They have not left.
-	if d.Restored && !stored.hasLeft() && !has(d.leaverEmails, stored.ID) {
+	if d.Restored && !stored.hasLeft() && !has(d.leaverByID, stored.ID) {
 		return step{actionLink, login, stored, nil}
 	}
 	// Rule 5: a leaver goes even with Keep, after each invitation, and if List has missed them.
@@ -357,9 +358,10 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 }
 
 // Rule 6: a removal is unfinished, or a new provider has not assigned this person.
+// Going live deactivates only users without a key, so a leaver with a key has really left.
 func (d *decision) stepWithoutKey(login string, stored link) step {
 	member, isMember := d.Members[login]
-	if stored.isLeaving() || !member.Keep {
+	if stored.isLeaving() || d.leaverByID[stored.ID].Key != "" || !member.Keep {
 		return removeIf(isMember, login, stored.closed())
 	}
 	// A contested link stays open, or rule 4 would give the login to the other person.
@@ -585,6 +587,9 @@ func (r *run) read(ctx context.Context) error {
 		return err
 	}
 	if r.Leavers, err = r.readLeavers(ctx, r.org); err != nil {
+		return err
+	}
+	if err = r.addLeaversKeys(ctx); err != nil {
 		return err
 	}
 	// The directory may have been replaced or restored between the pages.
@@ -1057,13 +1062,38 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	for _, one := range events {
 		// The notice that older events have expired has no user.
 		if deleted := one.Data.User; deleted != nil {
-			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email)})
+			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID})
 		}
 	}
 	for _, one := range inactive {
-		leavers = append(leavers, leaver{one.ID.String(), lower(one.Email)})
+		leavers = append(leavers, leaver{one.ID.String(), lower(one.Email), ""})
 	}
 	return leavers, nil
+}
+
+// The list of inactive users has no keys, so they are asked for where rules 4 and 6 need them.
+func (r *run) addLeaversKeys(ctx context.Context) error {
+	ids := map[string]bool{}
+	for _, stored := range r.Links {
+		if stored.Key == "" && !stored.hasLeft() {
+			ids[stored.ID] = true
+		}
+	}
+	for i, one := range r.Leavers {
+		if one.Key != "" || !ids[one.ID] {
+			continue
+		}
+		var answer access
+		path := pathOf(r.org) + "/access?id=" + url.QueryEscape(one.ID)
+		if err := r.request(ctx, "GET", path, nil, &answer, http.StatusNotFound); err != nil {
+			return err
+		}
+		if answer.User.ID == "" && answer.Reason != "no_user" {
+			return errIncomplete
+		}
+		r.Leavers[i].Key = answer.User.ExternalID
+	}
+	return nil
 }
 
 // findActive returns nil if Rollcall says that the value names no single active user.

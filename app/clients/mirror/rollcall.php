@@ -181,8 +181,11 @@ final class Link
 /** A deactivated or deleted user. */
 final class Leaver
 {
-    public function __construct(public readonly string $id, public readonly string $email)
-    {
+    public function __construct(
+        public readonly string $id,
+        public readonly string $email,
+        public readonly string $key = '',
+    ) {
     }
 }
 
@@ -273,7 +276,8 @@ final class Matching
 
     public function __construct(private readonly Facts $facts)
     {
-        $this->leaverEmails = array_column($facts->leavers, 'email', 'id');
+        $unassigned = array_filter($facts->leavers, fn (Leaver $leaver): bool => $leaver->key === '');
+        $this->leaverEmails = array_column($unassigned, 'email', 'id');
         $this->matchByLink();
         $this->matchByAddress(fn (Person $person): string => $person->email);
         $this->matchByAddress(fn (Person $person): string => $person->userName);
@@ -442,15 +446,19 @@ final class Decision
             return self::removeIf($member !== null || $link->isOpen(), $login, $link->closed());
         }
         if ($link->isOpen()) {
-            return self::stepWithoutKey($login, $link, $member);
+            return $this->stepWithoutKey($login, $link, $member);
         }
         return $this->stepByEmail($login, $link, $member);
     }
 
-    /** Rule 6: a removal is unfinished, or a new provider has not assigned this person. */
-    private static function stepWithoutKey(string $login, Link $link, ?Member $member): Step
+    /**
+     * Rule 6: a removal is unfinished, or a new provider has not assigned this person.
+     * Going live deactivates only users without a key, so a leaver with a key has really left.
+     */
+    private function stepWithoutKey(string $login, Link $link, ?Member $member): Step
     {
-        if ($link->isLeaving() || !$member?->keep) {
+        $wasAssigned = ($this->leaverById[$link->id]->key ?? '') !== '';
+        if ($link->isLeaving() || $wasAssigned || !$member?->keep) {
             return self::removeIf($member !== null, $login, $link->closed());
         }
         // A contested link stays open, or rule 4 would give the login to the other person.
@@ -751,11 +759,30 @@ final class Run
         $links = $this->store->readLinks();
         $members = $this->members();
         $people = $this->directory->people();
-        $leavers = $this->directory->leavers();
+        $leavers = $this->withKeys($this->directory->leavers(), $links);
         // The directory may have been replaced or restored between the pages.
         $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
         $restored = in_array('restored', array_column($warnings, 'kind'), true);
         return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
+    }
+
+    /**
+     * The list of inactive users has no keys, so they are asked for where rules 4 and 6 need them.
+     *
+     * @param list<Leaver> $leavers
+     * @param array<Link> $links
+     * @return list<Leaver>
+     */
+    private function withKeys(array $leavers, array $links): array
+    {
+        $keyless = array_filter($links, fn (Link $link): bool => $link->key === '' && !$link->hasLeft());
+        $byId = array_column($keyless, null, 'id');
+        foreach ($leavers as $index => $leaver) {
+            if ($leaver->key === '' && isset($byId[$leaver->id])) {
+                $leavers[$index] = new Leaver($leaver->id, $leaver->email, $this->directory->keyOf($leaver->id));
+            }
+        }
+        return $leavers;
     }
 
     /** @return array<Member> by login */
@@ -1221,9 +1248,21 @@ final class Directory
         $inactive = $this->http->request('GET', "{$this->path}/users?active=false");
         self::expect(array_is_list($inactive));
         return array_map(
-            fn (array $user): Leaver => new Leaver((string) $user['id'], mb_strtolower($user['email'] ?? '')),
+            fn (array $user): Leaver => new Leaver(
+                (string) $user['id'],
+                mb_strtolower($user['email'] ?? ''),
+                $user['externalId'] ?? '',
+            ),
             [...$deleted, ...$inactive],
         );
+    }
+
+    /** Returns '' if the user has no key or is deleted. */
+    public function keyOf(string $id): string
+    {
+        $answer = $this->http->request('GET', "{$this->path}/access?id=" . rawurlencode($id), tolerated: [404]);
+        self::expect(isset($answer['user']['id']) || ($answer['reason'] ?? null) === 'no_user');
+        return $answer['user']['externalId'] ?? '';
     }
 
     /** Returns null if Rollcall says that the value names no single active user. */
