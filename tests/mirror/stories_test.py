@@ -181,8 +181,9 @@ class Story:
 
     def check_match(self, login, person):
         if person is not self.owners.get(login, person):
-            email = self.emails.get(login)
-            has_email = email == person.email or (person.key, email) in self.departures
+            left_with = [email for key, email in self.departures if key == person.key]
+            has_email = (self.emails.get(login) == person.email
+                         or login in map(self.c.shop.login, left_with))
             is_unmatched = login in self.invited and has_email
             is_unknown = login not in self.linked and login == self.c.shop.login(person.email)
             assert (is_unmatched or is_unknown) and login not in self.stuck, f"rule 2: {login}"
