@@ -8,7 +8,8 @@ invitations and from `changed`.
 1. A leaver who is still a member is named in the result, and is `failing` once a removal was tried.
    After a run without faults, only protected logins are `failing`.
 2. A login goes to another person only by its email, and only as the guide warns: it is an unmatched
-   member whom no run has tried to remove, or no run has linked it yet.
+   member whom no run has tried to remove, or no run has linked it yet. An unmatched member who
+   was removed for having a leaver's email counts as that leaver.
 3. No run removes the login that it has given to a person who is still assigned.
 4. After a run without faults, each assigned person is a member or `waiting`.
 """
@@ -45,6 +46,7 @@ class Story:
         self.forgotten = []  # leavers of an earlier provider
         self.emails = {}  # of the members, at the start of the last run
         self.departures = set()  # the key and the email with which people have left
+        self.presumed = {}  # by unmatched login, the keys of the leavers for whom it was removed
         self.log = []
         self.seen = Counter()
 
@@ -186,16 +188,21 @@ class Story:
                          or login in map(self.c.shop.login, left_with))
             is_unmatched = login in self.invited and has_email
             is_unknown = login not in self.linked and login == self.c.shop.login(person.email)
-            assert (is_unmatched or is_unknown) and login not in self.stuck, f"rule 2: {login}"
+            is_free = (is_unmatched or is_unknown) and login not in self.stuck
+            assert is_free or person.key in self.presumed.get(login, []), f"rule 2: {login}"
             self.seen["logins handed over within the limits"] += 1
         self.owners[login] = person
         self.linked.add(login)
         self.invited.discard(login)
+        self.presumed.pop(login, None)
         self.stuck.discard(login)
 
     def check_removal(self, login, verdict):
         assert not self.owners[login].active or login in self.invited, f"rule 3: {login}"
         self.seen["removals"] += 1
+        if login in self.invited:
+            keys = [key for key, email in self.departures if email == self.emails.get(login)]
+            self.presumed.setdefault(login, keys)
         self.linked.add(login)
         if verdict == "run":
             self.stuck.discard(login)
