@@ -146,6 +146,14 @@ def d(cluster, request):
     return Directory(re.sub("[^a-z0-9]", "-", request.node.name.lower().removeprefix("test_"))[:63])
 
 
+@pytest.fixture(scope="module")
+def dns():
+    """The resolver that the file's clusters ask. Without it, their lookups fail."""
+    from dns_server import DnsServer
+    with DnsServer() as server:
+        yield server
+
+
 @pytest.fixture
 def script():
     """Runs a program that is one long story. It must print `passed`, and exit with 0."""

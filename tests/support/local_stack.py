@@ -38,6 +38,8 @@ def reserve() -> None:
         os.environ[port] = str(_claim_ports())
     os.environ.update(ROOT=str(ROOT), N=f"{os.environ['D']}/node-1", NODES="1",
                       PYTHONPATH=str(ROOT / "tests/e2e"))
+    # No cluster asks the machine's resolver. tests/e2e/dns_server.py listens on this port.
+    os.environ["ROLLCALL_DNS_SERVERS"] = f"127.0.0.1:{int(os.environ['P']) + PORTS_EACH - 1}"
     os.environ.setdefault("ROLLCALL_BIN", str(ROOT / "build/release"))
     os.environ.setdefault("ROLLCALL_ALLOW_ROOT", "yes")
 
