@@ -1,16 +1,30 @@
 """Keeps one failing callback from holding up a customer's webhooks, and so its deactivations."""
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
+from dataclasses import replace
+from functools import cache, partial
 from typing import Any, Literal, TypeVar
 
 from ..options import Group, Options
 from ..rules import Account
+from ..storage.domains import read_domains
 from ..storage.store import Store
 
 #: What has caused a write. Only a "call" has a caller who can handle a callback's error.
 Origin = Literal["call", "webhook", "catch_up"]
 
 _Subject = TypeVar("_Subject", Account, Group)
+
+
+def passing_owns(app: Options, store: Store) -> Options:
+    """Returns the options for one transaction, whose first callback reads the verified domains."""
+    read = cache(partial(read_domains, store))
+
+    def call(callback: Callable[..., object], db: Any, account: Account) -> object:
+        return callback(db, account, read().owns)
+
+    changed = partial(call, app.changed) if app.changed else None
+    return replace(app, create=partial(call, app.create), changed=changed)
 
 
 class Callbacks:

@@ -1,0 +1,46 @@
+"""The library's copy of a customer's verified domains. Callbacks read it, and never the network."""
+from dataclasses import dataclass
+
+from ..rules.identity import fold
+from ..rules.messages import Json
+from .items import Items
+from .store import Store
+
+
+@dataclass(frozen=True)
+class Domains:
+    names: frozenset[str] = frozenset()
+    #: The new ones among `names`, until the renames that they allow are queued.
+    added: frozenset[str] = frozenset()
+
+    def owns(self, email: str | None) -> bool:
+        return domain_of(email) in self.names
+
+    def to_json(self) -> Json:
+        return {"names": sorted(self.names), "added": sorted(self.added)}
+
+
+def domain_of(email: str | None) -> str:
+    """Splits at the first `@`, so that an email with several of them is in no domain."""
+    return (fold(email) or "").partition("@")[2]
+
+
+def read_domains(store: Store) -> Domains:
+    return _items(store).get(store.name) or Domains()
+
+
+def save_domains(store: Store, domains: Domains) -> None:
+    """The caller holds the customer's lock."""
+    items = _items(store)
+    items.put(store.name, domains)
+    items.flush()
+
+
+def clear_domains(store: Store) -> None:
+    _items(store).clear()
+
+
+def _items(store: Store) -> Items[Domains]:
+    return Items(
+        store, "domains", lambda data: Domains(frozenset(data["names"]), frozenset(data["added"]))
+    )
