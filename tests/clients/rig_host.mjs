@@ -104,9 +104,15 @@ const CALLBACKS = {
     failed: (error, subject) => failures.push({ ...subject, error: error.message }),
 };
 
+/** If the callback has got `owns`, adds the emails for which that is true. */
+function withOwned(account, owns) {
+    if (!owns) return account;
+    return { ...account, owned: [...(settings.probes ?? []), account.email].filter(owns) };
+}
+
 function openMembers(pool) {
-    const inSql = name => async (client, subject) =>
-        (await client.query(`SELECT on_${name}($1) AS result`, [subject])).rows[0].result;
+    const inSql = name => async (client, subject, owns) =>
+        (await client.query(`SELECT on_${name}($1) AS result`, [withOwned(subject, owns)])).rows[0].result;
     const extras = { group: inSql('group'), profile: CALLBACKS.profile };
     return new Members({
         database: postgres(pool),

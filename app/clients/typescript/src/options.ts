@@ -2,6 +2,7 @@
 import type { ApiOptions } from './http/api.js';
 import type { Account, Profile, Resource } from './records.js';
 import type { Database } from './storage/database.js';
+import type { Owns } from './storage/domains.js';
 import type { List } from './storage/rows.js';
 
 /** The application's id of an account. The library keeps it as text. */
@@ -9,6 +10,13 @@ export type Id = string | number | bigint;
 
 /** A callback runs in the transaction that changes the library's tables. Use its `connection`. */
 export type Callback<C, T = unknown> = (connection: C, account: Account) => T | Promise<T>;
+
+/** A callback of `Members` with the option `domains`. */
+export type CallbackWithOwns<C, T = unknown> = (
+  connection: C,
+  account: Account,
+  owns: Owns,
+) => T | Promise<T>;
 
 /** A group of a customer's directory, which most applications show as a team. */
 export type Group = {
@@ -71,6 +79,8 @@ export type Options<C> = ApiOptions & {
   failed?: (error: unknown, subject: Account | Group) => unknown;
   /** This option is the library's own. `Members` passes its `list` here. */
   listMembers?: List<C>;
+  /** This option is the library's own. `Members` passes its `domains` here. */
+  passesOwns?: boolean;
 };
 
 export function validateOptions<C>(options: Partial<Options<C>>): void {

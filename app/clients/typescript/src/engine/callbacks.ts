@@ -1,6 +1,7 @@
 // Keeps one failing callback from holding up a customer's webhooks, and so its deactivations.
-import type { Group, Options } from '../options.js';
+import type { Callback, CallbackWithOwns, Group, Options } from '../options.js';
 import type { Account } from '../records.js';
+import { covers, readDomains, type Domains } from '../storage/domains.js';
 import type { Sql } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
 
@@ -19,15 +20,28 @@ export class Callbacks<C> {
   readonly sql: Sql<C>;
   /** A batch reports no error, because its repetition does. */
   readonly #isolates: boolean;
+  readonly #store: Store<C>;
+  #domains?: Domains;
 
   constructor(
     readonly app: Options<C>,
-    { sql, isBatch }: Store<C>,
+    store: Store<C>,
     origin: Origin,
   ) {
-    this.connection = sql.connection;
-    this.sql = sql;
-    this.#isolates = !isBatch && survivesFailures(app, origin);
+    this.connection = store.sql.connection;
+    this.sql = store.sql;
+    this.#store = store;
+    this.#isolates = !store.isBatch && survivesFailures(app, origin);
+  }
+
+  /** Calls `create` or `changed`. For `owns`, a transaction reads the domains once. */
+  async call<T>(callback: Callback<C, T>, account: Account): Promise<T> {
+    const { app, connection } = this;
+    if (!app.passesOwns) return callback.call(app, connection, account);
+    this.#domains ??= await readDomains(this.#store);
+    const { names } = this.#domains;
+    const withOwns: CallbackWithOwns<C, T> = callback;
+    return withOwns.call(app, connection, account, (email) => covers(names, email));
   }
 
   /** Runs work that calls the application. Returns false if it has failed and was rolled back. */

@@ -31,11 +31,12 @@ export async function create<C>(
 }
 
 async function callCreate<C>(
-  { app, connection }: Callbacks<C>,
+  callbacks: Callbacks<C>,
   store: Store<C>,
   account: Account,
 ): Promise<Created> {
-  const result = await app.create(connection, account);
+  const { app } = callbacks;
+  const result = await callbacks.call(app.create, account);
   if (result === null) throw new Declined();
   const id = String(result ?? '');
   if (!id) throw new TypeError('`create` must return the id of the new account, or null.');

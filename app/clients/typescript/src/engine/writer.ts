@@ -250,8 +250,9 @@ export class Writer<C> {
   }
 
   async #callChanged(account: Account): Promise<boolean> {
-    if (!this.app.changed) return true;
-    return this.#callbacks.attempt(account, () => this.app.changed?.(this.connection, account));
+    const { changed } = this.app;
+    if (!changed) return true;
+    return this.#callbacks.attempt(account, () => this.#callbacks.call(changed, account));
   }
 
   async #endSessions(account: Account): Promise<void> {

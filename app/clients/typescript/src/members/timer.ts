@@ -7,15 +7,17 @@ import { enrolNewMembers } from '../customers/enrolment.js';
 import { catchUp, finishRemovals } from '../engine/catch-up.js';
 import type { Engine } from '../engine/engine.js';
 import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../engine/leavers.js';
-import { ApiError } from '../errors.js';
+import { ApiError, Unavailable } from '../errors.js';
 import { pathOf } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import { keyOf } from '../rules/binding.js';
 import type { Found, UserEvent } from '../rules/messages.js';
+import { readDomains, type Domains } from '../storage/domains.js';
 import { readGaps } from '../storage/gaps.js';
 import { customerNames } from '../storage/store.js';
 import { Comparison } from './compare.js';
 import { findPerson, hasLeft } from './directory.js';
+import { refreshDomains } from './domains.js';
 import { hasRunRecently, noteRun } from './last-run.js';
 import { mendGaps } from './missed.js';
 import { serveInTurn } from './turn.js';
@@ -23,12 +25,16 @@ import { serveInTurn } from './turn.js';
 const COMPARED_MEMBERS_PER_CALL = 5000;
 const ASKED_CUSTOMERS_PER_CALL = 100;
 const ASKING_MS_PER_CALL = 30_000;
+/** After so many unanswered requests for domains in a row, a call sends no more of them. */
+const UNANSWERED_MAX = 3;
 
 type EventPage = { events: UserEvent[]; next: string; more: boolean };
 
 export class Timer<C> {
   /** For each customer that this call has compared, the ids of the members who need a user. */
   readonly #unlisted = new Map<string, string[]>();
+  /** The stored domains of each customer whose directory has answered in this call. */
+  readonly #domains = new Map<string, Domains>();
   #wasRefused = false;
 
   constructor(
@@ -46,6 +52,7 @@ export class Timer<C> {
       for (const name of customers) await this.#attempt(name, () => catchUp(engine, name));
       await this.#attempt('', () => noteRun(engine));
       await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
+      await this.#refreshDomains();
     });
   }
 
@@ -61,6 +68,7 @@ export class Timer<C> {
       await finishRemovals(this.engine);
     });
     await this.#ask(name);
+    await this.#refreshDomains();
   }
 
   async #compare(name: string): Promise<number> {
@@ -83,10 +91,14 @@ export class Timer<C> {
 
   async #followDirectory(name: string): Promise<void> {
     const { engine } = this;
-    const { connected, live, sequence } = await engine.read(name, (store) => store.customer());
+    const { connected, live, sequence, domains } = await engine.read(name, async (store) => ({
+      ...(await store.customer()),
+      domains: engine.options.passesOwns ? await readDomains(store) : null,
+    }));
     if (!connected) return;
     const newest = await sequenceOf(engine.api.hasty(), name);
     if (newest === undefined) return; // The directory is missing.
+    if (domains) this.#domains.set(name, domains);
     const lacksEvents =
       newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
     if (live && !lacksEvents) return;
@@ -138,6 +150,23 @@ export class Timer<C> {
     }
     const confirmed = leavers.filter(({ user }) => gone.has(user.id));
     return confirmed.map((one) => withLastDeparture(one, leavers));
+  }
+
+  /** This runs last, so that no customer's leaver waits for a list or for its joiners. */
+  async #refreshDomains(): Promise<void> {
+    let unanswered = 0;
+    for (const [name, known] of this.#domains) {
+      await this.#attempt(name, async () => {
+        try {
+          await refreshDomains(this.engine, name, known);
+          unanswered = 0;
+        } catch (error) {
+          if (error instanceof Unavailable) unanswered += 1;
+          throw error;
+        }
+      });
+      if (unanswered === UNANSWERED_MAX) return;
+    }
   }
 
   /** A token that Rollcall refuses fails for every customer, and is reported only once. */

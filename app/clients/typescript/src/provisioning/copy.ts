@@ -8,6 +8,7 @@ import { evidenceOf } from '../rules/events.js';
 import type { Found, MembershipEvent, Page, Person } from '../rules/messages.js';
 import { newAccount } from '../rules/records.js';
 import { Allowance, Backlog, unmarkIfFinished } from '../storage/backlog.js';
+import { clearDomains } from '../storage/domains.js';
 import { Items } from '../storage/items.js';
 import { Memberships, isGroupId } from '../storage/memberships.js';
 import type { Store } from '../storage/store.js';
@@ -140,6 +141,7 @@ export class Copy<C> {
 
   async clear(): Promise<void> {
     await this.#directory.clear();
+    await clearDomains(this.store);
     await this.users.clear();
     await this.#memberships.clear();
     await this.stale.clear();

@@ -4,6 +4,10 @@ import type { Resource } from '../records.js';
 import type { Directory } from './directory.js';
 import type { StoredUser } from './users.js';
 
+const LABEL = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?';
+const DOMAIN = new RegExp(`^(${LABEL}\\.)+${LABEL}$`);
+const DOMAIN_BYTES_MAX = 200;
+
 export type PersonDetails = {
   /** The email, which is also the `userName`. */
   email: string;
@@ -24,6 +28,18 @@ export class FakeCustomer {
   goLive(): void {
     this.directory.goLive();
     this.directory.updateRoles();
+  }
+
+  /**
+   * Verifies a domain. No webhook tells of that, so call `catchUp` afterwards.
+   *
+   * @throws {Error} Rollcall would refuse this name.
+   */
+  verify(domain: string): void {
+    if (domain.length > DOMAIN_BYTES_MAX || !DOMAIN.test(domain)) {
+      throw new Error(`"${domain}" is no domain in lower-case ASCII, such as acme.example.`);
+    }
+    this.directory.verifiedDomains.add(domain);
   }
 
   /**

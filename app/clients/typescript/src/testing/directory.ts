@@ -29,6 +29,7 @@ export class Directory {
   readonly undelivered = new Set<Event>();
   readonly users = new Map<string, StoredUser>();
   readonly customRoles = new Map<string, Role>();
+  readonly verifiedDomains = new Set<string>();
   /** Each user's roles, once roles have begun. */
   readonly roles = new Map<string, string[]>();
   live = false;

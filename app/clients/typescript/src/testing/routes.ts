@@ -22,6 +22,7 @@ const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['GET', /^access$/, access],
   ['GET', /^access-list$/, accessList],
   ['GET', /^scim\/v2\/Users$/, search],
+  ['GET', /^domains$/, listDomains],
   ['GET', /^events$/, newestEvents],
   ['POST', /^users$/, addUser],
   ['DELETE', /^users\/(\d+)$/, eraseUser],
@@ -40,6 +41,7 @@ export function respond(directories: Map<string, Directory>, request: Request): 
     if (!directories.has(String(body.directory))) return NO_DIRECTORY;
     return [201, { url: `${url.origin}/setup#${body.directory}` }];
   }
+  if (method === 'GET' && url.pathname === '/domains') return [200, []];
   if (method === 'GET' && url.pathname === '/webhooks') {
     return [200, [{ id: '1', sync: true, directory: null }]];
   }
@@ -152,6 +154,10 @@ function eraseUser(directory: Directory, request: Request, id: string): Reply {
   if (!hasExisted) return [404, { detail: 'No user has this id.' }];
   directory.eraseUser(id);
   return [204, {}];
+}
+
+function listDomains({ verifiedDomains }: Directory): Reply {
+  return [200, [...verifiedDomains].sort().map((name) => ({ name, verified: true }))];
 }
 
 function listRoles({ customRoles }: Directory): Reply {

@@ -1,0 +1,124 @@
+// Fetches a customer's verified domains, and retries what the callbacks skipped without them.
+// Each transaction stores the work that remains, so the next run finishes it after a crash.
+import type { Directory } from '../customers/connect.js';
+import { isUnknown } from '../customers/forget.js';
+import { catchUp } from '../engine/catch-up.js';
+import type { Engine } from '../engine/engine.js';
+import type { Writer } from '../engine/writer.js';
+import { pathOf, unlessMissing, type Api } from '../http/api.js';
+import { isCopyOf } from '../provisioning/copy.js';
+import { sameAddress } from '../rules/identity.js';
+import { waitingIds } from '../storage/backlog.js';
+import { covers, readDomains, saveDomains, type Domains } from '../storage/domains.js';
+import { readPairs, type Row } from '../storage/rows.js';
+
+const FETCHES_MAX = 3;
+
+type Claim = { name: string; verified: boolean };
+
+/** Refuses a cluster that verifies no domains, because no joiner would get an account there. */
+export async function requireDomains(api: Api): Promise<void> {
+  if (await api.request('GET', '/domains').catch(unlessMissing)) return;
+  throw new TypeError(
+    'The option `domains` needs Rollcall 0.11.0 or later. Upgrade the cluster first.',
+  );
+}
+
+/** @param known The row as the caller has read it. After a failed fetch, it still counts. */
+export async function refreshDomains<C>(
+  engine: Engine<C>,
+  customer: string,
+  known: Domains,
+): Promise<void> {
+  const domains = await fetchAndStore(engine, customer, known);
+  if (!domains) return;
+  const hasAdded = domains.added.length > 0;
+  if (hasAdded) await queueRenames(engine, customer, domains);
+  if (hasAdded || !areEqual(known.names, domains.names)) {
+    await catchUp(engine, customer, { asksDeclined: false });
+  }
+}
+
+/** Returns the stored row, or null if the library does not follow this directory. */
+async function fetchAndStore<C>(
+  engine: Engine<C>,
+  customer: string,
+  known: Domains,
+): Promise<Domains | null> {
+  const api = engine.api.hasty();
+  const path = pathOf(customer);
+  for (let fetches = 0; fetches < FETCHES_MAX; fetches++) {
+    const claims = await api.request<Claim[]>('GET', `${path}/domains`);
+    const names = claims.flatMap(({ name, verified }) => (verified ? name : [])).sort();
+    if (areEqual(known.names, names)) break;
+    const { created } = await api.request<Directory>('GET', path);
+    const domains = await writeIfConnected(engine, customer, async (writer) => {
+      if (!(await isCopyOf(writer.store, created))) return null;
+      const stored = await readDomains(writer.store);
+      return areEqual(stored.names, known.names) ? replaceNames(writer, stored, names) : stored;
+    });
+    if (!domains || areEqual(domains.names, names)) return domains;
+    // Fetch again, because an overlapping job has stored a list that may be the newer one.
+    known = domains;
+  }
+  return known;
+}
+
+async function replaceNames<C>(
+  { store, copy }: Writer<C>,
+  stored: Domains,
+  names: string[],
+): Promise<Domains> {
+  const isNew = (name: string): boolean => !stored.names.includes(name);
+  if (names.some(isNew)) {
+    await copy?.unprovided.append(await waitingIds(store, 'declined'));
+    await copy?.declined.clear();
+  }
+  const added = names.filter((name) => isNew(name) || stored.added.includes(name));
+  await saveDomains(store, { names, added });
+  return { names, added };
+}
+
+/** Searches without the lock, because later webhooks already see the new domains. */
+async function queueRenames<C>(
+  engine: Engine<C>,
+  customer: string,
+  domains: Domains,
+): Promise<void> {
+  const pairs = await engine.read(customer, (store) => readPairs(engine.options, store, null));
+  const userIds: string[] = [];
+  for (const { row, account } of pairs) {
+    if (!row || !account?.open || account.removed || !account.user_id) continue;
+    if (mayAllowRename(domains, row, account.email)) userIds.push(account.user_id);
+  }
+  await writeIfConnected(engine, customer, async ({ store, copy }) => {
+    const stored = await readDomains(store);
+    if (!areEqual(stored.names, domains.names) || !areEqual(stored.added, domains.added)) return;
+    await copy?.untold.append(userIds);
+    await saveDomains(store, { names: domains.names, added: [] });
+  });
+}
+
+function writeIfConnected<C, T>(
+  engine: Engine<C>,
+  customer: string,
+  work: (writer: Writer<C>) => Promise<T>,
+): Promise<T | null> {
+  return engine.write(customer, async (writer) => {
+    // Delete the row that taking the lock has given to a customer who was forgotten meanwhile.
+    if (isUnknown(writer.customer)) await writer.store.deleteCustomer();
+    return writer.customer.connected ? work(writer) : null;
+  });
+}
+
+/** Other members get no `changed`, because it would reset a role that was set by hand. */
+function mayAllowRename({ names, added }: Domains, row: Row, email: string | null): boolean {
+  // `list` withholds the login's email, which may be in any domain.
+  if (!row.email) return covers(names, email);
+  if (sameAddress(row.email, email)) return false;
+  return covers(added, row.email) || covers(added, email);
+}
+
+function areEqual(names: string[], others: string[]): boolean {
+  return names.join() === others.join();
+}

@@ -1,0 +1,103 @@
+// The option `domains` of `Members`, with the fake.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import driver from 'node-sqlite3-wasm';
+import { Members, sqlite } from 'rollcall-client';
+import { FakeServer } from 'rollcall-client/testing';
+
+/** Takes a customer live. A status in `lists.status` fails each request for domains. */
+async function start(options = {}) {
+  const fake = new FakeServer();
+  const rows = new Map();
+  const failures = [];
+  const lists = { requests: 0, status: 0 };
+  const members = new Members({
+    ...fake.options,
+    database: sqlite(new driver.Database()),
+    domains: true,
+    async fetch(url, init) {
+      if (url.endsWith('/domains')) {
+        lists.requests += 1;
+        if (lists.status) return new Response('{}', { status: lists.status });
+      }
+      return fake.options.fetch(url, init);
+    },
+    list: () => [...rows].map(([id, email]) => ({ id, email })),
+    create: (db, { email }, owns) => (owns(email) ? email : null),
+    changed(db, { id, open, email }, owns) {
+      if (!open) rows.delete(id);
+      else if (owns(email)) rows.set(id, email);
+    },
+    failed: (error) => failures.push(error),
+    ...options,
+  });
+  await members.migrate();
+  const link = await members.connect('acme', { provider: 'okta' });
+  const acme = fake.customer('acme');
+  acme.verify('bank.example');
+  acme.goLive();
+  await members.catchUp();
+  const ann = acme.join({ email: 'ann@bank.example' });
+  const deliver = () => fake.deliver(members.receive);
+  await deliver();
+  return { fake, members, link, acme, ann, deliver, rows, failures, lists };
+}
+
+test('`owns` compares the text after the first @, and folds only ASCII', async (t) => {
+  const create = t.mock.fn(() => null);
+  await start({ create });
+  const [, , owns] = create.mock.calls[0].arguments;
+  assert.equal(owns('Ann@BANK.example'), true);
+  const others = ['a@ban\u212a.example', 'a@b@bank.example', 'a@x.bank.example', 'bank.example'];
+  for (const email of [...others, '', null, undefined]) assert.equal(owns(email), false, email);
+});
+
+test('a new domain retries declined people and skipped renames', async () => {
+  const { members, link, acme, ann, deliver, rows, failures } = await start();
+  assert.match(link, /\?domains#/);
+  ann.change({ email: 'ann@new.example' });
+  acme.join({ email: 'bob@new.example' });
+  acme.join({ email: 'guest@other.example' });
+  await deliver();
+  assert.deepEqual([...rows.values()], ['ann@bank.example']);
+  acme.verify('new.example');
+  await members.catchUp('acme');
+  assert.deepEqual([...rows.values()], ['ann@new.example', 'bob@new.example']);
+  assert.deepEqual(failures, []);
+});
+
+test('a failed fetch holds up neither leavers nor joiners', async () => {
+  const { members, acme, ann, deliver, rows, failures, lists } = await start();
+  Object.assign(lists, { requests: 0, status: 500 });
+  ann.leave();
+  await members.catchUp();
+  assert.equal(rows.size, 0);
+  acme.join({ email: 'bob@bank.example' });
+  await deliver();
+  assert.deepEqual([...rows.values()], ['bob@bank.example']);
+  assert.deepEqual([lists.requests, failures.length], [1, 1]);
+});
+
+test('`connect` refuses a cluster without domains, and creates nothing', async () => {
+  const { fake, members, lists } = await start();
+  lists.status = 404;
+  await assert.rejects(members.connect('oak', { provider: 'okta' }), /needs Rollcall 0.11.0/);
+  assert.throws(() => fake.customer('oak'), /`connect` first/);
+});
+
+// An older application may spread its own setting `domains` into the options.
+for (const domains of [undefined, false, ['own.example']]) {
+  test(`nothing changes if \`domains\` is ${domains}`, async (t) => {
+    const callback = t.mock.fn(() => 'ann');
+    const { link, lists } = await start({ domains, create: callback, changed: callback });
+    const counts = callback.mock.calls.map((call) => call.arguments.length);
+    assert.deepEqual([counts, lists.requests, link.includes('?')], [[2, 2], 0, false]);
+  });
+}
+
+test('the fake refuses a name that Rollcall would', async () => {
+  const { acme } = await start();
+  for (const name of ['Acme.example', '@acme.example', 'acme', 'acme.example.']) {
+    assert.throws(() => acme.verify(name), /lower-case/);
+  }
+});
