@@ -352,6 +352,25 @@ static void put_warnings(struct writer *out, const struct state_view *view, uint
     }
 }
 
+static void put_domains(struct writer *out, const struct state_view *view)
+{
+    struct map_cursor cursor;
+    struct row row = {.table = TABLE_DOMAINS};
+    uint64_t verified = 0, checking = 0, failed = 0;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
+        verified += row.domain.verified;
+        checking += row.domain.checking;
+        failed += row.domain.verified == 0 && row.domain.dns == DNS_FAILED;
+    }
+    metric_gauge(out, "rollcall_domains", "Claimed domains in all directories.",
+                 view_count(view, TABLE_DOMAINS));
+    metric_gauge(out, "rollcall_domains_verified", "Claimed domains that are verified.", verified);
+    metric_gauge(out, "rollcall_domains_checking",
+                 "Claimed domains whose requested check is not answered yet.", checking);
+    metric_gauge(out, "rollcall_domains_failed",
+                 "Unverified domains for which the resolver gave no usable answer.", failed);
+}
+
 static void put_state_and_queues(struct writer *out, const struct metrics_source *source,
                                  const struct replica_status *status)
 {
@@ -360,6 +379,7 @@ static void put_state_and_queues(struct writer *out, const struct metrics_source
     metric_gauge(out, "rollcall_directories", "Directories, `default` among them.",
                  directory_count(view));
     put_warnings(out, view, clock_wall_ms());
+    put_domains(out, view);
     metric_counter(out, "rollcall_audit_evictions_total",
                    "Audit records that were removed because their budget was full.",
                    view->counters.evicted);

@@ -274,7 +274,7 @@ _Noreturn static void guard(const struct stack *stack, int fd)
 struct stack stack_prepare_nodes(int nodes)
 {
     struct stack stack = {.dir = "/tmp/rollcall-e2e-XXXXXX", .nodes = nodes};
-    char test[200];
+    char test[200], resolver[32];
     int ends[2];
 
     cr_assert_not_null(mkdtemp(stack.dir), "mkdtemp: %s", strerror(errno));
@@ -284,6 +284,9 @@ struct stack stack_prepare_nodes(int nodes)
     snprintf(test, sizeof test, "%s/%s", criterion_current_test->category,
              criterion_current_test->name);
     setenv("ROLLCALL_TEST", test, 1); /* tests/reap.c says who left something behind */
+    /* No cluster asks the machine's resolver. dns_server.py can listen on this port. */
+    snprintf(resolver, sizeof resolver, "127.0.0.1:%d", stack.port + PORTS_EACH - 1);
+    setenv("ROLLCALL_DNS_SERVERS", resolver, 1);
     cr_assert_eq(pipe2(ends, O_CLOEXEC), 0);
     stack.guardian_pid = fork();
     cr_assert_geq(stack.guardian_pid, 0);

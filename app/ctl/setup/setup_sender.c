@@ -17,6 +17,10 @@ bool setup_sender_read(const char **ret_ca)
                 NETWORKS_MAX);
         return false;
     }
+    if (!resolvers_read(options.dns_servers, &options.resolvers)) {
+        fputs("rollcallctl: ROLLCALL_DNS_SERVERS: expected " RESOLVERS_WANTED "\n", stderr);
+        return false;
+    }
     const char *fault = sender_options_proxy_fault(options.proxy);
     if (fault != NULL)
         fprintf(stderr,

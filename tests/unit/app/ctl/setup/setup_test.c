@@ -459,6 +459,7 @@ Test(setup, check_names_the_line_that_is_wrong)
         {"ROLLCALL_FRONTS=2001:db8:0::5\n", "'2001:db8:0::5' is not an address"},
         {"ROLLCALL_FRONT_OF=node_1:8080\n", "'node_1:8080' is not ADDR:PORT"},
         {"ROLLCALL_FRONT_OF=10.0.0.1\n", "'10.0.0.1' is not ADDR:PORT"},
+        {"ROLLCALL_DNS_SERVERS=ns.test\n", "ROLLCALL_DNS_SERVERS: expected"},
         {"ROLLCALL_WEBHOOK_NETWORKS=10.1.0.0/33\n", "ROLLCALL_WEBHOOK_NETWORKS: expected"},
         {"ROLLCALL_WEBHOOK_CA=/nowhere/ca\n", "ROLLCALL_WEBHOOK_CA: No such file"},
         {"ROLLCALL_TOKENS=/nowhere/tokens\n", "/nowhere/tokens"},
