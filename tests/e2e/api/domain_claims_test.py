@@ -143,5 +143,6 @@ def test_a_load_keeps_domains_verified_unless_they_are_taken(d: Directory) -> No
     _ctl("backup", file, "--directory", name)
     _ctl("directory", "remove", name)
     same(_ask(200, "GET", bought + "/holders"), [])
-    _ctl("directory", "load", name, file)
+    report = _ctl("directory", "load", name, file)
+    same(re.findall(r"event=load_domain (\S+)", report), ["name=sold.test"])
     same(_ask(200, "GET", d.root + "/domains"), [kept, sold | {"verified": False, "dns": "taken"}])
