@@ -18,7 +18,7 @@ async function start(options = {}) {
     async fetch(url, init) {
       if (url.endsWith('/domains')) {
         lists.requests += 1;
-        if (lists.status) return new Response('{}', { status: lists.status });
+        if (lists.status) return Response.json({ reason: lists.reason }, { status: lists.status });
       }
       return fake.options.fetch(url, init);
     },
@@ -80,8 +80,10 @@ test('a failed fetch holds up neither leavers nor joiners', async () => {
 
 test('`connect` refuses a cluster without domains, and creates nothing', async () => {
   const { fake, members, lists } = await start();
-  lists.status = 404;
-  await assert.rejects(members.connect('oak', { provider: 'okta' }), /needs Rollcall 0.11.0/);
+  for (const answer of [{ status: 404 }, { status: 503, reason: 'format' }]) {
+    Object.assign(lists, answer);
+    await assert.rejects(members.connect('oak', { provider: 'okta' }), /needs Rollcall 0.11.0/);
+  }
   assert.throws(() => fake.customer('oak'), /`connect` first/);
 });
 

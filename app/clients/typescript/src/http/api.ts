@@ -45,6 +45,9 @@ type FetchResponse = {
 type Reply = { kind: 'reply'; status: number; headers: FetchResponse['headers']; body: string };
 type Failure = { kind: 'failure'; cause: unknown };
 
+/** The route works only once the cluster's upgrade is complete. */
+export class OldFormat extends Unavailable {}
+
 /** Refuses a name that no directory can have, before anything is stored or sent. */
 export function validateName(customer: string): void {
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(customer)) return;
@@ -224,7 +227,7 @@ function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null 
     return longestMs === undefined ? null : longestMs * (0.5 + Math.random() / 2);
   }
   // Rollcall has not carried out the request, so a write can be repeated too.
-  if ([429, 503].includes(result.status)) {
+  if ([429, 503].includes(result.status) && !needsNewerFormat(result)) {
     const seconds = Number(result.headers.get('Retry-After'));
     return 1000 * (seconds > 1 ? seconds : 1);
   }
@@ -234,6 +237,9 @@ function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null 
 function interpret(reply: Reply, token: string): object {
   if (reply.status === 204 || (reply.status === 202 && !reply.body)) {
     return {};
+  }
+  if (needsNewerFormat(reply)) {
+    throw new OldFormat('Rollcall answered 503, because its upgrade is not complete.');
   }
   if (reply.status === 429 || reply.status >= 500) {
     throw new Unavailable(`Rollcall answered ${reply.status}.`);
@@ -248,6 +254,10 @@ function interpret(reply: Reply, token: string): object {
     throw new ApiError(reply.status, answer);
   }
   return answer;
+}
+
+function needsNewerFormat(reply: Reply): boolean {
+  return reply.status === 503 && Object(parseObject(reply.body)).reason === 'format';
 }
 
 function parseObject(body: string): object | null {

@@ -5,7 +5,7 @@ import { isUnknown } from '../customers/forget.js';
 import { catchUp } from '../engine/catch-up.js';
 import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
-import { pathOf, unlessMissing, type Api } from '../http/api.js';
+import { OldFormat, pathOf, unlessMissing, type Api } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import { sameAddress } from '../rules/identity.js';
 import { waitingIds } from '../storage/backlog.js';
@@ -18,9 +18,13 @@ type Claim = { name: string; verified: boolean };
 
 /** Refuses a cluster that verifies no domains, because no joiner would get an account there. */
 export async function requireDomains(api: Api): Promise<void> {
-  if (await api.request('GET', '/domains').catch(unlessMissing)) return;
+  try {
+    if (await api.request('GET', '/domains').catch(unlessMissing)) return;
+  } catch (error) {
+    if (!(error instanceof OldFormat)) throw error;
+  }
   throw new TypeError(
-    'The option `domains` needs Rollcall 0.11.0 or later. Upgrade the cluster first.',
+    'The option `domains` needs Rollcall 0.11.0 or later. Upgrade the cluster first, on all nodes.',
   );
 }
 
