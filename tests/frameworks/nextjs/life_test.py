@@ -59,6 +59,7 @@ class Life:
         return [
             self.an_owner_gets_a_set_up_link,
             self.going_live_keeps_the_owner_and_the_assigned_members,
+            self.a_verified_domain_gives_logins_at_the_return_url,
             self.a_new_colleague_gets_a_login_and_a_role,
             self.a_leaver_loses_one_customer_and_keeps_the_other,
             self.a_provider_cannot_attach_a_login_outside_its_domain,
@@ -97,10 +98,10 @@ class Life:
     def an_owner_gets_a_set_up_link(self) -> None:
         for owner, customer in (self.ann, "birch"), (self.dee, "oak"):
             page = owner.press(f"/customers/{customer}/settings", "set-up link", provider="okta")
-            [token] = re.findall(r'<a href="http[^"]*#([^"]+)"', page.text)
+            [token] = re.findall(r'<a href="http[^"]*\?domains#([^"]+)"', page.text)
             link = ask(200, "GET", "/whoami", None, {"Authorization": f"Bearer {token}"})
             same([link["role"], link["directory"]], ["setup", customer])
-            same(link["return_url"], f"{self.stage.url}/customers/{customer}/settings")
+            same(link["return_url"], f"{self.stage.url}/customers/{customer}/settings?returned")
             same(link["contact"], "support@app.example")
 
     def going_live_keeps_the_owner_and_the_assigned_members(self) -> None:
@@ -113,6 +114,16 @@ class Life:
         self.assign(person("ann"))
         same(self.section("unmanaged"), "")
         same(members_of("birch")["ann@birch.example"], "owner")
+
+    def a_verified_domain_gives_logins_at_the_return_url(self) -> None:
+        domains = f"{self.birch.root}/domains"
+        self.assign(person("flo"))
+        ask(201, "POST", domains, {"name": "birch.example"})
+        assert self.ann.enters(f"{SETTINGS}?returned")
+        assert "flo@birch.example" in self.section("waiting")
+        ask(200, "PATCH", f"{domains}/birch.example", {"verified": True})
+        assert self.ann.enters(f"{SETTINGS}?returned")
+        assert Visitor(self.stage, "flo@birch.example").enters(BIRCH)
 
     def a_new_colleague_gets_a_login_and_a_role(self) -> None:
         self.assign(Person("eve", "Eve@Birch.example", "k-eve"))

@@ -1,7 +1,7 @@
 -- Two customers that have not yet connected an identity provider. Bob works for both.
-INSERT INTO "Customer" (id, name, "provedDomain") VALUES
-    ('birch', 'Birch', 'birch.example'),
-    ('oak', 'Oak', 'oak.example');
+INSERT INTO "Customer" (id, name) VALUES
+    ('birch', 'Birch'),
+    ('oak', 'Oak');
 
 INSERT INTO "User" (id, name, email, "emailVerified") VALUES
     ('ann', 'Ann Lee', 'ann@birch.example', now()),

@@ -22,7 +22,7 @@ export async function createLink(_previous: LinkResult, form: FormData): Promise
       provider,
       name,
       settings: { default_role: 'member' },
-      return_url: new URL(`/customers/${id}/settings`, setting('NEXTAUTH_URL')).href,
+      return_url: new URL(`/customers/${id}/settings?returned`, setting('NEXTAUTH_URL')).href,
       contact: 'support@app.example',
     });
     revalidatePath(`/customers/${id}/settings`);

@@ -11,6 +11,7 @@ export const members = new Members<Tx>({
   token: setting('ROLLCALL_TOKEN'),
   secret: setting('WEBHOOK_SECRET'),
   database: prisma(db),
+  domains: true,
 
   async list(tx, customerId, ids) {
     const memberships = await tx.membership.findMany({
@@ -25,17 +26,18 @@ export const members = new Members<Tx>({
     }));
   },
 
-  // A provider can send any email. A person outside the proved domain waits for an invitation.
-  async create(tx, person) {
+  // A provider can send any email. A person outside the verified domains waits for an invitation.
+  async create(tx, person, owns) {
     const email = person.email?.toLowerCase();
-    if (!email || !(await ownsDomain(tx, person.customer, email))) return null;
+    if (!email || !owns(person.email)) return null;
     const data = { name: person.name, email, emailVerified: new Date() };
     await tx.user.createMany({ data, skipDuplicates: true });
     const user = await tx.user.findUniqueOrThrow({ where: { email } });
+    // Decline an unverified login, because a stranger may have signed up with this email.
     return user.emailVerified ? user.id : null;
   },
 
-  async changed(tx, { customer: customerId, id: userId, open, roles, email }) {
+  async changed(tx, { customer: customerId, id: userId, open, roles, email }, owns) {
     const membership = { customerId, userId };
     const user = await tx.user.findUnique({ where: { id: userId } });
     if (!open || !user) {
@@ -52,24 +54,19 @@ export const members = new Members<Tx>({
         data: { role },
       });
     }
-    if (email) await rename(tx, customerId, user, email.toLowerCase());
+    if (email && owns(email) && owns(user.email)) {
+      await rename(tx, customerId, user, email.toLowerCase());
+    }
   },
 });
 
-async function ownsDomain(tx: Tx, customerId: string, email: string): Promise<boolean> {
-  const { provedDomain } = await tx.customer.findUniqueOrThrow({ where: { id: customerId } });
-  return provedDomain !== null && email.endsWith(`@${provedDomain}`);
-}
-
 /**
  * Whoever reads the new mailbox gets the login. So a provider changes an email only within its
- * proved domain, and never that of an owner or of another customer's member.
+ * verified domains, and never that of an owner or of another customer's member.
  */
 async function rename(tx: Tx, customerId: string, user: User, email: string): Promise<void> {
   if (user.email === email) return;
   if (await tx.user.findUnique({ where: { email } })) return;
-  if (!(await ownsDomain(tx, customerId, user.email))) return;
-  if (!(await ownsDomain(tx, customerId, email))) return;
   await tx.user.updateMany({
     where: { id: user.id, memberships: { every: { customerId, role: { not: 'owner' } } } },
     data: { email },

@@ -5,6 +5,7 @@ import { db } from '@/lib/db';
 import { members } from '@/lib/members';
 import { LinkForm } from './link-form';
 
+type SettingsProps = PageProps<'/customers/[customer]/settings'>;
 type Waiting = MembersStatus['waiting'];
 
 const STATES = {
@@ -14,8 +15,10 @@ const STATES = {
   live: 'Your identity provider adds and removes members.',
 };
 
-export default async function Settings({ params }: PageProps<'/customers/[customer]/settings'>) {
+export default async function Settings({ params, searchParams }: SettingsProps) {
   const { id, name } = await requireAdmin((await params).customer);
+  // Catch up after the set-up page, so that a new domain's people need not wait for the timer.
+  if ('returned' in (await searchParams)) await members.catchUp(id);
   const status = await members.status(id);
   const { state, checked, warnings, waiting, pending, unmanaged, failing, differing = {} } = status;
   return (
@@ -108,7 +111,7 @@ function reasonOf({ email, former, removed }: Waiting[number]): string {
   if (!email) return 'Your identity provider has sent no email.';
   if (removed) return 'This person was removed here.';
   if (former) return 'Another member has had this email. Invite only if this is the same person.';
-  return 'The email is outside your proved domain, or its login is not verified.';
+  return 'The email is outside your verified domains, or its login is not verified.';
 }
 
 type LoginsProps = { ids: string[]; providerEmails?: MembersStatus['differing'] };
