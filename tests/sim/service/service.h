@@ -8,8 +8,9 @@
  *   receivers.c     receivers that refuse, stall, limit bodies and vanish
  *   copies.c        the rows that those receivers keep
  *
- * deliveries.h, copies.h, people.h and identities.h have the rules. Those of consensus hold too
- * (rules.h), but the state is not compared with the model, which knows neither expiry nor loads.
+ * deliveries.h, copies.h, people.h, identities.h and claims.h have the rules. Those of consensus
+ * hold too (rules.h), but the state is not compared with the model, which knows neither expiry nor
+ * loads.
  *
  * All clocks may jump by a day, so that events expire. After the faults, the customers go on beside
  * a healthy cluster while only receivers and senders fail. At last every receiver takes all.

@@ -28,10 +28,12 @@ struct customer {
     uint64_t leaver, leavers; /* the next id of a mass removal, and how many are left */
     struct bytes loaded_roles;
     uint64_t loaded_own; /* a set of roles */
-    bool loads_settings;
+    bool loads_settings, loads_domains;
     struct users_load load;
     struct users_admin mapping; /* or a dismissal, or a list of rules, which is in `rules` */
     uint8_t rules[1024];
+    struct users_admin domain; /* Its value is in `value`. */
+    char value[DOMAIN_VALUE_BYTES + 1];
     uint8_t hash[TOKEN_HASH_BYTES], fresh[TOKEN_HASH_BYTES];
     char mark[48];
     uint8_t whole[LARGE_BYTES + 1024];
@@ -91,6 +93,12 @@ void customer_list_objects(struct customer *c);
 void customer_save_directory(struct customer *c);
 void customer_read_overview(struct customer *c);
 void customer_scrape(struct customer *c);
+
+/* domains.c */
+void customer_change_domain(struct customer *c);
+void customer_list_domains(struct customer *c);
+/* Returns a row for a load, which borrows from the customer. */
+struct row customer_saved_domain(struct customer *c, uint64_t number);
 
 /* mistakes.c */
 void customer_note_request(struct customer *c);

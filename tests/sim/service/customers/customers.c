@@ -66,7 +66,9 @@ struct bytes customer_encode(struct customer *c, struct users_command command)
     struct users_traits traits = users_traits_of(&command);
     if (!traits.global)
         command.scope = c->scope;
-    if (traits.role == TOKEN_ADMIN)
+    /* A command for a domain keeps a token that is too weak, because claims.c checks the denial. */
+    bool is_for_domain = command.kind == USERS_ADMIN && command.admin.wanted.type == ADMIN_DOMAIN;
+    if (traits.role == TOKEN_ADMIN && !is_for_domain)
         command.scope.token.len = 0;
     command.is_of_support = (command.kind == USERS_ADMIN || command.kind == USERS_CREATE) &&
                             command.scope.token.len == 0 && !world_now->faults.over && CHANCE(12);
@@ -111,6 +113,7 @@ static void operate(struct customer *c)
         {customer_use_source, 8},      {customer_release_keys, 1},
         {customer_reassign_group, 4},  {customer_change_own_role, 6},
         {customer_replace_rules, 5},   {customer_patch_user, 10},
+        {customer_change_domain, 16},  {customer_list_domains, 1},
     };
     uint64_t sum = 0;
     size_t i = 0;

@@ -1,5 +1,6 @@
 /* The operations that administer directories and their tokens. */
 #include "raft/directory/protocol/overview.h"
+#include "tests/sim/service/claims.h"
 #include "tests/sim/service/customers/customer.h"
 
 #include <stdio.h>
@@ -117,7 +118,7 @@ static void pack_choices(struct customer *c, struct writer *out)
 
 static void load_rows(struct customer *c, const struct users_answer *answer)
 {
-    uint8_t rows[4096];
+    uint8_t rows[5120];
     struct writer out = writer_of(rows, sizeof(rows));
     for (uint64_t id = 1; id <= LOADED_USERS; id++)
         pack_row(c, &out,
@@ -125,6 +126,9 @@ static void load_rows(struct customer *c, const struct users_answer *answer)
     if (c->loaded_own != 0)
         pack_choices(c, &out);
     pack_groups(c, &out);
+    for (unsigned i = 0; i < CLAIMS_DOMAINS && c->loads_domains; i++)
+        if (CHANCE(2))
+            pack_row(c, &out, customer_saved_domain(c, i));
     c->load.load = answer->scim_done.ref;
     c->then = finish_load;
     customer_submit(c, COMMAND(USERS_LOAD_ROWS, .load_rows = {c->load.load, writer_bytes(&out)}));
@@ -142,6 +146,7 @@ void customer_add_directory(struct customer *c)
         c->loaded_roles =
             customer_some_roles((people_known(c->view, 0) & ~PEOPLE_OWN) | c->loaded_own);
         c->loads_settings = has_settings;
+        c->loads_domains = c->view->counters.format >= FORMAT_DOMAINS;
         c->then = load_rows;
         customer_submit(c, COMMAND(USERS_LOAD, .load = c->load));
     } else if (has_settings) {
