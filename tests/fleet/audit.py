@@ -23,8 +23,14 @@ def change_of_record(record: Object) -> Change:
         rule = record["after"] or record["before"]
         return action, f"{record['directory']} {rule['attribute']} {rule['value']}"
     key = str(next(iter((record["after"] or record["before"]).values())))
-    is_local = re.match("mapping|user", action) or key.startswith("_")
+    is_local = re.match("mapping|user|domain", action) or key.startswith("_")
     return action, f"{record['directory']} {key}" if is_local else key
+
+
+def is_lookup(record: Object) -> bool:
+    """Only a lookup changes `dns`, and it needs no request."""
+    return (record["action"] == "domain.updated" and
+            record["before"]["dns"] != record["after"]["dns"])
 
 
 def change_of_request(method: str, path: str, answer: Any) -> Change | None:
@@ -34,8 +40,8 @@ def change_of_request(method: str, path: str, answer: Any) -> Change | None:
         if method == "PUT" and not answer["roles"]:
             return None  # The group may have had no mapping.
         return "mapping." + VERBS.get(method, "updated"), " ".join(found.groups())
-    if found := re.match(r"/directories/([^/]+)/roles/?([^?]*)", path):
-        return "role." + VERBS[method], f"{found[1]} {found[2] or answer['name']}"
+    if found := re.match(r"/directories/([^/]+)/(role|domain)s/?([^?]*)", path):
+        return f"{found[2]}.{VERBS[method]}", f"{found[1]} {found[3] or answer['name']}"
     if found := re.fullmatch(r"/directories/([^/]+)/source", path):
         return "source." + VERBS.get(method, "updated"), found[1]
     kind, key, verb, *_ = path.split("?")[0].split("/")[1:] + ["", ""]
@@ -60,7 +66,7 @@ class Ledger:
     def read(self, client: Any) -> None:
         with self.lock:
             records, self.since = client.follow("/audit?order=asc", self.since)
-            self.recorded.update(map(change_of_record, records))
+            self.recorded.update(change_of_record(one) for one in records if not is_lookup(one))
             for record in records:
                 self.follow(record)
 

@@ -8,6 +8,7 @@ import socket
 from pathlib import Path
 from typing import NamedTuple
 
+import claims
 import grants
 from application import Application
 from client import Client
@@ -32,6 +33,7 @@ class Cluster:
         self.stack, self.client, self.application = stack, Client(stack.port), application
         self.endpoint: Object | None = None
         self.restored_at = 0
+        self.visitors: set[Movable] = set()  # all that have ever lived here
         self.reservation = socket.socket()  # It keeps the receiver's port between its processes.
         self.reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.reservation.bind(("127.0.0.1", 0))
@@ -80,12 +82,14 @@ class Movable(Directory):
         super().__init__(home.client, number, 1 << 30)
         self.home: Cluster | None = home  # None while it is deleted
         self.visited = {home}
+        home.visitors.add(self)
         self.arrived_at = 0  # of the last load or reclaim
         self.file: Backup | None = None
 
     def live_in(self, home: Cluster) -> None:
         self.home, self.client = home, home.client
         self.visited.add(home)
+        home.visitors.add(self)
 
     def remove(self) -> None:
         super().remove()
@@ -101,6 +105,7 @@ class Movable(Directory):
         self.live_in(home)
         rows, choices, settings, self.token = self.file.states[self]
         self.begin_with(dict(rows), choices, settings)
+        claims.follow_load(self, [d for d in home.visitors if d.home is home])
         self.commit({}, Event("directory.loaded"))
         self.arrived_at = next(clock)
 

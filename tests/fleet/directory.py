@@ -7,6 +7,7 @@ import threading
 from typing import Any, Callable
 
 import announcements
+import claims
 import grants
 import model
 import settings
@@ -153,7 +154,8 @@ class Directory:
         self.record(told, [Event("directory.deleted")])
         self.first = 0
 
-    def reload(self, stack: Stack, node: Callable[[], str]) -> None:
+    def reload(self, stack: Stack, node: Callable[[], str],
+               while_deleted: Callable[[], None] = lambda: None) -> None:
         """Saves the directory, changes it, removes it, and loads it from the backup.
 
         A load forgets Idempotency-Keys, so it must bring back no token that a late try may have.
@@ -166,6 +168,7 @@ class Directory:
         *saved, _ = self.state()
         self.add_user(token=self.issue("write")["token"])
         self.remove()
+        while_deleted()
         wait_until(lambda: stack.ctl(node(), "directory", "load", name, backup) is not None or
                    self.ask("GET", "", None, (200, 404)).status == 200, f"the load of {name}")
         os.remove(backup)
@@ -476,4 +479,5 @@ class Directory:
         self.check_provider_lists()
         self.check_waiting()
         self.check_roles()
+        claims.check(self)
         self.commit({})

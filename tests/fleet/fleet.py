@@ -15,6 +15,7 @@ from client import Client
 from clusters import Clusters
 from customer import Customer, GoogleCustomer, LdapCustomer
 from directory import Directory
+from dns_server import DnsServer
 from origins import Google, GoogleOrigin, LdapOrigin, Slapd
 from receiver import Receiver
 from stack import NODES, Stack
@@ -22,7 +23,7 @@ from stack import NODES, Stack
 # For each role: the number of its actors, and their mean pause in seconds after an operation.
 ROLES = {"provider": (4, 0.02), "reader": (3, 0.03), "hostile": (1, 0.5), "application": (3, 0.2),
          "syncing": (1, 0.3), "fault": (1, 1.5), "careless": (3, 1),
-         "source": (1, 1), "google": (2, 0.5), "ldap": (1, 1),
+         "source": (1, 1), "google": (2, 0.5), "ldap": (1, 1), "claimant": (2, 0.5),
          "operator": (0, 0)}  # The operator works alone, between the turns of the others.
 USERS_MAX = 40  # Providers delete users beyond this, so that no quota is reached by chance.
 SMALL_QUOTA_BYTES = 1 << 20
@@ -43,6 +44,7 @@ def operation(role: str, weight: int = 1) -> Callable[[Operation], Operation]:
     reader       a directory that others are changing, or deleting
     hostile      the hostile customer's directory, locked
     careless     a directory that no other role writes, locked, so that it can wait for warnings
+    claimant     the same, so that it can wait for lookups of domains
     application  a receiver, locked, and one of its directories, not locked
     syncing      the same, of the receivers with sync
     source       a customer with Google or LDAP, locked
@@ -64,8 +66,8 @@ def at_once(function: Callable[[Any], Any], items: Iterable[Any]) -> list[Any]:
 
 class Fleet:
     def __init__(self, stack: Stack, second: Stack, application: Application, google: Google,
-                 slapd: Slapd) -> None:
-        self.stack, self.client = stack, Client(stack.port)
+                 slapd: Slapd, dns: DnsServer) -> None:
+        self.stack, self.client, self.dns = stack, Client(stack.port), dns
         self.successes: Counter[Operation] = Counter()
         self.connect_sources(google, slapd)
         self.hostile = Directory(self.client, 0, 4 << 20)
@@ -75,7 +77,8 @@ class Fleet:
         self.small, self.honest = small, self.large + small
         self.numbers = itertools.count(40)  # of further directories
         self.careless = [Directory(self.client, number, 1 << 30) for number in (33, 34, 35)]
-        self.directories = [self.hostile, *self.honest, *self.careless]
+        self.claimants = [Directory(self.client, number, 1 << 30) for number in (36, 37, 38)]
+        self.directories = [self.hostile, *self.honest, *self.careless, *self.claimants]
         self.receivers = [Receiver(self.client, name, self.directories, **settings)
                           for name, settings in {
             "plain": {},
@@ -87,7 +90,7 @@ class Fleet:
         self.read_token, self.vendor_token, self.support_token = (
             self.client.ask("POST", "/tokens", {"name": name, "role": role}, (201,)).json["token"]
             for name, role in [("reader", "read"), ("vendor", "write"), ("help", "support")])
-        at_once(self.fill, self.honest + self.careless)
+        at_once(self.fill, self.honest + self.careless + self.claimants)
         for name in grants.CATALOGUE:
             self.client.ask("POST", "/roles", {"name": name}, (201,))
         at_once(lambda d: d.choose(grants.DEFAULT, ["member"]), self.honest[2::3])
@@ -188,6 +191,7 @@ class Actor(random.Random):
                 function(self, r, self.choice([d for d in fleet.honest if d.name in r.lanes]))
         else:
             own = {"hostile": [fleet.hostile], "careless": fleet.careless,
+                   "claimant": fleet.claimants,
                    "provider": fleet.honest + 3 * fleet.large}[self.role]
             with self.one_locked(own) as d:
                 function(self, d)

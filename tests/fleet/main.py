@@ -21,6 +21,7 @@ import remains  # noqa: E402
 from application import Application  # noqa: E402
 from audit import ledger  # noqa: E402
 from client import Client  # noqa: E402
+from dns_server import DnsServer  # noqa: E402
 from fleet import ROLES, Actor, Fleet, at_once, operations  # noqa: E402
 from origins import Google, Slapd  # noqa: E402
 from restore import restore  # noqa: E402
@@ -58,15 +59,15 @@ def await_health(stack: Stack) -> None:
     journal.wait_until(lambda: not any(map(problems, range(1, len(NODES) + 1))), "good health")
 
 
-def run(stacks: list[Stack], application: Application, google: Google, slapd: Slapd, seed: int,
-        seconds: int) -> None:
+def run(stacks: list[Stack], application: Application, google: Google, slapd: Slapd,
+        dns: DnsServer, seed: int, seconds: int) -> None:
     def operate(seed: str, share: float) -> None:
         if seconds >= OPERATOR_FROM_S:
             Actor(seed, fleet, "operator").run(time.monotonic() + share * seconds)
             fleet.check()
 
     first, second, trial = stacks
-    fleet = Fleet(first, second, application, google, slapd)
+    fleet = Fleet(first, second, application, google, slapd, dns)
     act(fleet, str(seed), 0.5 * seconds)
     remains.check(fleet.stack, fleet.honest + fleet.careless)
     await_health(fleet.stack)
@@ -104,9 +105,9 @@ def main(google: Google, slapd: Slapd) -> int:
     stacks = [Stack(google.environment, nodes) for nodes in (NODES, NODES[:1], NODES[:1])]
     first, second, trial = stacks
     application = Application(second.folder)
-    with journal.reporting():
+    with journal.reporting(), DnsServer(first.dns_address) as dns:
         at_once(Stack.up, [first, second])
-        thread = start("main", run, stacks, application, google, slapd, options.seed,
+        thread = start("main", run, stacks, application, google, slapd, dns, options.seed,
                        options.seconds)
         while thread.is_alive() and not journal.failures:
             thread.join(0.2)

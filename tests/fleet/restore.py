@@ -4,6 +4,7 @@ from directory import Directory
 from fleet import Actor, at_once
 from operations.administration import delete_and_create, delete_and_load
 from operations.connecting import start_again, unassign_group
+from operations.domains import change_domains
 from operations.identities import add_unclaimed_user, change_settings, go_live_at_quota
 from operations.moves import directory_in, give_up_move, move
 from operations.own_roles import delete_and_declare_role
@@ -48,6 +49,8 @@ def restore(a: Actor) -> None:
     move(a, clusters, moved)  # The restore brings back a stale copy of it.
     for change, d in zip(LOST_CHANGES, a.sample(fleet.small, len(LOST_CHANGES))):
         change(a, d)
+    for d in fleet.claimants:
+        change_domains(a, d)
     gone, reused = add_directory(a), add_directory(a)
     fleet.drain()
     for cluster in clusters.both:

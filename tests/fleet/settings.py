@@ -4,6 +4,7 @@ from typing import Any, NamedTuple, Sequence
 
 from announcements import State
 from attention import Attention
+from claims import Claim
 from model import Changes, Rows, kind_of
 from scim import Object
 
@@ -21,6 +22,7 @@ class Settings(NamedTuple):
     marked: frozenset[str] = frozenset()  # No provider has written these groups since a release.
     waiting: Rows = {}  # the mappings of deleted groups. It is never changed in place.
     own_roles: dict[str, str] = {}  # their descriptions by name. It is never changed in place.
+    claims: dict[str, Claim] = {}  # by domain. It is never changed in place.
     announced: Sequence[State] = ()  # It is set only for a backup.
 
     def json(self) -> Object:

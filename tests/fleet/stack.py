@@ -18,6 +18,7 @@ ROOT = Path(__file__).resolve().parents[2]
 NODES = ("node-1", "node-2", "node-3")
 PARTS = ("raft", "sender", "connector", "redis", "app-master", "nginx")  # as their pid files
 FRONT = "nginx"
+DNS_OFFSET = 127  # in the block of ports. Lookups fail unless a DnsServer listens there.
 DEATH = re.compile(r"Sanitizer|runtime error:|Assertion .* failed|(?:exited on|crashed by) signal"
                    r"|event=worker-died worker=(\d+)|event=worker-ended .*status=[1-9]")
 ENVIRONMENT = {
@@ -40,7 +41,7 @@ def reserve_ports() -> tuple[int, socket.socket]:
         port, holder = 10000 + 128 * block, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         with suppress(OSError):
             holder.bind(f"\0rollcall-e2e-{block}")
-            for offset in (0, 1, 2, 3, 101, 102, 103):
+            for offset in (0, 1, 2, 3, 101, 102, 103, DNS_OFFSET):
                 socket.create_server(("127.0.0.1", port + offset)).close()
             return port, holder
     raise AssertionError("no block of ports is free")
@@ -60,6 +61,8 @@ class Stack:
         self.environment, self.nodes = ENVIRONMENT | settings, nodes
         self.folder = Path(tempfile.mkdtemp(prefix="rollcall-fleet-", dir="/tmp"))
         self.port, self.reservation = reserve_ports()
+        self.dns_address = "127.0.0.1", self.port + DNS_OFFSET
+        self.environment["ROLLCALL_DNS_SERVERS"] = "%s:%d" % self.dns_address
         self.pids: dict[str, int] = {}  # of the parts that must be running
         self.killed: set[int] = set()
         self.read_bytes: dict[Path, int] = {}  # of each log

@@ -3,6 +3,7 @@
 The trial has the real endpoints and their secrets. So if it delivered anything, the receivers
 would get events that the model lacks, and their next check would fail.
 """
+import claims
 from client import Client
 from fleet import Fleet
 from journal import wait_until
@@ -10,8 +11,12 @@ from stack import NODES, Stack
 
 
 def try_backup(fleet: Fleet, trial: Stack) -> None:
+    d = fleet.claimants[0]
+    domain = f"{d.text()}.test"
+    claims.add(d, domain)
     trial.start_from(fleet.clusters.back_up(fleet.clusters.first).path, "--trial")
     client = Client(trial.port)
+    client.ask("PATCH", f"{d.root}/domains/{domain}", {"checking": True})
     for r in fleet.receivers:
         client.ask("PATCH", r.path, {"paused": False})
     runs = {c: client.ask("GET", f"{c.root}/source").json["run"] for c in fleet.customers}
@@ -26,4 +31,6 @@ def try_backup(fleet: Fleet, trial: Stack) -> None:
     fleet.check()
     for c, run in runs.items():
         assert client.ask("GET", f"{c.root}/source").json["run"] == run, f"{c.name} ran in a trial"
+    shown, = (one for one in client.ask("GET", f"{d.root}/domains").json if one["name"] == domain)
+    assert shown["checking"], f"a trial has looked up {shown}"
     trial.stop("the end of the trial")

@@ -1,8 +1,10 @@
 """What an operator does with two clusters. 0.5.0's receiver is compared after each operation."""
+import claims
 from attention import Attention
 from clusters import Cluster, Clusters, Movable, clock
 from fleet import Actor, operation
 from operations.connecting import start_again, unassign_group
+from operations.domains import change_domains, claim, shared_domain
 from operations.own_roles import declare_role, delete_and_declare_role
 from operations.roles import map_group
 from operations.rules import change_attribute, replace_rules
@@ -15,6 +17,7 @@ KEPT_MAX = 6  # of the second cluster's backups, and of the copies of the receiv
 def write(a: Actor, d: Movable) -> None:
     a.choice([create_user, delete_user, create_group, map_group, unassign_group, start_again])(a, d)
     a.choice([declare_role, delete_and_declare_role, replace_rules, change_attribute])(a, d)
+    change_domains(a, d)
     toggle_user(a, d)
 
 
@@ -45,10 +48,17 @@ def begin_move(a: Actor, c: Clusters, d: Movable) -> tuple[Cluster, Cluster]:
 
 
 def move(a: Actor, c: Clusters, d: Movable) -> None:
+    """One verified domain is free in the new cluster, and a resident there holds another."""
+    free, held = shared_domain(d), shared_domain(d)
+    residents = c.living_in(c.other(d.home))[:1]
+    for holder, domain in (d, free), (d, held), *((one, held) for one in residents):
+        claim(a, holder, domain)
+        claims.set_verified(holder, domain, True)
     old, new = begin_move(a, c, d)
     frozen_at = d.last
     d.load_into(new)
     d.check_roles()
+    claims.check(d)
     write(a, d)
     c.check()
     newest, = old.client.ask("GET", f"{d.root}/events?order=desc&limit=1").json["events"]
