@@ -17,7 +17,7 @@ export const UNCLAIMED = {query: 'claimed=false', label: 'Accounts that the prov
 /** @param {Host} host @param {Selection} selection */
 export const accountsPath = ({directory}, {query}) => `/directories/${directory}/users?${query}`;
 
-/** @param {{name: string, email?: string}[]} users @param {Selection} selection */
+/** @param {{name: string, email?: string}[]} users @param {{label: string}} selection */
 export const accountList = (users, {label}) => make('ul', {class: 'plain people', 'aria-label': label},
   ...users.map(({name, email}) => make('li', null, named(name), ' ', email && make('small', null, named(email)))));
 

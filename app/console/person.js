@@ -4,7 +4,9 @@
 import {ask} from './api.js';
 import {titleOf} from './catalogue.js';
 import {labelled} from './dialog.js';
+import {domainOf} from './hostnames.js';
 import {asksForSignIn, lacksEvidence} from './keys.js';
+import {verifiedNames} from './logins.js';
 import {askChoices, givesRoles} from './mappings.js';
 import {count, facts, fill, make, named} from './page.js';
 import {rolesOf, sourcesOf} from './review.js';
@@ -44,7 +46,7 @@ function arrivalOf(info, hasArrived) {
 }
 
 /** @param {Access} access @param {Choices} choices @param {Progress} progress */
-function verdict(access, choices, {hasArrived, delivery}) {
+function verdict(access, choices, {hasArrived, delivery, domains}) {
   const {user, allowed, groups, more_groups} = access, {match, live = true} = choices.info;
   const isUnclaimed = match === 'externalId' && !user.externalId, enters = allowed && !isUnclaimed;
   const delay = delivery?.oldest_waiting ? ', but the application may not know that yet' : '';
@@ -53,6 +55,8 @@ function verdict(access, choices, {hasArrived, delivery}) {
       : `has an account that your provider has not provisioned${live ? '' : ', and would be deactivated'}. Assign the person there.`;
   const names = groups.slice(0, GROUPS_SHOWN).map(({displayName}) => `\u2068${displayName}\u2069`).join(', ');
   return [make('p', {class: !enters && 'marked'}, make('b', null, named(user.name || `${user.userName}`)), ` ${text}`),
+    enters && domains && !verifiedNames(domains).includes(domainOf(user.email)) &&
+      make('p', {class: 'marked'}, 'This person’s email is in no verified domain, so no new login is created.'),
     facts([['User name', user.userName], ['Provider’s ID', user.externalId],
       ['Groups', enters && (groups.length > GROUPS_SHOWN ? `${names} and ${more_groups ? 'over ' : ''}${count(groups.length - GROUPS_SHOWN)} more` : names || 'none')],
       ['Roles', enters && rolesInWords(access, choices)]])];

@@ -9,6 +9,7 @@ import {audit} from './audit.js';
 import {run} from './browser.js';
 import * as connection from './connection.js';
 import * as customers from './customers.js';
+import * as domains from './domains.js';
 import * as faults from './faults.js';
 import * as guide from './guide.js';
 import * as history from './history.js';
@@ -26,6 +27,6 @@ import {sources} from './sources.js';
 import * as warnings from './warnings.js';
 import * as webhooks from './webhooks.js';
 
-await run({audit, manyDirectories, rules, sources, ...administration, ...connection, ...customers, ...faults, ...guide,
+await run({audit, manyDirectories, rules, sources, ...administration, ...connection, ...customers, ...domains, ...faults, ...guide,
   ...history, ...keys, ...knowledge, ...outcome, ...people, ...proxy, ...rehearsal, ...reports, ...roles,
   ...warnings, ...webhooks}[process.argv[2]]);

@@ -21,6 +21,7 @@ const SUBJECTS = {
   role: ({name}) => [`The role ${name}`],
   rule: ({attribute, value, roles}) => ['The rule ', named(conditionOf({attribute, value, roles}))],
   mapping: ({group, displayName}) => displayName ? ['The group ', named(displayName), ` (${group})`] : [`The group ${group}`],
+  domain: ({name}) => [`The domain ${name}`],
   user: ({id}) => [`User ${id}`],
   source: ({held}) => [held ? `The removal of ${heldInWords(held)}` : 'The source'],
   cluster: () => ['The cluster'],
@@ -46,6 +47,7 @@ const FLAGS = {
   checks_sign_ins: ['The application checks sign-ins.', 'The application checks no sign-ins.'],
   paused: ['Delivery was paused.', 'Delivery was resumed.'],
   sync: ['Sync was turned on.', 'Sync was turned off.'],
+  verified: ['It is verified.', 'It is no longer verified.'],
   may_map: ['It may give roles and go live.', 'It may not give roles or go live.'],
 };
 const TRUE_BY_DEFAULT = ['live', 'checks_sign_ins'];
@@ -55,7 +57,7 @@ const NOUNS = {
   match: 'attribute that matches people', quota_bytes: 'quota', history_days: 'history’s length in days', token_days: 'lifetime of its tokens in days',
   expires: 'expiry', url: 'URL', return_url: 'return URL', batch: 'batch size', paused_by: 'cause of the pause', sequence: 'next event',
   externalId: 'provider’s ID', roles: 'list of roles', types: 'list of types', headers: 'list of headers',
-  admin: 'administrator', groups: 'list of groups',
+  admin: 'administrator', groups: 'list of groups', dns: 'result of the DNS lookup',
 };
 
 /** @param {string} name @param {any} value @returns {string} */
@@ -69,6 +71,10 @@ function settingInWords({before, after}, name) {
     return [];
   if (name === 'mass_removal')
     return before && after && !now ? ['The warning “mass removal” was dismissed. '] : [];
+  if (name === 'dns' && (now || old) === 'unchecked')
+    return [];
+  if (name === 'verified' && !after)
+    return before?.verified ? ['It had been verified. '] : [];
   if (name in FLAGS)
     return after && (before || after[name] !== TRUE_BY_DEFAULT.includes(name)) ? [`${FLAGS[name][after[name] ? 0 : 1]} `] : [];
   if (!after)

@@ -79,15 +79,26 @@ function showSecret({name, token = '', url}, reload, old) {
       button('Done', () => dialog.close(), {class: 'primary'})));
 }
 
+/** The step for domains is part of a link's URL, and not of its token, so a rotation must ask again. */
+function domainsChoice() {
+  const input = make('input', {type: 'checkbox'});
+  return {
+    element: make('label', null, input, 'It asks the customer to verify its domains'),
+    apply: (/** @type {Token} */ token) => input.checked ? {...token, url: token.url?.replace('#', '?domains#')} : token,
+  };
+}
+
 /** Creates a second token with the same rights and lifetime. @param {Token} old @param {() => void} reload */
 function rotate(old, reload) {
   const {name, role, directory, token_days, may_map, return_url, contact} = old;
   const body = {name, role, directory, token_days, may_map: may_map || undefined, return_url, contact, expires: renewedExpiry(old, serverNow())};
+  const domains = domainsChoice();
   writeDialog({
     title: [`Rotate ${titleOf(old)}?`], action: `Create the new ${nounOf(old)}`,
-    content: [make('p', null, `This creates a second ${nounOf(old)} with the same rights. Both work until you revoke the old one.`)],
+    content: [make('p', null, `This creates a second ${nounOf(old)} with the same rights. Both work until you revoke the old one.`),
+      role === 'setup' && domains.element],
     call: () => ({path: '/tokens', method: 'POST', body}),
-    done: answer => showSecret(answer.body, reload, old),
+    done: answer => showSecret(domains.apply(answer.body), reload, old),
   });
 }
 
@@ -98,7 +109,7 @@ const select = (...options) => make('select', null, ...options.map(([value, text
 function createLink(directory, reload) {
   const days = select(['1', 'In a day'], ['7', 'In 7 days'], ['30', 'In 30 days']), now = serverNow();
   const life = select(['', 'For ever'], ['90', '90 days'], ['366', 'A year'], ['731', 'Two years']);
-  const maps = make('input', {type: 'checkbox'});
+  const maps = make('input', {type: 'checkbox'}), domains = domainsChoice();
   const back = make('input', {inputmode: 'url', placeholder: 'Optional: https://…'}), contact = make('input', {placeholder: 'Optional: an email or a URL'});
   days.value = '7';
   writeDialog({
@@ -106,11 +117,11 @@ function createLink(directory, reload) {
     content: [make('p', null, 'With it, the customer’s administrator connects a provider and sees why requests fail. ' +
       'Whoever has it can create and revoke this directory’s write tokens.'),
     make('div', {class: 'fields'}, labelled('Expires', days), labelled('Its tokens last', life), labelled('Return URL', back), labelled('Support contact', contact)),
-    make('label', null, maps, 'It may also list the groups and give them roles, look up people, and go live')],
+    make('label', null, maps, 'It may also list the groups and give them roles, look up people, and go live'), domains.element],
     call: () => ({path: '/tokens', method: 'POST', body: {
       name: 'setup-link', role: 'setup', directory, token_days: Number(life.value) || undefined, may_map: maps.checked || undefined,
       return_url: back.value.trim() || undefined, contact: contact.value.trim() || undefined, expires: new Date(now + Number(days.value) * DAY_MS)}}),
-    done: answer => showSecret(answer.body, reload),
+    done: answer => showSecret(domains.apply(answer.body), reload),
   });
 }
 

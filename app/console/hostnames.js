@@ -1,0 +1,50 @@
+// The names of email domains: those that people type, and those in emails.
+
+const NAME_BYTES_MAX = 200;
+const LABEL = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
+
+/** These lists only give advice, so they need not be complete. */
+const FREE_MAIL = new Set(`126.com 163.com att.net bk.ru btinternet.com comcast.net daum.net duck.com free.fr freenet.de gmail.com
+  googlemail.com hey.com icloud.com inbox.ru laposte.net libero.it mac.com mail.com mail.ru mailbox.org me.com msn.com naver.com
+  orange.fr pm.me posteo.de privaterelay.appleid.com proton.me qq.com rediffmail.com seznam.cz sina.com t-online.de tuta.com tuta.io
+  uol.com.br verizon.net web.de wp.pl ymail.com zoho.com zohomail.com`.split(/\s+/));
+const FREE_MAIL_BY_COUNTRY = /^(aol|fastmail|gmx|hotmail|live|outlook|protonmail|tutanota|yahoo|yandex)\.(com|net|(com?\.)?[a-z]{2})$/;
+
+/** @param {string} name */
+export const isFreeMail = name => FREE_MAIL.has(name) || FREE_MAIL_BY_COUNTRY.test(name);
+
+/** @param {string} name */
+function isDomain(name) {
+  const labels = name.split('.');
+  return name.length <= NAME_BYTES_MAX && labels.length > 1 && labels.every(label => LABEL.test(label)) && !/\.\d+$/.test(name);
+}
+
+/** Returns true if a customer may be able to publish a record in this domain. @param {string} name */
+export const isWorthSuggesting = name => isDomain(name) && !isFreeMail(name) && !name.endsWith('.onmicrosoft.com');
+
+/** Like the clients' `owns`, this takes the text after the first `@`, and folds only ASCII. @param {string | null} [email] */
+export const domainOf = email => /@(.*)/s.exec(email ?? '')?.[1].replace(/[A-Z]/g, letter => letter.toLowerCase()) ?? '';
+
+/** @param {string} text */
+function hostnameOf(text) {
+  try {
+    return new URL(`http://${text.replace(/^[a-z]+:\/\//i, '').replace(/^[^/]*@/, '')}`).hostname.replace(/\.$/, '');
+  } catch {
+    return '';
+  }
+}
+
+/**
+ * Turns a domain, an email or a URL into the name that the API takes.
+ * @param {string} typed @returns {{name: string} | {error: string}}
+ */
+export function normalise(typed) {
+  const text = typed.trim().replace(/^[^<@]*<([^>]*)>$/, '$1'), name = hostnameOf(text);
+  if (/[\s,;]/.test(text))
+    return {error: 'Enter one domain at a time, without spaces or commas.'};
+  if (text.startsWith('*.'))
+    return {error: 'A wildcard is not possible. Add each subdomain by itself.'};
+  if (name.length > NAME_BYTES_MAX)
+    return {error: `A domain can have at most ${NAME_BYTES_MAX} characters.`};
+  return isDomain(name) ? {name} : {error: 'That is not a domain. Enter what follows the @ in an email, such as example.com.'};
+}

@@ -1,0 +1,43 @@
+// Who gets no new login, because the email is in no verified domain.
+// Only the application knows who is a member already, so the list includes such people, and says that they stay.
+
+import {accountList} from './accounts.js';
+import {domainOf} from './hostnames.js';
+import {button, count, counted, download, make} from './page.js';
+import {csvOf} from './spreadsheet.js';
+
+/**
+ * @typedef {import('./domains.js').Domain} Domain
+ * @typedef {import('./roster.js').Person} Person
+ */
+
+const NAMED = 5;
+export const NONE_VERIFIED = 'No domain is verified, so nobody gets a new login.';
+
+/** @param {Domain[]} domains */
+export const verifiedNames = domains => domains.filter(({verified}) => verified).map(({name}) => name);
+
+/** @param {Person[]} people @param {Domain[]} domains */
+export function withoutLogin(people, domains) {
+  const verified = new Set(verifiedNames(domains));
+  return people.filter(({email}) => !verified.has(domainOf(email)));
+}
+
+/**
+ * Names the first of these people, and offers all in a file.
+ * @param {string} directory @param {Domain[]} domains @param {Person[] | null} [everybody] is null if reading them failed.
+ */
+export function loginsInWords(directory, domains, everybody) {
+  const people = withoutLogin(everybody ?? [], domains);
+  const save = () => download(`${directory}-no-login.csv`, csvOf([['name', 'email'], ...people.map(({name, email}) => [name, email])]));
+  return [
+    verifiedNames(domains).length === 0 && make('p', {class: 'marked'}, NONE_VERIFIED),
+    everybody === null && make('p', {class: 'marked'}, 'The people who get no login cannot be listed at the moment.'),
+    people.length > 0 && make('div', null,
+      make('p', null, make('b', null, `${counted(people.length, 'person gets', 'people get')} no login`),
+        ', because their email is in no verified domain. Anybody who is already a member with that email stays one.'),
+      accountList(people.slice(0, NAMED), {label: 'People who get no login'}),
+      people.length > NAMED && make('p', {class: 'pager'}, `and ${count(people.length - NAMED)} more`,
+        button('Download these people', save, {class: 'small'}))),
+  ];
+}
