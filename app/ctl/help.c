@@ -13,6 +13,7 @@ static const struct {
     const char *name, *summary;
 } groups[] = {
     {"directory", "manage customers' directories, tokens and links"},
+    {"domain", "manage and verify customers' email domains"},
     {"member", "list, add, replace and remove the cluster's nodes"},
     {"tls", "manage the certificates that nodes show each other"},
     {"wal", "verify, print or migrate a node's log"},
