@@ -1,6 +1,7 @@
 #include "raft/directory/history/sign_ins.h"
 
 #include "raft/directory/history/history_private.h"
+#include "raft/directory/history/note_time.h"
 #include "raft/directory/history/recent.h"
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/protocol/login.h"
@@ -15,6 +16,11 @@ static struct map_range misses_of(const struct state_view *view, uint64_t direct
 static bool is_report(const struct miss_row *miss)
 {
     return miss->reason != MISS_OF_KEY;
+}
+
+static uint64_t found_us_of(const struct profile_row *profile)
+{
+    return profile->found_us != 0 ? profile->found_us : profile->found_ms * 1000 + 999;
 }
 
 bool sign_ins_row_valid(const struct miss_row *miss)
@@ -58,6 +64,52 @@ static void add_miss(struct state *state, struct directory_row *directory, struc
     retention_expire_table(state, directory, TABLE_MISSES, 1, 0);
 }
 
+/*
+ * Times that are far ahead move to just before the note. A found sign-in in the future would hide
+ * every miss, and a miss in the future would outlast every found sign-in. Warnings depend on which
+ * came first, so the times keep their order: these are their distances from the note.
+ */
+enum { LATER_MISS_GAP_MS = 1, FOUND_GAP_MS, EARLIER_MISS_GAP_MS };
+
+static uint64_t redated_miss_ms(bool follows_found, uint64_t note_ms)
+{
+    return note_time_before(note_ms, follows_found ? LATER_MISS_GAP_MS : EARLIER_MISS_GAP_MS);
+}
+
+static void redate_profile(const struct applying *entry, struct profile_row *profile,
+                           uint64_t note_ms)
+{
+    if (note_time_is_ahead(entry, profile->missed_ms, note_ms))
+        profile->missed_ms = redated_miss_ms(profile->missed_ms >= profile->found_ms, note_ms);
+    if (note_time_is_ahead(entry, profile->found_ms, note_ms)) {
+        profile->found_ms = note_time_before(note_ms, FOUND_GAP_MS);
+        profile->found_us = profile->found_ms * 1000;
+    }
+}
+
+static void redate_misses(struct applying *entry, const struct profile_row *before,
+                          uint64_t note_ms)
+{
+    _Static_assert(NOTE_MISSES_MAX < 1000, "each miss gets a microsecond of one millisecond");
+    struct state_view *view = entry->view;
+    struct map_cursor cursor;
+    /* Each turn takes the newest row. */
+    for (uint64_t left = NOTE_MISSES_MAX; left > 0; left--) {
+        struct map_range range = misses_of(view, before->directory);
+        struct row row;
+        if (range.first == range.end ||
+            !view_first_row(view, (struct map_range){range.end - 1, range.end}, &cursor, &row) ||
+            !note_time_is_ahead(entry, row.miss.time_ms, note_ms))
+            return;
+        struct row old =
+            ROW(TABLE_MISSES, miss, before->directory, row.miss.time_us, .user = row.miss.user);
+        row.miss.time_ms = redated_miss_ms(row.miss.time_us > found_us_of(before), note_ms);
+        row.miss.time_us = row.miss.time_ms * 1000 + left;
+        view_put(view, &row);
+        (void)view_delete(view, &old);
+    }
+}
+
 void sign_ins_take(struct applying *entry, struct directory_row *directory, struct sign_in note)
 {
     struct state_view *view = entry->view;
@@ -67,12 +119,16 @@ void sign_ins_take(struct applying *entry, struct directory_row *directory, stru
         return;
     if (note.time_us / 1000 > entry->time_ms) /* The worker's clock is ahead. */
         note.time_us = entry->time_ms * 1000 + 999;
+    const struct profile_row before = row.profile;
+    redate_profile(entry, &row.profile, note.time_us / 1000);
     uint64_t *last_ms = note.missed != 0 ? &row.profile.missed_ms : &row.profile.found_ms;
     bool has_reports = view->counters.format >= FORMAT_REPORTS;
     if (has_reports && note.missed == 0 && note.time_us / 1000 >= row.profile.found_ms)
         row.profile.found_us = larger(row.profile.found_us, note.time_us);
     *last_ms = larger(*last_ms, note.time_us / 1000);
     view_store(view, &row);
+    if (note_time_is_ahead(entry, before.missed_ms, note.time_us / 1000))
+        redate_misses(entry, &before, note.time_us / 1000);
     struct miss_row miss = {directory->number,    note.time_us,  note.user,
                             .count = note.count,  .by = note.by, .key = note.key,
                             .holder = note.holder};
@@ -185,7 +241,7 @@ struct sign_ins_reports sign_ins_count_reports(const struct state_view *view,
 {
     struct sign_ins_reports reports = {0};
     uint64_t users[NOTE_MISSES_MAX];
-    uint64_t found_us = profile->found_us != 0 ? profile->found_us : profile->found_ms * 1000 + 999;
+    uint64_t found_us = found_us_of(profile);
     struct map_cursor cursor;
     if (profile->missed_ms == 0 || profile->missed_ms < profile->found_ms)
         return reports;

@@ -265,3 +265,67 @@ Test(evidence, keys_that_have_worked_need_misses_of_two_users_from_format_9_on)
     (void)run(&s, sign_in("Y", 2));
     must(warns(WARNING_KEYS, 2, KEYS_MISSED));
 }
+
+/* --- after a clock was ahead ------------------------------------------------------------------ */
+
+TestSuite(note_time, .fini = end, .timeout = 60);
+
+#define HOUR_MS (UINT64_C(3600) * 1000)
+
+/* Sets the clock back between two rounds of notes, and counts the times that remain ahead. */
+static int count_ahead(uint32_t format, uint64_t back_ms)
+{
+    begin_with_ann(format);
+    s.time_ms += back_ms;
+    (void)run(&s, refusal("PUT", "/Users/1", 400));
+    (void)run(&s, sign_in("", 0));
+    report_users(1, 1);
+    s.time_ms -= back_ms;
+    (void)run(&s, refusal("PUT", "/Users/1", 400));
+    report_users(1, 1);
+    struct profile_row profile = directory_profile(s.view, 1);
+    return (profile.request_ms > s.time_ms) + (profile.refusal_ms > s.time_ms) +
+           (profile.found_ms > s.time_ms) + (profile.missed_ms > s.time_ms);
+}
+
+Test(note_time, far_ahead_is_replaced)
+{
+    must(count_ahead(FORMAT_CLOCKS, HOUR_MS) == 0);
+}
+
+Test(note_time, slightly_ahead_stays)
+{
+    must(count_ahead(FORMAT_CLOCKS, HOUR_MS / 60) == 4);
+}
+
+Test(note_time, of_format_10_stays)
+{
+    must(count_ahead(FORMAT_ACTIVE, HOUR_MS) == 4);
+}
+
+Test(note_time, of_a_late_note_replaces_nothing)
+{
+    begin_with_ann(FORMAT_CLOCKS);
+    struct users_command late = refusal("PUT", "/Users/1", 400);
+    s.time_ms += HOUR_MS;
+    uint64_t later_ms = s.time_ms;
+    (void)run(&s, refusal("PUT", "/Users/1", 400));
+    (void)run(&s, late);
+    struct profile_row profile = directory_profile(s.view, 1);
+    must(profile.request_ms > later_ms && profile.refusal_ms > later_ms);
+}
+
+Test(note_time, keeps_the_order_of_reports_and_found_sign_ins)
+{
+    begin_with_ann(FORMAT_CLOCKS);
+    add_colleagues();
+    s.time_ms += HOUR_MS;
+    report_users(1, 1);
+    (void)run(&s, sign_in("", 0));
+    report_users(2, 3);
+    s.time_ms -= HOUR_MS;
+    report_users(4, 4);
+    must(warns(WARNING_SIGN_INS, 3, MISS_NO_CLAIM) && rows_in(&s, TABLE_MISSES) == 4);
+    (void)run(&s, sign_in("", 0));
+    must(warns(WARNING_SIGN_INS, 0, 0));
+}
