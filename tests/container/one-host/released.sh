@@ -25,12 +25,6 @@ upgrade() {
 
 bring_image_back() { typed 'tag rollcall:previous' rollcall on-the-host; }
 
-go_back_in_place() {
-    local page
-    page=$(section one-host Upgrade | sed -n '/^Release 0.9.0/,$p')
-    IMAGE=on-the-host start_host && runs_release && typed 'container backup'
-}
-
 go_back_by_restore() {
     bring_image_back && typed ROLLCALL_CLUSTER= && IMAGE=on-the-host typed '<before-upgrade.backup' && is_serving
 }
@@ -41,19 +35,25 @@ add_restore_settings() {
     section container Restore | grep '^    ROLLCALL_' | sed "s/AGE-SECRET-KEY-…/$(grep ^AGE "$work/KEY")/" >>.env
 }
 
+restore_released_backup() { # CLUSTER/FILE
+    cp "$work/saved.env" .env
+    step 'it is lost, with all but the first backup of that release' eval "lose_host && as_owner rclone delete vault:backups --exclude /$1"
+    step 'one command restores that' eval 'restore_unnamed && start_new_host && is_up_to_date && lose_host'
+}
+
 host_of_0_10_0() {
-    local released=$root/build/upgrade/0.10.0
+    local backup released=$root/build/upgrade/0.10.0
     [ -e "$released/commit" ] || { say "SKIP    release 0.10.0 is not in this clone's history"; return; }
     step 'release 0.10.0 has an image' make_released_image
     step 'a host runs it, with an empty bucket' eval 'set_up_released last && runs_release'
     step 'and backs a leaver up' eval 'connect_customer && ann_joins && ann_leaves && joins dee && note_cluster'
-    step 'it is lost, and this release restores it with the same .env' \
-        eval 'lose_host && restore_unnamed && start_new_host && ! runs_release && is_up_to_date && joins late && note_cluster'
-    IMAGE=on-the-host step 'it is lost again, and 0.10.0 restores the backup of this release' \
-        eval 'lose_host && restore_unnamed && start_new_host && runs_release && is_known late'
+    backup=$(newest_file rollcall)
     step "the page's commands upgrade the host" upgrade
+    step 'it has its data in the new format' eval 'within 60 has_format 11 && is_up_to_date'
     step 'verify works with its settings' with_key typed 'container verify'
-    step 'it has lost no write' eval 'is_up_to_date && is_known late && lose_host'
+    step "the page's commands take it back to 0.10.0" go_back_by_restore
+    step 'it has its data in the old format, and copies it' eval 'within 60 has_format 10 && is_up_to_date && within 30 note_cluster'
+    restore_released_backup "$backup"
 }
 
 host_of_0_9_0() {
@@ -70,12 +70,9 @@ host_of_0_9_0() {
     step 'and has copied a compressed backup' is_compressed "$(newest_file rollcall)"
     step 'a deleted directory is loaded from the backup of 0.9.0' \
         eval "delete_directory acme && load_directory ${backup#*/} && is_up_to_date"
-    step "the page's commands take it back to 0.9.0" eval 'joins late && bring_image_back && go_back_in_place'
-    step 'it has lost no write' eval 'is_up_to_date && is_known late'
-    IMAGE=on-the-host step 'it is lost, and 0.9.0 restores it' \
-        eval 'lose_host && restore_unnamed && start_new_host && runs_release && is_known late && note_cluster'
-    step 'it is lost again, and this release restores it with the same .env' \
-        eval 'lose_host && restore_unnamed && start_new_host && ! runs_release && is_up_to_date && is_known late && lose_host'
+    step "the page's commands take it back to 0.9.0" go_back_by_restore
+    step 'it has its data in the old format, and copies it' eval 'within 60 has_format 10 && is_up_to_date && within 30 note_cluster'
+    restore_released_backup "$backup"
 }
 
 # Release 0.8.0 refuses a backup while its scheduled one is being written, so `note_cluster` may need another try.
@@ -88,13 +85,11 @@ host_of_0_8_0() {
     backup=$(newest_file rollcall)
     step 'this release chooses and restores that backup in a trial' eval "with_key try --from-remote 2>&1 | grep 'restored $backup'"
     step "the page's commands upgrade the host" upgrade
-    step 'it has its data in the new format' eval 'within 60 has_format 10 && is_up_to_date'
+    step 'it has its data in the new format' eval 'within 60 has_format 11 && is_up_to_date'
     step 'verify works with its settings' with_key typed 'container verify'
     step "the page's commands take it back to 0.8.0" go_back_by_restore
     step 'it has its data in the old format, and copies it' eval 'within 60 has_format 9 && is_up_to_date && within 30 note_cluster'
-    cp "$work/saved.env" .env
-    step 'it is lost, with all but the backup of 0.8.0' eval "lose_host && as_owner rclone delete vault:backups --exclude /$backup"
-    step 'one command restores that' eval 'restore_unnamed && start_new_host && is_up_to_date && lose_host'
+    restore_released_backup "$backup"
     step 'so do the three settings of 0.8.0' eval 'add_restore_settings && start_new_host && is_up_to_date'
     step 'the doctor reports the key among them' is_diagnosed restore_key
     step "and so does this test's search" eval '! key_is_nowhere'
