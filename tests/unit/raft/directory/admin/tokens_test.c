@@ -208,8 +208,9 @@ Test(tokens, a_link_revokes_only_write_tokens_of_its_directory)
 Test(tokens, a_link_is_denied_every_other_command)
 {
     static const enum users_command_kind kinds[] = {USERS_COMMANDS(KIND_OF)};
-    static const unsigned open[UINT8_MAX] = {
-        [ADMIN_TOKEN] = ON_DELETE, [ADMIN_SOURCE] = ON_PUT | ON_DELETE | ON_SYNC};
+    static const unsigned open[UINT8_MAX] = {[ADMIN_TOKEN] = ON_DELETE,
+                                             [ADMIN_SOURCE] = ON_PUT | ON_DELETE | ON_SYNC,
+                                             [ADMIN_DOMAIN] = ON_CREATE | ON_DELETE};
     struct script s = with_a_link();
     s.directory = "acme";
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
