@@ -13,8 +13,8 @@ bool domains_next(const struct state_view *view, struct admin_walk *walk,
                   struct admin_object *object);
 
 bool domains_row_valid(const struct row *row);
-/* Returns true if a row from a backup is valid, and the cluster and its directory can hold it. */
-bool domains_can_load(const struct state_view *view, const struct row *row);
+/* Gives a row of a backup to the directory. Returns false if it is invalid, or cannot be held. */
+bool domains_adopt(const struct state_view *view, uint64_t directory, struct row *row);
 /* Ends the verification of each loaded domain that another directory holds. */
 void domains_finish_load(struct state_view *view, uint64_t directory);
 
