@@ -80,6 +80,16 @@ def _may_at_source(role: str, method: str, path: str) -> bool:
     return method in METHODS[:3] or role == "write"
 
 
+def _may_at_domains(role: str, method: str, path: str) -> bool:
+    """The path is in a directory that the token may reach."""
+    last = path.rsplit("/", 1)[1]
+    if (method, last) in (("POST", "domains"), ("PATCH", "none.test"), ("DELETE", "none.test")):
+        return role in ("support", "setup", "mapper")
+    if last == "holders" and method in ("GET", "HEAD"):
+        return False
+    return method in METHODS[:3] or role == "write"
+
+
 def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool:
     """The rules of docs/operate/secure.md and docs/reference/api.md.
 
@@ -94,6 +104,8 @@ def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool
         writes = ("POST",) if path.endswith("/roles") else ("PATCH", "DELETE")
         return ((home is None or path.startswith(home + "/"))
                 and (reads or (role == "support" and method in writes)))
+    if "/domains" in path:
+        return (home is None or path.startswith(home + "/")) and _may_at_domains(role, method, path)
     if "/source" in path:
         return (home is None or path.startswith(home + "/")) and _may_at_source(role, method, path)
     if (role, method) == ("support", "POST") and path.endswith("/users"):
@@ -134,7 +146,7 @@ def test_every_role_reaches_only_its_routes(d: Directory) -> None:
         at + "/scim/v2" + path for at in ("", "/directories/{directory}") for path in SCIM_PATHS)]
     paths = {template.replace("/directories/{directory}", root).replace("{id}", "9999")
              .replace("{type}", "forbidden").replace("{role}", "none").replace("{group}", "g9")
-             .replace("{kind}", "restored")
+             .replace("{kind}", "restored").replace("{domain}", "none.test")
              for template in templates for root in (d.root, other.root)}
     bodies = {"/roles": {"name": "made"}, "/roles/none": {},
               d.root: LINK_SETTING, other.root: LINK_SETTING,

@@ -267,6 +267,19 @@ MAPPINGS = [
     ("releaseKeys", "/release-keys", JSON, LONG, 413),
     ("releaseKeys", "/release-keys", TEXT, "{}", 415),
 ]
+DOMAIN = "/domains/acme.test"
+MAPPINGS += [
+    *(("createDomain", "/domains", JSON, '{"name":"acme.test"}', status) for status in (201, 409)),
+    ("createDomain", "/domains", JSON, LONG, 413),
+    ("createDomain", "/domains", TEXT, "{}", 415),
+    ("listDomains", "/domains", {}, None, 200),
+    ("patchDomain", DOMAIN, MERGE, '{"checking":true}', 200),
+    ("patchDomain", DOMAIN, MERGE, '{"verified":true}', 200),
+    ("patchDomain", DOMAIN, MERGE, LONG, 413),
+    ("patchDomain", DOMAIN, TEXT, "{}", 415),
+    ("deleteDomain", DOMAIN, KEY, None, 422),
+    ("deleteDomain", DOMAIN, {}, None, 204),
+]
 MAPPINGS += [(name + "InDirectory", "/directories/default" + path, *rest)
              for name, path, *rest in MAPPINGS]
 OWN = "/directories/default/roles"
@@ -322,7 +335,7 @@ def ask_rows(document, rows, seen):
 
 
 def path_of(path):
-    path = path.replace("}/roles/{role}", "}/roles/_none")
+    path = path.replace("}/roles/{role}", "}/roles/_none").replace("{domain}", "none.test")
     path = path.replace("{role}", "none").replace("{group}", "g1").replace("{kind}", "restored")
     return path.replace("{id}", "1").replace("{type}", "not-found").replace("{directory}", "default")
 
@@ -346,7 +359,8 @@ def refused(status):
         if operation.path.endswith("/oauth/token"):
             return 204 if operation.method == "OPTIONS" else 400
         if operation.path.startswith(("/directories", "/tokens", "/webhooks", "/roles", "/rules",
-                                      "/mappings", "/audit", "/warnings", "/source", "/release")):
+                                      "/mappings", "/audit", "/warnings", "/source", "/release",
+                                      "/domains")):
             return 401
         return status if operation.role else 204 if operation.method == "OPTIONS" else 200
     return status_of
@@ -354,7 +368,7 @@ def refused(status):
 
 def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
-    if re.search("/mappings|/rules|/source|/roles", operation.path):
+    if re.search("/mappings|/rules|/source|/roles|/domains", operation.path):
         return 403 if operation.path.startswith("/roles") else 404
     if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
