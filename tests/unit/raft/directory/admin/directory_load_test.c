@@ -335,3 +335,43 @@ Test(directory_load, a_frozen_directory_takes_no_write_and_keeps_no_key)
     s.key = 77;
     must(is_created(add_user(&s, "Ann", ""), 1));
 }
+
+static struct row domain_row(const char *name)
+{
+    return (struct row){TABLE_DOMAINS, .domain = {7, T(name), 1, DNS_FOUND,
+                                                  .value = T("0123456789abcdef0123456789abcdef")}};
+}
+
+Test(directory_load, a_domain_needs_its_format_and_valid_fields)
+{
+    struct row rows[] = {domain_row("a.test"), domain_row("a.test"), domain_row("a.test"),
+                         domain_row("A.test"), domain_row("")};
+    must(send_row(rows[0]) == USERS_REJECTED);
+    state_skip(s.state, s.view->index + 1, FORMAT_DOMAINS);
+    rows[0].domain.value.len = 0;
+    rows[1].domain.dns = DNS_TAKEN + 1;
+    rows[2].domain.verified = 2;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct state *restored = state_new(64);
+        must(state_load(restored, &rows[i]) != 0);
+        state_free(restored);
+        begin_load();
+        must(send_row(rows[i]) == USERS_REJECTED);
+    }
+}
+
+Test(directory_load, a_domain_that_is_verified_elsewhere_during_the_load_is_taken)
+{
+    struct row loaded = domain_row("a.test");
+    struct admin_object claim = {ADMIN_DOMAIN,
+                                 .domain = {T("a.test"), .value = loaded.domain.value}};
+    state_skip(s.state, s.view->index + 1, FORMAT_DOMAINS);
+    must(send_row(loaded) == USERS_SCIM_DONE);
+    must(RUN(&s, USERS_ADMIN, admin, ADMIN_CREATE, claim).kind == USERS_OBJECT);
+    claim.domain.dns = DNS_FOUND;
+    must(RUN(&s, USERS_ADMIN, admin, ADMIN_TEST, claim).object.now.domain.verified == 1);
+    (void)finish_load();
+    loaded.domain.directory = directory_of(&s, "moved").number;
+    must(view_get(s.view, &loaded));
+    must(loaded.domain.verified == 0 && loaded.domain.dns == DNS_TAKEN);
+}

@@ -143,7 +143,8 @@ Test(objects, the_largest_object_of_each_type_fits_its_answer_or_list)
         must(bytes <= ADMIN_BYTES_MAX);
         if (type == ADMIN_DIRECTORY)
             bytes -= ROLE_LIST_BYTES_MAX - WARNINGS_ANSWER_ROLES_BYTES;
-        must(bytes <= (type == ADMIN_WEBHOOK || (type >= ADMIN_MAPPING && type != ADMIN_OWN_ROLE)
+        must(bytes <= (type == ADMIN_WEBHOOK || (type >= ADMIN_MAPPING && type != ADMIN_OWN_ROLE &&
+                                                 type != ADMIN_DOMAIN)
                            ? ADMIN_BYTES_MAX
                            : USERS_ANSWER_BYTES_MAX));
     }
