@@ -25,6 +25,8 @@
  *     Runs are not recorded, but the first run of an LDAP connector creates its source. For an
  *     approval, `held` has the id and the counts of the removals. For a proof, the actor is
  *     `google`, and `id` is the Workspace's customerId.
+ * domain.created, .updated, .deleted
+ *     An update is recorded if `verified` or `dns` changes. For a lookup, the actor is `dns`.
  * user.erased
  *     `before` has only the id.
  * cluster.restored
