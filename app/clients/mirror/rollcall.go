@@ -102,6 +102,8 @@ func (l link) isLeaving() bool { return l.State == stateLeaving }
 
 func (l link) hasLeft() bool { return !l.isOpen() || l.isLeaving() }
 
+func (l link) awaitsKey() bool { return l.Key == "" && !l.hasLeft() }
+
 func (l link) isContested() bool { return strings.HasSuffix(l.State, contestedSuffix) }
 
 func (l link) version() string { return strings.TrimSuffix(l.State, contestedSuffix) }
@@ -243,6 +245,15 @@ func has[V any](entries map[string]V, key string) bool {
 	return exists
 }
 
+// Rule 3: a new provider's user may have left before a run stored its key. The link then takes that key.
+func (d *decision) linkOf(login string) link {
+	stored := d.Links[login]
+	if stored.awaitsKey() {
+		stored.Key = d.leaverByID[stored.ID].Key
+	}
+	return stored
+}
+
 // Rule 3: a link finds its person by id, which survives a change of provider, or else by key,
 // which survives a deletion. A missing link reads as an empty one, here and below.
 func (d *decision) matchByLink() {
@@ -258,7 +269,7 @@ func (d *decision) matchByLink() {
 	for login, stored := range d.Links {
 		person := byID[stored.ID]
 		if person == nil {
-			person = byKey[stored.Key]
+			person = byKey[d.linkOf(login).Key]
 		}
 		d.personOf[login] = person
 		if isAssigned(person) && has(d.Members, login) {
@@ -296,7 +307,7 @@ func (d *decision) isFree(login string) bool {
 	if email == "" || d.personOf[login] != nil {
 		return false
 	}
-	stored := d.Links[login]
+	stored := d.linkOf(login)
 	return !stored.isOpen() || d.isSuperseded(stored, email)
 }
 
@@ -307,11 +318,11 @@ func (d *decision) isSuperseded(stored link, email string) bool {
 		return false
 	}
 	former, isLeaver := d.leaverByID[stored.ID]
-	return isLeaver && former.Key == "" && former.Email != email
+	return isLeaver && former.Email != email
 }
 
 func (d *decision) stepFor(login string) step {
-	stored := d.Links[login]
+	stored := d.linkOf(login)
 	person := d.personOf[login]
 	switch {
 	case person == nil:
@@ -358,10 +369,9 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 }
 
 // Rule 6: a removal is unfinished, or a new provider has not assigned this person.
-// Going live deactivates only users without a key, so a leaver with a key has really left.
 func (d *decision) stepWithoutKey(login string, stored link) step {
 	member, isMember := d.Members[login]
-	if stored.isLeaving() || d.leaverByID[stored.ID].Key != "" || !member.Keep {
+	if stored.isLeaving() || !member.Keep {
 		return removeIf(isMember, login, stored.closed())
 	}
 	// A contested link stays open, or rule 4 would give the login to the other person.
@@ -1071,11 +1081,11 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	return leavers, nil
 }
 
-// The list of inactive users has no keys, so they are asked for where rules 4 and 6 need them.
+// The list of inactive users has no keys, so they are asked for where rule 3 needs them.
 func (r *run) addLeaversKeys(ctx context.Context) error {
 	ids := map[string]bool{}
 	for _, stored := range r.Links {
-		if stored.Key == "" && !stored.hasLeft() {
+		if stored.awaitsKey() {
 			ids[stored.ID] = true
 		}
 	}

@@ -152,6 +152,11 @@ final class Link
         return !$this->isOpen() || $this->isLeaving();
     }
 
+    public function awaitsKey(): bool
+    {
+        return $this->key === '' && !$this->hasLeft();
+    }
+
     public function isContested(): bool
     {
         return str_ends_with($this->state, self::CONTESTED);
@@ -271,13 +276,12 @@ final class Matching
     private array $people = [];
     /** @var array<Person> those who are members, by key */
     private array $members = [];
-    /** @var array<string> by id */
-    private readonly array $leaverEmails;
+    /** @var array<Leaver> by id */
+    private readonly array $leavers;
 
     public function __construct(private readonly Facts $facts)
     {
-        $unassigned = array_filter($facts->leavers, fn (Leaver $leaver): bool => $leaver->key === '');
-        $this->leaverEmails = array_column($unassigned, 'email', 'id');
+        $this->leavers = array_column($facts->leavers, null, 'id');
         $this->matchByLink();
         $this->matchByAddress(fn (Person $person): string => $person->email);
         $this->matchByAddress(fn (Person $person): string => $person->userName);
@@ -293,6 +297,13 @@ final class Matching
         return isset($this->members[$person->key]);
     }
 
+    /** Rule 3: a new provider's user may have left before a run stored its key. The link then takes that key. */
+    public function linkOf(string $login): Link
+    {
+        $link = $this->facts->linkOf($login);
+        return $link->awaitsKey() ? new Link($link->id, $this->leavers[$link->id]->key ?? '', $link->state) : $link;
+    }
+
     /**
      * Rule 3: a link finds its person by id, which survives a change of provider, or else by key,
      * which survives a deletion.
@@ -303,7 +314,7 @@ final class Matching
         $byKey = array_column($this->facts->people, null, 'key');
         unset($byKey['']);
         foreach ($this->facts->links as $login => $link) {
-            $person = $byId[$link->id] ?? $byKey[$link->key] ?? null;
+            $person = $byId[$link->id] ?? $byKey[$this->linkOf((string) $login)->key] ?? null;
             if ($person !== null) {
                 $this->match((string) $login, $person);
             }
@@ -349,7 +360,7 @@ final class Matching
         if ($member === null || $member->email === '') {
             return false;
         }
-        $link = $this->facts->linkOf($login);
+        $link = $this->linkOf($login);
         return $this->personOf($login) === null && (!$link->isOpen() || $this->isSuperseded($link, $member->email));
     }
 
@@ -362,7 +373,7 @@ final class Matching
         if ($link->key !== '' || $link->isLeaving() || $link->isContested()) {
             return false;
         }
-        return isset($this->leaverEmails[$link->id]) && $this->leaverEmails[$link->id] !== $email;
+        return isset($this->leavers[$link->id]) && $this->leavers[$link->id]->email !== $email;
     }
 }
 
@@ -425,7 +436,7 @@ final class Decision
 
     private function stepFor(string $login): Step
     {
-        $link = $this->facts->linkOf($login);
+        $link = $this->matching->linkOf($login);
         $member = $this->facts->members[$login] ?? null;
         $person = $this->matching->personOf($login);
         return match (true) {
@@ -451,14 +462,10 @@ final class Decision
         return $this->stepByEmail($login, $link, $member);
     }
 
-    /**
-     * Rule 6: a removal is unfinished, or a new provider has not assigned this person.
-     * Going live deactivates only users without a key, so a leaver with a key has really left.
-     */
+    /** Rule 6: a removal is unfinished, or a new provider has not assigned this person. */
     private function stepWithoutKey(string $login, Link $link, ?Member $member): Step
     {
-        $wasAssigned = ($this->leaverById[$link->id]->key ?? '') !== '';
-        if ($link->isLeaving() || $wasAssigned || !$member?->keep) {
+        if ($link->isLeaving() || !$member?->keep) {
             return self::removeIf($member !== null, $login, $link->closed());
         }
         // A contested link stays open, or rule 4 would give the login to the other person.
@@ -767,7 +774,7 @@ final class Run
     }
 
     /**
-     * The list of inactive users has no keys, so they are asked for where rules 4 and 6 need them.
+     * The list of inactive users has no keys, so they are asked for where rule 3 needs them.
      *
      * @param list<Leaver> $leavers
      * @param array<Link> $links
@@ -775,7 +782,7 @@ final class Run
      */
     private function withKeys(array $leavers, array $links): array
     {
-        $keyless = array_filter($links, fn (Link $link): bool => $link->key === '' && !$link->hasLeft());
+        $keyless = array_filter($links, fn (Link $link): bool => $link->awaitsKey());
         $byId = array_column($keyless, null, 'id');
         foreach ($leavers as $index => $leaver) {
             if ($leaver->key === '' && isset($byId[$leaver->id])) {
