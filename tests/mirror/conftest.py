@@ -6,7 +6,7 @@ import pytest
 import local_stack
 from customer import Customer, Install, application, by_the_guide
 
-pytest.register_assert_rewrite("everyday", "faults", "life", "takeovers")
+pytest.register_assert_rewrite("everyday", "faults", "life", "takeovers", "verification")
 
 
 @pytest.fixture(scope="module")

@@ -1,6 +1,6 @@
 """A customer with its provider, in an application that runs the mirror.
 
-A name stands for an email in the customer's proved domain. One that begins with "out" has
+A name stands for an email in the customer's verified domain. One that begins with "out" has
 another domain, so the guide's `create` declines it.
 """
 import itertools
@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from harness import STACK
-from job import ROOT, Job, build
+from job import ROOT, Job, build, tree
 from scim import FRONT, same
 from server import api, new_token, url_of
 from shop import DATABASES, Shop
@@ -57,7 +57,6 @@ class Customer:
         self.org = f"customer{next(numbers)}"
         self.root = f"/directories/{self.org}"
         self.people = {}
-        shop.add_customer(self.org, f"{self.org}.example")
 
     def email(self, name):
         return f"{name}@{'other.' if name.startswith('out') else ''}{self.org}.example"
@@ -77,7 +76,16 @@ class Customer:
     def connect(self, provider="entra"):
         link = self.jobs[0].call("connect", self.org, provider=provider)
         self.use(provider)
+        self.verify(f"{self.org}.example")
         return link
+
+    def verify(self, domain: str) -> None:
+        if tree() != ROOT:
+            self.shop.add_domain(self.org, domain)
+            return
+        if domain not in [claim["name"] for claim in api("GET", f"{self.root}/domains")]:
+            api("POST", f"{self.root}/domains", {"name": domain})
+        api("PATCH", f"{self.root}/domains/{domain}", {"verified": True})
 
     def use(self, provider, port=FRONT):
         token = new_token("write", port, directory=self.org)

@@ -11,7 +11,7 @@ def test_going_live_removes_only_those_whom_the_rehearsal_lists(c):
     c.invite("unverified", verified=False)
     before = c.run()
     same(c.status["state"], "off")
-    assert "/setup/#" in c.connect("okta")
+    assert "/setup/?domains#" in c.connect("okta")
     same(c.run(), before)
     c.join("ann", groups=["Admins"])
     c.join("bob", "cem", "joe")
@@ -126,7 +126,6 @@ def test_keys_that_differ_only_in_case_are_two_people(c):
 
 def test_the_callbacks_take_over_no_foreign_login(c):
     shared = c.begin("ann", "bob")["ann"].login
-    c.shop.add_customer("neighbour", "neighbour.example")
     c.shop.invite("neighbour", shared, "member")
     c.shop.sign_up(c.email("outsider"))
     c.shop.sign_up(c.email("unverified"), verified=False)

@@ -39,7 +39,6 @@ def test_the_guide_works_in_go() -> None:
     with on_postgresql() as shop:
         env = os.environ | {"ROLLCALL_URL": url_of(FRONT), "ROLLCALL_TOKEN": new_token("support")}
         shop.follow_guide()
-        shop.add_customer("maple", "maple.example")
         output = subprocess.run([program, "-test.v", "-test.run=Create|SetupLink"], env=env,
                                 capture_output=True, text=True)
         assert output.stdout.count("--- PASS") == 2, output

@@ -28,6 +28,5 @@ def test_the_guide_works_as_written(cluster):
 
     with on_postgresql() as shop:
         shop.follow_guide()
-        shop.add_customer("maple", "maple.example")
         shell("set -e\n" + prepare + run + assign + go_live + run + leave + run)
     same((STACK / "states").read_text().splitlines(), ["rehearsal", "live admin", "live"])

@@ -28,6 +28,7 @@ def new_job(new_customer: Callable[[], Customer], language: str) -> Iterator[Job
 
 def _hand_over(c: Customer, first: Job, second: Job) -> None:
     c.jobs = [first]
+    assert "/setup/#" in c.connect()
     before = c.begin("ann", "bob", "cem", "dan")
     c.invite("gil", "guest")
     c.leave("bob", "cem")

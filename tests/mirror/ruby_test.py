@@ -38,7 +38,7 @@ MODELS = """
     DATABASE = { adapter: 'sqlite3', database: ENV['SQLITE_FILE'] }
     ActiveRecord::Base.establish_connection(DATABASE)
     org, url, token = ARGV
-    mirror = Rollcall::Mirror.new(url:, token:, app: Shop.new, timeout: 300)
+    mirror = Rollcall::Mirror.new(url:, token:, app: Shop.new, domains: true, timeout: 300)
 """
 # Ruby uses no proxy for loopback, so its lookup fails here. The sockets do not use that method.
 REMOTE_RUN = """
@@ -158,6 +158,18 @@ def test_the_query_cache_misleads_neither_the_mirror_nor_its_caller(c: Customer)
           p [Shop.new.list(org).size, mirror.catch_up(org).failing, Shop.new.list(org).size]
         end
     """) == "[2, [], 1]"
+
+
+def test_a_callback_without_owns_still_removes_leavers(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    assert _ruby(c, """
+        class Shop
+          def changed(org, login_id, _person) = Membership.delete_by(org:, login_id:)
+        end
+        p mirror.catch_up(org).failing
+    """) == "[]"
+    assert list(c.members()) == ["owner"]
 
 
 def test_the_tables_can_be_in_a_second_database(c: Customer) -> None:

@@ -63,6 +63,12 @@ def _proxy(respond: Callable[[str, dict[str, str]], bytes]) -> Iterator[str]:
             with suppress(ConnectionError):
                 self.wfile.write(answer)
 
+        def do_POST(self) -> None:
+            body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+            headers = CLOSE | {"Authorization": self.headers["Authorization"]}
+            answer = request("POST", self.path, body, headers=headers)
+            self.wfile.write(response(answer.body, answer.status))
+
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as proxy:
         threading.Thread(target=proxy.serve_forever, args=[0.01]).start()
         try:
@@ -76,6 +82,17 @@ def failing_requests(fails: Callable[[], bool]) -> AbstractContextManager[str]:
     def respond(path: str, headers: dict[str, str]) -> bytes:
         if fails():
             return response({}, 503)
+        answer = request("GET", path, headers=headers)
+        return response(answer.body, answer.status)
+
+    return _proxy(respond)
+
+
+def answering_domains(replace: Callable[[], bytes]) -> AbstractContextManager[str]:
+    """Yields the URL of a proxy whose response for the list of domains comes from `replace`."""
+    def respond(path: str, headers: dict[str, str]) -> bytes:
+        if path.endswith("/domains"):
+            return replace()
         answer = request("GET", path, headers=headers)
         return response(answer.body, answer.status)
 

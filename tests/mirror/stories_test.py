@@ -1,9 +1,9 @@
 """Random stories of the mirror: MIRROR_STORIES of them, from SEED on.
 
-Up to five things happen between two runs, and the customer may change its provider. In some runs,
-callbacks or requests fail, the time is up, or another run overlaps. For a protected login,
-`changed` silently does nothing. The model never reads the links. It learns whose a login is from
-invitations and from `changed`.
+Up to five things happen between two runs, and the customer may change its provider or verify a
+second domain. In some runs, callbacks or requests fail, the time is up, or another run overlaps.
+For a protected login, `changed` silently does nothing. The model never reads the links. It learns
+whose a login is from invitations and from `changed`.
 
 1. A leaver who is still a member is named in the result, and is `failing` once a removal was tried.
    After a run without faults, only protected logins are `failing`.
@@ -141,7 +141,7 @@ class Story:
     def run(self, fault=None, job=0):
         lists, requests = itertools.count(1), itertools.count(1)
         overlapped_list = self.random.choice([1, 2, 2])
-        failing_request = self.random.randint(1, 9)
+        failing_request = self.random.randint(1, 10)
 
         def watch(callback, login, key):
             if callback != "list":
@@ -233,7 +233,11 @@ class Story:
             self.invite(self.join(self.new_email()))
         self.c.go_live()
         provider_changes_at = self.random.randint(2, RUNS + 2)
+        domain_comes_at = self.random.randint(2, 2 * RUNS)
         for number in range(RUNS):
+            if number == domain_comes_at:
+                self.c.verify(f"other.{self.c.org}.example")
+                self.log.append("NEW DOMAIN")
             for _ in range(self.random.randint(1, 5)):
                 self.act()
             if number == provider_changes_at:

@@ -27,6 +27,8 @@ function factsFrom(array $facts): Facts
         members: array_map(fn (array $member): Member => new Member(...$member), $facts['members']),
         people: array_map(personFrom(...), $facts['people']),
         leavers: array_map(fn (array $leaver): Leaver => new Leaver(...$leaver), $facts['leavers']),
+        domains: $facts['domains'] ?? null,
+        domainsUnknown: $facts['domains_unknown'] ?? false,
     );
 }
 

@@ -67,10 +67,43 @@ type Status struct {
 	Differing map[string]string `json:"differing"` // The provider's email, if the login has another.
 }
 
+type domainsKey struct{}
+
+// Owns reports whether the customer has verified the email's domain. Pass it the context that
+// Create or Changed has got. It is false unless Mirror.Domains is set.
+func Owns(ctx context.Context, email string) bool {
+	domains, _ := ctx.Value(domainsKey{}).([]string)
+	return isInDomains(email, domains)
+}
+
+// WithDomains returns a context in which Owns accepts these lower-case domains, for tests of callbacks.
+func WithDomains(ctx context.Context, domains ...string) context.Context {
+	return context.WithValue(ctx, domainsKey{}, domains)
+}
+
+// isInDomains folds only ASCII, because Unicode would turn the Kelvin sign into a k.
+func isInDomains(email string, domains []string) bool {
+	_, domain, _ := strings.Cut(email, "@")
+	domain = strings.Map(lowerASCII, domain)
+	for _, verified := range domains {
+		if domain == verified {
+			return true
+		}
+	}
+	return false
+}
+
+func lowerASCII(letter rune) rune {
+	if 'A' <= letter && letter <= 'Z' {
+		return letter - 'A' + 'a'
+	}
+	return letter
+}
+
 // Part 1: the decision. It reads and writes nothing.
 //
 // cases.json is a list of {"name", "facts", "expect"}. "facts" has the JSON fields of the type
-// facts, none of which is ever left out. "expect" is the plan, with people shortened:
+// facts, of which only the last two are optional. "expect" is the plan, with people shortened:
 //
 //	steps                a list of {"action", "login", "link", "email"}, in order, where
 //	                     "email" is that of the step's person, or "" without a person
@@ -94,6 +127,10 @@ const (
 	stateLeaving = "leaving"
 	// contestedSuffix follows the version if the provider may give the login's email to another person.
 	contestedSuffix = "!"
+	// doubt follows the version once for each email of a rename that is outside the verified domains.
+	doubt = "?"
+	// maxDoubts is the number of doubts if Changed ran while the domains were unknown.
+	maxDoubts = 3
 )
 
 func (l link) isOpen() bool { return l.State != "" }
@@ -106,7 +143,9 @@ func (l link) awaitsKey() bool { return l.Key == "" && !l.hasLeft() }
 
 func (l link) isContested() bool { return strings.HasSuffix(l.State, contestedSuffix) }
 
-func (l link) version() string { return strings.TrimSuffix(l.State, contestedSuffix) }
+func (l link) version() string { return strings.TrimRight(l.State, doubt+contestedSuffix) }
+
+func (l link) doubts() int { return strings.Count(l.State, doubt) }
 
 func (l link) leaving() link { return link{l.ID, l.Key, stateLeaving} }
 
@@ -132,6 +171,26 @@ type facts struct {
 	Members  map[string]Member `json:"members"`  // By login.
 	People   []Person          `json:"people"`
 	Leavers  []leaver          `json:"leavers"`
+
+	VerifiedDomains []string `json:"domains"`         // Nil without the option, or if they are unknown.
+	DomainsUnknown  bool     `json:"domains_unknown"` // The request for them has failed.
+}
+
+// Rule 14: doubts counts the reasons that the domains give Changed to skip a rename.
+func (f *facts) doubts(email string, person Person) int {
+	if f.DomainsUnknown {
+		return maxDoubts
+	}
+	if f.VerifiedDomains == nil || email == person.Email {
+		return 0
+	}
+	count := 0
+	for _, one := range []string{email, person.Email} {
+		if !isInDomains(one, f.VerifiedDomains) {
+			count++
+		}
+	}
+	return count
 }
 
 type action string
@@ -174,7 +233,7 @@ type decision struct {
 	leaversWith       map[string][]string // Leavers' ids, by email.
 }
 
-// decide applies the rules 3 to 9.
+// decide applies the rules 3 to 9 and 14.
 func decide(f facts) plan {
 	d := newDecision(f)
 	d.matchByLink()
@@ -410,17 +469,36 @@ func (d *decision) stepForMember(login string, stored link, person Person) step 
 		person.Email = email
 	}
 	differs := email != "" && email != person.Email
-	next := linkTo(person)
+	next := d.nextLink(stored, email, person)
 	if differs && d.isContested(stored, email, person) {
 		next.State += contestedSuffix
 	}
-	if stored.version() != person.Version {
+	if d.isDue(stored, email, person) {
 		return step{actionChange, login, next, &person}
 	}
 	if differs {
 		d.differing[login] = person.Email
 	}
 	return step{actionLink, login, next, nil}
+}
+
+// Rule 14: Changed is repeated once Owns accepts more than it did.
+func (d *decision) isDue(stored link, email string, person Person) bool {
+	if stored.version() != person.Version {
+		return true
+	}
+	if d.VerifiedDomains == nil || d.doubts(email, person) >= stored.doubts() {
+		return false
+	}
+	return email != person.Email || stored.doubts() == maxDoubts
+}
+
+func (d *decision) nextLink(stored link, email string, person Person) link {
+	doubts := d.doubts(email, person)
+	if d.DomainsUnknown && stored.version() == person.Version {
+		doubts = stored.doubts()
+	}
+	return link{person.ID, person.Key, person.Version + strings.Repeat(doubt, doubts)}
 }
 
 // Rule 4: the provider may have renamed the person, or given the login's email to another. The link
@@ -440,7 +518,7 @@ func (d *decision) stepForFormerMember(login string, stored link, person Person)
 	d.servedKeys[person.Key] = true
 	// Rule 7: a leaver who is assigned again returns to the old login.
 	if stored.hasLeft() && person.Confirmed {
-		return step{actionChange, login, linkTo(person), &person}
+		return step{actionChange, login, d.nextLink(stored, "", person), &person}
 	}
 	// Rule 7: the application has removed this member, or a restore has revived a leaver.
 	if d.Live && isAssigned(&person) {
@@ -490,6 +568,7 @@ type Mirror struct {
 	App     App
 	Timeout time.Duration // The limit for each request, 10 s by default.
 	Budget  time.Duration // After this time, 30 s by default, a run only removes members.
+	Domains bool          // Customers verify their domains, and Create and Changed can call Owns.
 }
 
 // Options describes a customer to Connect. Only Provider is required.
@@ -506,6 +585,8 @@ var (
 		"check Rollcall's URL, or delete the directory and connect again")
 	errIncomplete = errors.New("rollcall: an answer is incomplete or outdated; " +
 		"if the next run fails too, check Rollcall's URL and any proxy before it")
+	errNoDomains = errors.New("rollcall: this cluster does not verify domains; " +
+		"finish its upgrade to 0.11.0 or later, or drop the option Domains")
 	errLimited   = errors.New("check whether the directory is frozen or has reached a limit")
 	errDeclined  = errors.New("rollcall: the person gets no login")
 	errOvertaken = errors.New("rollcall: another job has changed the links")
@@ -515,6 +596,9 @@ var (
 // no member.
 func (m Mirror) Connect(ctx context.Context, org string, options Options) (string, error) {
 	if err := m.createDirectory(ctx, org, options); err != nil {
+		return "", err
+	}
+	if _, err := m.readDomains(ctx, org); err != nil {
 		return "", err
 	}
 	if err := m.adoptDirectory(ctx, org); err != nil {
@@ -563,6 +647,9 @@ func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
 	if err := r.read(ctx); err != nil {
 		return Status{}, err
 	}
+	if m.Domains {
+		ctx = WithDomains(ctx, r.VerifiedDomains...)
+	}
 	if err := r.carryOut(ctx, decide(r.facts)); err != nil {
 		return Status{}, err
 	}
@@ -586,6 +673,11 @@ func (r *run) read(ctx context.Context) error {
 	err := r.readState(ctx)
 	if err != nil {
 		return err
+	}
+	// Rule 14: this failure does not end the run, because leavers must still go.
+	if r.VerifiedDomains, err = r.readDomains(ctx, r.org); err != nil {
+		log.Print(err)
+		r.DomainsUnknown = true
 	}
 	if r.Links, err = r.readLinks(ctx, r.org); err != nil {
 		return err
@@ -741,7 +833,7 @@ func (r *run) isListed(active user) bool {
 
 // Rule 10: a failure holds up nobody else. The result is false if the step is left to the next run.
 func (r *run) attempt(ctx context.Context, s step) bool {
-	if r.isOvertaken {
+	if r.isOvertaken || (s.action == actionCreate && r.DomainsUnknown) {
 		return false
 	}
 	err := r.commit(ctx, s)
@@ -1018,6 +1110,9 @@ func (m Mirror) createSetupLink(ctx context.Context, org string, options Options
 	}
 	var token struct{ URL string }
 	err := m.request(ctx, "POST", "/tokens", body, &token)
+	if m.Domains {
+		return strings.Replace(token.URL, "#", "?domains#", 1), err
+	}
 	return token.URL, err
 }
 
@@ -1038,6 +1133,38 @@ func (m Mirror) readDirectory(ctx context.Context, org string) (directory, error
 		err = errIncomplete
 	}
 	return found, err
+}
+
+// readDomains returns the verified domains, or nil without the option.
+func (m Mirror) readDomains(ctx context.Context, org string) ([]string, error) {
+	if !m.Domains {
+		return nil, nil
+	}
+	var answer json.RawMessage
+	if err := m.request(ctx, "GET", pathOf(org)+"/domains", nil, &answer, http.StatusNotFound); err != nil {
+		return nil, err
+	}
+	var problem struct{ Status int }
+	if json.Unmarshal(answer, &problem) == nil && problem.Status == http.StatusNotFound {
+		return nil, errNoDomains
+	}
+	var claims []struct {
+		Name     string
+		Verified *bool
+	}
+	if json.Unmarshal(answer, &claims) != nil || claims == nil {
+		return nil, errIncomplete
+	}
+	domains := []string{}
+	for _, claim := range claims {
+		if claim.Name == "" || claim.Verified == nil {
+			return nil, errIncomplete
+		}
+		if *claim.Verified {
+			domains = append(domains, claim.Name)
+		}
+	}
+	return domains, nil
 }
 
 func (m Mirror) readPeople(ctx context.Context, org string) ([]Person, error) {

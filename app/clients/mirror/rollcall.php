@@ -32,8 +32,15 @@ const FOREIGN = 'Rollcall: this is not the directory that the customer is connec
     . "check Rollcall's URL, or delete the directory and connect again";
 const INCOMPLETE = 'Rollcall: an answer is incomplete or outdated; '
     . "if the next run fails too, check Rollcall's URL and any proxy before it";
+const NO_DOMAINS = 'Rollcall: this cluster does not verify domains; '
+    . 'finish its upgrade to 0.11.0 or later, or drop the option `domains`';
 
-/** The application's side. An org is a customer's id, and a login is an account's id. */
+/**
+ * The application's side. An org is a customer's id, and a login is an account's id.
+ *
+ * With the option `domains`, `create` and `changed` get a further argument. Declare it as
+ * `?Closure $owns = null`. `$owns($email)` is true if the customer has verified the email's domain.
+ */
 interface App
 {
     /** @return array<Member> all of the customer's members, by login */
@@ -128,6 +135,10 @@ final class Link
     public const LEAVING = 'leaving';
     /** Follows the version if the provider may give the login's email to another person. */
     public const CONTESTED = '!';
+    /** Follows the version once for each email of a rename that is outside the verified domains. */
+    public const DOUBT = '?';
+    /** The number of doubts if `changed` ran while the domains were unknown. */
+    public const MAX_DOUBTS = 3;
 
     /** @param string $state the person's version that was last applied, or OUT or LEAVING, or '' if closed */
     public function __construct(
@@ -164,7 +175,12 @@ final class Link
 
     public function version(): string
     {
-        return rtrim($this->state, self::CONTESTED);
+        return rtrim($this->state, self::DOUBT . self::CONTESTED);
+    }
+
+    public function doubts(): int
+    {
+        return substr_count($this->state, self::DOUBT);
     }
 
     public function withState(string $state): self
@@ -202,6 +218,8 @@ final class Facts
      * @param array<Member> $members by login
      * @param list<Person> $people
      * @param list<Leaver> $leavers
+     * @param ?list<string> $domains the verified ones; null without the option, or if they are unknown
+     * @param bool $domainsUnknown the request for them has failed
      */
     public function __construct(
         public readonly bool $live,
@@ -211,6 +229,8 @@ final class Facts
         public readonly array $members,
         public readonly array $people,
         public readonly array $leavers,
+        public readonly ?array $domains = null,
+        public readonly bool $domainsUnknown = false,
     ) {
     }
 
@@ -225,6 +245,24 @@ final class Facts
     public function linkOf(string $login): Link
     {
         return $this->links[$login] ?? new Link();
+    }
+
+    /** Folds only ASCII, because mb_strtolower would turn the Kelvin sign into a k. */
+    public function owns(?string $email): bool
+    {
+        return in_array(explode('@', strtolower($email ?? ''), 2)[1] ?? null, $this->domains ?? [], true);
+    }
+
+    /** Rule 14: counts the reasons that the domains give `changed` to skip a rename. */
+    public function doubts(string $email, Person $person): int
+    {
+        if ($this->domainsUnknown) {
+            return Link::MAX_DOUBTS;
+        }
+        if ($this->domains === null || $email === $person->email) {
+            return 0;
+        }
+        return count(array_filter([$email, $person->email], fn (string $one): bool => !$this->owns($one)));
     }
 }
 
@@ -263,7 +301,7 @@ final class Plan
     public array $differing = [];
 }
 
-/** Applies the rules 3 to 9. It reads and writes nothing. */
+/** Applies the rules 3 to 9 and 14. It reads and writes nothing. */
 function decide(Facts $facts): Plan
 {
     return (new Decision($facts))->plan();
@@ -522,17 +560,36 @@ final class Decision
             $person = $person->withEmail($member->email);
         }
         $differs = $member->email !== '' && $member->email !== $person->email;
-        $next = $person->link();
+        $next = $this->nextLink($link, $member->email, $person);
         if ($differs && $this->isContested($link, $member->email, $person)) {
-            $next = $next->withState($person->version . Link::CONTESTED);
+            $next = $next->withState($next->state . Link::CONTESTED);
         }
-        if ($link->version() !== $person->version) {
+        if ($this->isDue($link, $member->email, $person)) {
             return new Step(Action::Change, $login, $next, $person);
         }
         if ($differs) {
             $this->plan->differing[$login] = $person->email;
         }
         return new Step(Action::Link, $login, $next);
+    }
+
+    /** Rule 14: `changed` is repeated once `owns` accepts more than it did. */
+    private function isDue(Link $link, string $email, Person $person): bool
+    {
+        if ($link->version() !== $person->version) {
+            return true;
+        }
+        if ($this->facts->domains === null || $this->facts->doubts($email, $person) >= $link->doubts()) {
+            return false;
+        }
+        return $email !== $person->email || $link->doubts() === Link::MAX_DOUBTS;
+    }
+
+    private function nextLink(Link $link, string $email, Person $person): Link
+    {
+        $keepsDoubts = $this->facts->domainsUnknown && $link->version() === $person->version;
+        $doubts = $keepsDoubts ? $link->doubts() : $this->facts->doubts($email, $person);
+        return new Link($person->id, $person->key, $person->version . str_repeat(Link::DOUBT, $doubts));
     }
 
     /**
@@ -557,7 +614,7 @@ final class Decision
         $this->served[$person->key] = $person;
         // Rule 7: a leaver who is assigned again returns to the old login.
         if ($link->hasLeft() && $person->confirmed) {
-            return new Step(Action::Change, $login, $person->link(), $person);
+            return new Step(Action::Change, $login, $this->nextLink($link, '', $person), $person);
         }
         // Rule 7: the application has removed this member, or a restore has revived a leaver.
         if ($this->facts->live && $person->isAssigned()) {
@@ -617,6 +674,7 @@ class Mirror
      * @param ?Closure(Closure): mixed $transaction runs its argument in a transaction on $db, and throws
      *     unless that commits; Laravel needs `DB::transaction(...)`, because it counts transactions itself
      * @param ?Closure(Throwable): mixed $onError gets the errors of single steps, instead of error_log
+     * @param bool $domains customers verify their domains, and the callbacks get `$owns`; see App
      */
     public function __construct(
         string $url,
@@ -627,6 +685,7 @@ class Mirror
         private readonly float $budget = 30,
         ?Closure $transaction = null,
         ?Closure $onError = null,
+        private readonly bool $domains = false,
     ) {
         $this->db = new Database($db, $transaction);
         $this->onError = $onError ?? fn (Throwable $error): bool => error_log((string) $error);
@@ -650,8 +709,12 @@ class Mirror
     ): string {
         $directory = new Directory(clone $this->http, $org);
         $directory->create($provider, $settings + array_filter(['display_name' => $name]));
+        if ($this->domains) {
+            $directory->domains(); // This throws on a cluster without domains.
+        }
         self::adopt($directory, new Store($this->db, $org));
-        return $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
+        $link = $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
+        return $this->domains ? str_replace('#', '?domains#', $link) : $link;
     }
 
     /** Keeps the customer's members, and makes later runs do nothing. */
@@ -670,7 +733,8 @@ class Mirror
         if ($store->directory === '') {
             return new Status();
         }
-        $run = new Run($org, new Directory(clone $this->http, $org), $store, $this->db, $this->app, $this->onError);
+        $directory = new Directory(clone $this->http, $org);
+        $run = new Run($org, $directory, $store, $this->db, $this->app, $this->onError, $this->domains);
         return $run->call($this->budget);
     }
 
@@ -721,6 +785,7 @@ final class Run
         private readonly Database $db,
         private readonly App $app,
         private readonly Closure $onError,
+        private readonly bool $usesDomains,
     ) {
         $this->status = new Status();
     }
@@ -763,6 +828,7 @@ final class Run
      */
     private function readFacts(array $found): Facts
     {
+        $domains = $this->readDomains();
         $links = $this->store->readLinks();
         $members = $this->members();
         $people = $this->directory->people();
@@ -770,7 +836,23 @@ final class Run
         // The directory may have been replaced or restored between the pages.
         $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
         $restored = in_array('restored', array_column($warnings, 'kind'), true);
-        return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
+        $lists = [$links, $members, $people, $leavers];
+        return new Facts($found['live'], $found['was_live'], $restored, ...$lists, ...$domains);
+    }
+
+    /**
+     * Rule 14: a failure does not end the run, because leavers must still go.
+     *
+     * @return array{domains?: list<string>, domainsUnknown?: true}
+     */
+    private function readDomains(): array
+    {
+        try {
+            return $this->usesDomains ? ['domains' => $this->directory->domains()] : [];
+        } catch (Throwable $error) {
+            $this->report($error);
+            return ['domainsUnknown' => true];
+        }
     }
 
     /**
@@ -884,7 +966,7 @@ final class Run
     /** Rule 10: a failure holds up nobody else. The result is false if the step is left to the next run. */
     private function attempt(Step $step): bool
     {
-        if ($this->isOvertaken) {
+        if ($this->isOvertaken || ($step->action === Action::Create && $this->facts->domainsUnknown)) {
             return false;
         }
         try {
@@ -925,15 +1007,21 @@ final class Run
     {
         $login = $step->action === Action::Create ? $this->newLogin($step->person) : $step->login;
         if ($step->action !== Action::Link) {
-            $this->app->changed($this->db->pdo(), $this->org, $login, $step->person);
+            $this->app->changed($this->db->pdo(), $this->org, $login, $step->person, ...$this->furtherArguments());
         }
         return $login;
+    }
+
+    /** @return list<Closure(?string): bool> */
+    private function furtherArguments(): array
+    {
+        return $this->usesDomains ? [$this->facts->owns(...)] : [];
     }
 
     /** Rule 8: `create` may find a login by its email. If that is or was a member, it is somebody else's. */
     private function newLogin(Person $person): string
     {
-        $login = $this->app->create($this->db->pdo(), $this->org, $person) ?? '';
+        $login = $this->app->create($this->db->pdo(), $this->org, $person, ...$this->furtherArguments()) ?? '';
         if ($login === '' || $this->store->hasLink($login) || isset($this->facts->members[$login])) {
             throw new Declined();
         }
@@ -1244,6 +1332,20 @@ final class Directory
     public function people(): array
     {
         return $this->readPages("{$this->path}/access-list?limit=1000", 'users', self::personFrom(...));
+    }
+
+    /** @return list<string> the verified ones */
+    public function domains(): array
+    {
+        $claims = $this->http->request('GET', "{$this->path}/domains", tolerated: [404]);
+        if (($claims['status'] ?? null) === 404) {
+            throw new RuntimeException(NO_DOMAINS);
+        }
+        self::expect(array_is_list($claims));
+        foreach ($claims as $claim) {
+            self::expect(!empty($claim['name']) && is_bool($claim['verified'] ?? null));
+        }
+        return array_column(array_filter($claims, fn (array $claim): bool => $claim['verified']), 'name');
     }
 
     /** @return list<Leaver> */

@@ -15,9 +15,6 @@ else
                                           database: 'shop', encoding: 'utf8mb4')
 end
 
-class Domain < ActiveRecord::Base
-end
-
 class Login < ActiveRecord::Base
   has_many :memberships
 end

@@ -50,6 +50,7 @@ function perform(object $request, App $shop, mixed ...$wiring): mixed
         url: $request->url,
         token: $request->token,
         app: $request->watch ? new WatchedShop($shop) : $shop,
+        domains: true,
         timeout: $request->timeout,
         budget: $request->budget,
     );

@@ -5,6 +5,7 @@
 namespace Rollcall;
 
 use App\Shop;
+use Closure;
 use Illuminate\Contracts\Console\Kernel;
 use Illuminate\Support\Facades\DB;
 use PDO;
@@ -19,9 +20,9 @@ final class VariedShop extends Shop
     {
     }
 
-    public function changed(PDO $db, string $org, string $login, ?Person $person): void
+    public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
     {
-        $write = fn () => parent::changed($db, $org, $login, $person);
+        $write = fn () => parent::changed($db, $org, $login, $person, $owns);
         $this->variant === 'nested' ? DB::transaction($write) : $write();
         match ($this->variant) {
             'mail' => DB::afterCommit(fn () => logger("mail to $person->email")),

@@ -4,6 +4,7 @@ declare(strict_types=1);
 
 namespace Example;
 
+use Closure;
 use PDO;
 use PDOStatement;
 use Rollcall\App;
@@ -17,7 +18,7 @@ final class Shop implements App
     /** Returns the mirror on which the application calls connect, catchUp and disconnect. */
     public static function mirror(PDO $db): Mirror
     {
-        return new Mirror(getenv('ROLLCALL_URL'), getenv('ROLLCALL_TOKEN'), $db, new self());
+        return new Mirror(getenv('ROLLCALL_URL'), getenv('ROLLCALL_TOKEN'), $db, new self(), domains: true);
     }
 
     public function list(PDO $db, string $org): array
@@ -33,9 +34,9 @@ final class Shop implements App
         return $members;
     }
 
-    public function create(PDO $db, string $org, Person $person): ?string
+    public function create(PDO $db, string $org, Person $person, ?Closure $owns = null): ?string
     {
-        if (!self::owns($db, $org, $person->email)) {
+        if (!$owns($person->email)) {
             return null;
         }
         if (!self::isTaken($db, $person->email)) {
@@ -47,7 +48,7 @@ final class Shop implements App
     }
 
     /** The person is null for a leaver, and `roles` before going live. */
-    public function changed(PDO $db, string $org, string $login, ?Person $person): void
+    public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
     {
         if ($person === null || value($db, 'SELECT id FROM logins WHERE id = ?', $login) === null) {
             query($db, 'DELETE FROM memberships WHERE org = ? AND login_id = ?', $org, $login);
@@ -63,29 +64,22 @@ final class Shop implements App
         } elseif ($person->roles !== null && $role !== $wanted) {
             query($db, 'UPDATE memberships SET role = ? WHERE org = ? AND login_id = ?', $wanted, $org, $login);
         }
-        self::rename($db, $org, $login, $person->email);
+        self::rename($db, $org, $login, $person->email, $owns);
     }
 
     /** Renames only within verified domains, and never another customer's member. */
-    private static function rename(PDO $db, string $org, string $login, string $email): void
+    private static function rename(PDO $db, string $org, string $login, string $email, Closure $owns): void
     {
         $old = value($db, 'SELECT email FROM logins WHERE id = ?', $login);
         if ($old === $email) {
             return;
         }
-        if (self::isTaken($db, $email) || !self::owns($db, $org, $old) || !self::owns($db, $org, $email)) {
+        if (self::isTaken($db, $email) || !$owns($old) || !$owns($email)) {
             return;
         }
         if (value($db, 'SELECT org FROM memberships WHERE login_id = ? AND org <> ?', $login, $org) === null) {
             query($db, 'UPDATE logins SET email = ? WHERE id = ?', $email, $login);
         }
-    }
-
-    private static function owns(PDO $db, string $org, string $email): bool
-    {
-        $domain = explode('@', mb_strtolower($email), 2)[1] ?? '';
-        $verified = query($db, 'SELECT domain FROM domains WHERE org = ?', $org)->fetchAll(PDO::FETCH_COLUMN);
-        return in_array($domain, array_map(mb_strtolower(...), $verified), true);
     }
 
     private static function isTaken(PDO $db, string $email): bool

@@ -13,5 +13,6 @@ class Membership < ActiveRecord::Base
   belongs_to :login
 end
 
-mirror = Rollcall::Mirror.new(url: ENV.fetch('ROLLCALL_URL'), token: ENV.fetch('ROLLCALL_TOKEN'), app: Shop.new)
+mirror = Rollcall::Mirror.new(url: ENV.fetch('ROLLCALL_URL'), token: ENV.fetch('ROLLCALL_TOKEN'),
+                              app: Shop.new, domains: true)
 mirror.catch_up(ENV.fetch('ORG'))

@@ -8,7 +8,6 @@ class MirrorTest < ActiveSupport::TestCase
 
   test 'a customer connects, goes live and disconnects' do
     assert_predicate ApplicationRecord.connection, :transaction_open?
-    Domain.create!(org: ORG, domain: "#{ORG}.example")
     Login.create!(email: "bob@#{ORG}.example", verified: true).memberships.create!(org: ORG)
     mirror = RollcallJob.mirror
     2.times { mirror.connect(ORG, provider: 'entra') }

@@ -4,6 +4,7 @@ declare(strict_types=1);
 
 namespace App;
 
+use Closure;
 use Illuminate\Support\Facades\DB;
 use PDO;
 use Rollcall\App;
@@ -24,9 +25,9 @@ class Shop implements App
         return $members;
     }
 
-    public function create(PDO $db, string $org, Person $person): ?string
+    public function create(PDO $db, string $org, Person $person, ?Closure $owns = null): ?string
     {
-        if (!$this->owns($org, $person->email)) {
+        if (!$owns($person->email)) {
             return null;
         }
         $login = DB::table('logins')->where('email', $person->email)->first();
@@ -39,7 +40,7 @@ class Shop implements App
     }
 
     /** The person is null for a leaver, and `roles` before going live. */
-    public function changed(PDO $db, string $org, string $login, ?Person $person): void
+    public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
     {
         $membership = ['org' => $org, 'login_id' => $login];
         $account = DB::table('logins')->find($login);
@@ -55,25 +56,18 @@ class Shop implements App
             $wanted = in_array('admin', $person->roles ?? [], true) ? 'admin' : 'member';
             DB::table('memberships')->updateOrInsert($membership, ['role' => $wanted]);
         }
-        $this->rename($org, $account, $person->email);
+        $this->rename($account, $person->email, $owns);
     }
 
     /** Renames only within verified domains, and never another customer's member. */
-    private function rename(string $org, object $account, string $email): void
+    private function rename(object $account, string $email, Closure $owns): void
     {
         if ($account->email === $email || DB::table('logins')->where('email', $email)->exists()) {
             return;
         }
         $isShared = DB::table('memberships')->where('login_id', $account->id)->count() > 1;
-        if (!$isShared && $this->owns($org, $account->email) && $this->owns($org, $email)) {
+        if (!$isShared && $owns($account->email) && $owns($email)) {
             DB::table('logins')->where('id', $account->id)->update(['email' => $email]);
         }
-    }
-
-    private function owns(string $org, string $email): bool
-    {
-        $domain = explode('@', mb_strtolower($email), 2)[1] ?? '';
-        $verified = DB::table('domains')->where('org', $org)->pluck('domain')->all();
-        return in_array($domain, array_map(mb_strtolower(...), $verified), true);
     }
 }
