@@ -50,7 +50,8 @@ class Gateway:
     `after(path)` runs before the answer is passed on. `route(path)` is what the node is asked for.
     """
 
-    def __init__(self, before=lambda path: None, after=lambda path: None, route=lambda path: path):
+    def __init__(self, before=lambda path: None, after=lambda path: None, route=lambda path: path,
+                 **options):
         self.paths = paths = []
 
         class Handler(BaseHTTPRequestHandler):
@@ -68,7 +69,7 @@ class Gateway:
 
             do_POST = do_PATCH = do_GET
 
-        self.app = Application(members=True, token=tokens["support"], url=serve(Handler))
+        self.app = Application(members=True, token=tokens["support"], url=serve(Handler), **options)
 
 
 class Company(Customer):

@@ -26,7 +26,7 @@ END $$;
 CREATE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM nextval('creations');
-    IF account ->> 'email' ~ '^outsider' THEN RETURN NULL; END IF;
+    IF account ->> 'email' ~ '^outsider' OR account -> 'owned' = '[]' THEN RETURN NULL; END IF;
     INSERT INTO calls (callback, subject) VALUES ('create', account);
     INSERT INTO logins (email) VALUES (account ->> 'email') ON CONFLICT DO NOTHING;
     RETURN (SELECT id FROM logins WHERE email = account ->> 'email' AND verified);

@@ -118,16 +118,17 @@ class Application(Caller):
     With `nests`, `changed` calls the library: it "reads" its account, or "writes" by removing it.
     With `members`, the calls are those of `Members`, whose callbacks are in members.sql.
     Of `group` and `profile` it has those in `extras`.
+    With `domains`, their account has `owned`: those of `probes` and its email that `owns` accepts.
     The call `failures` returns what `failed` has got since the last such call.
     """
 
     def __init__(self, driver="default", swallows=False, records=False, nests=None,
                  callbacks=("changed", "end_sessions"), members=False, extras=("group",),
-                 **options):
+                 probes=(), **options):
         defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": tokens["admin"],
                     "timeout": PATIENCE_S, "secret": SECRET}
         settings = {"driver": driver, "swallows": swallows, "records": records, "nests": nests,
-                    "callbacks": callbacks, "members": members, "extras": extras,
+                    "callbacks": callbacks, "members": members, "extras": extras, "probes": probes,
                     "options": defaults | options}
         self.pending = {}
         self.process = subprocess.Popen(

@@ -57,12 +57,13 @@ class Application:
         client = library.AsyncRollcall if self.is_async else library.Rollcall
         self.rollcall = client(**usual | options)
 
-    def members(self, list_members: Callable, url: str = f"http://127.0.0.1:{FRONT}") -> Any:
+    def members(self, list_members: Callable, url: str = f"http://127.0.0.1:{FRONT}",
+                **options: Any) -> Any:
         client = library.AsyncMembers if self.is_async else library.Members
         callbacks = {name: self.callback(partial(self._record, name))
                      for name in ("create", "changed")}
         return client(url, tokens["admin"], secret=SECRET, timeout=PATIENCE_S,
-                      list=self.callback(list_members), **callbacks,
+                      list=self.callback(list_members), **callbacks, **options,
                       failed=lambda error, _: self.failures.append(type(error).__name__))
 
     def callback(self, function: Callable) -> Callable:
@@ -87,7 +88,10 @@ class Application:
         with transaction(other):
             return wait(other.execute(query, {"name": callback})).scalars().all()
 
-    def _record(self, callback: str, db: Any, account: Any) -> str:
+    def _record(self, callback: str, db: Any, account: Any,
+                owns: library.Owns | None = None) -> str | None:
+        if owns and not owns(account.email):
+            return None
         person = account.id or account.email.split("@")[0]
         row = {"callback": None if (callback, person) in self.broken else callback,
                "person": person}

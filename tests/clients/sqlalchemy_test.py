@@ -18,7 +18,7 @@ import pytest
 from driver_kinds import loop, transaction, wait
 from rig import OKTA, PATIENCE_S, Customer, claims, cleanup, relay
 from rollcall_client import Rollcall, Unavailable
-from scim import same
+from scim import request, same
 
 if TYPE_CHECKING:
     from sqlalchemy_app import Application
@@ -136,6 +136,20 @@ def test_members_commit_by_themselves(app: Application, customer: Customer) -> N
     same([app.committed("changed"), app.committed("own")], [["ann", "bob"], ["kim"]])
     same(wait(members.rollcall.get(app.db, customer.name, "kim")).id, "kim")
     same(app.failures, ["IntegrityError"])
+
+
+def test_members_admit_a_joiner_of_a_new_domain(app: Application, customer: Customer) -> None:
+    query = _text("SELECT DISTINCT person AS id FROM calls WHERE callback = 'changed'")
+    members = app.members(lambda db, *_: db.execute(query).all(), domains=True)
+    customer.go_live()
+    customer.assign("ann")
+    body, headers = customer.webhook()
+    wait(members.receive(app.db, body.encode(), headers))
+    same(app.committed("changed"), [])
+    request("POST", f"{customer.root}/domains", {"name": "x.example"})
+    request("PATCH", f"{customer.root}/domains/x.example", {"verified": True})
+    wait(members.catch_up(app.db, customer.name))
+    same([app.committed("changed"), app.failures], [["ann"], []])
 
 
 def test_members_find_a_leaver_without_a_webhook(app: Application, customer: Customer) -> None:
