@@ -18,8 +18,6 @@ ROOT = Path(__file__).resolve().parents[2]
 MODELS = """
 from django.contrib.auth.base_user import AbstractBaseUser
 from django.db import models
-class Invited(models.Model):
-    email = models.EmailField()
 """
 
 

@@ -41,8 +41,8 @@ urlpatterns += [path("<org>", lambda _, org: JsonResponse(asdict(members.status(
 DJANGO_VIEWS = """
     ALTER TABLE shop_login ALTER password SET DEFAULT '';
     CREATE VIEW logins AS SELECT * FROM shop_login;
-    CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership;
-    CREATE VIEW domains AS SELECT domain, org FROM shop_domain"""
+    CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership"""
+DJANGO_DOMAINS = "CREATE VIEW domains AS SELECT domain, org FROM shop_domain"
 
 
 class Guide:
@@ -53,12 +53,16 @@ class Guide:
         self.release = release
         self.language = LANGUAGES[framework]
         self.wakes_endpoint = release == "0.9.0"
+        self.has_table_of_domains = release in ("0.9.0", "0.10.0")
         self.hosts = tree_of(release) / "tests/clients/one_page"
         self.page = (tree_of(release) / f"docs/guides/{framework}.md").read_text()
-        self.blocks = re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", self.page, re.S)
         prose = re.sub(r"```.*?```", "", self.page, flags=re.S)
         commands = re.findall(r"(?:^    .*\n)+", prose, re.M)
         _, self.prepare, *self.migrate, self.assign, self.go_live, self.leave = commands
+        if not self.has_table_of_domains:  # The code that invites guests is on this page.
+            self.page += (tree_of(release) / "docs/guides/domains.md").read_text()
+        fences = "python" if framework == "django" else "js|sql"
+        self.blocks = re.findall(rf"```(?:{fences})\n\S+ (\S+)\n(.*?)```", self.page, re.S)
 
 
 def shell(commands: str) -> None:
@@ -100,6 +104,8 @@ def _deploy_django(guide: Guide, creates_tables: bool) -> None:
     shell(". venv/bin/activate; python manage.py migrate --run-syncdb")
     shell(*guide.migrate)
     query(DJANGO_VIEWS)
+    if guide.has_table_of_domains:
+        query(DJANGO_DOMAINS)
 
 
 class _NotYetRunning(BaseHTTPRequestHandler):

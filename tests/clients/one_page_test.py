@@ -10,14 +10,15 @@ from waiting import wait_until
 
 
 def the_commands_take_a_customer_live(guide: Guide) -> None:
-    query("INSERT INTO domains VALUES ('maple.example', 'maple'), ('oak.example', 'oak')")
+    if guide.has_table_of_domains:
+        query("INSERT INTO domains VALUES ('maple.example', 'maple'), ('oak.example', 'oak')")
     add_login("owner@maple.example", maple="owner")
     add_login("bob@maple.example", maple="admin")
     add_login("forgotten@maple.example", maple="member")
     add_login("unverified@maple.example", verified=False, maple="member")
     before = roles()
     link = request("POST", "/orgs/maple/provisioning", "provider=okta")
-    assert "/setup/#" in link
+    assert ("/setup/#" if guide.has_table_of_domains else "/setup/?domains#") in link
     same(ask(200, "GET", "/directories/maple")["display_name"], "Maple Ltd")
     if guide.wakes_endpoint:
         wait_until(lambda: ask(200, "GET", "/webhooks")[0]["paused"])
@@ -31,13 +32,14 @@ def the_commands_take_a_customer_live(guide: Guide) -> None:
     shell(guide.go_live)
     staying = {"owner@maple.example": "owner", "bob@maple.example": "member",
                "unverified@maple.example": "member"}
+    members()
+    same(request("GET", "/orgs/maple/provisioning")["state"], "live")  # This is the `return_url`.
     same(members(), staying | {"ann@maple.example": "admin"})
-    same(request("GET", "/orgs/maple/provisioning")["state"], "live")
     shell(guide.leave)
     same(members(), staying)
 
 
-def only_verified_logins_in_proved_domains_are_joined() -> None:
+def only_verified_logins_in_verified_domains_are_joined() -> None:
     before = members()
     add_login("victim@oak.example", oak="owner")
     add_login("squatter@maple.example", verified=False)
@@ -124,7 +126,7 @@ def test_the_guide_serves_a_customer(own_cluster, framework: str, release: str |
     guide = Guide(framework, release)
     with deployed(guide, "new"), serving(guide, "new"):
         the_commands_take_a_customer_live(guide)
-        only_verified_logins_in_proved_domains_are_joined()
+        only_verified_logins_in_verified_domains_are_joined()
         waiting_people_are_invited_once()
         a_provider_renames_only_logins_that_are_its_own()
         a_forgotten_member_returns_without_an_invitation(guide)

@@ -1,4 +1,5 @@
 """Starts applications with `Members`, on this tree's library or on the last release's."""
+import re
 import shutil
 import signal
 import subprocess
@@ -8,7 +9,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from client import Client
-from stack import HERE, ROOT, Stack, files_of, free_ports
+from stack import ROOT, Stack, files_of, free_ports
 
 RELEASE = "0.10.0"
 RELEASE_TREE = ROOT / "build/upgrade" / RELEASE
@@ -22,9 +23,9 @@ from django.db import models
 DJANGO_VIEWS = """
     ALTER TABLE shop_login ALTER password SET DEFAULT '';
     CREATE VIEW logins AS SELECT * FROM shop_login;
-    CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership;
-    CREATE VIEW domains AS SELECT domain, org FROM shop_domain"""
-DJANGO_CREATE = "def create(db, person):\n"
+    CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership"""
+DJANGO_DOMAINS = "CREATE VIEW domains AS SELECT domain, org FROM shop_domain"
+DJANGO_CREATE = r"(def create\(.*\n)"
 
 
 class Side(NamedTuple):
@@ -57,6 +58,7 @@ class MembersStack(Stack):
     def __init__(self, cleanup: ExitStack, side: Side, create_s: float = 0) -> None:
         super().__init__(cleanup)
         del self.environment["PYTHONPATH"]
+        self.side = side
         self.create_s = create_s
         self._prepare_rollcall(["admin", "member"], batch=100)
         if side.kind != "django":
@@ -72,8 +74,14 @@ class MembersStack(Stack):
 
     def rehearse(self, customer: str) -> Client:
         """Connects a customer, and returns its SCIM client."""
-        self.query("INSERT INTO domains VALUES (%s, %s)", f"{customer}.example", customer)
+        domain, path = f"{customer}.example", f"/directories/{customer}/domains"
         self.app.ask("POST", "/connect", [customer])
+        self.admin.ask("POST", path, {"name": domain})
+        self.admin.ask("PATCH", f"{path}/{domain}", {"verified": True})
+        if self.side.is_released:
+            self.query("INSERT INTO domains VALUES (%s, %s)", domain, customer)
+        else:
+            self.app.ask("POST", "/catchUp", [customer])
         return self.provider_of(customer)
 
     def await_webhooks(self) -> None:
@@ -98,7 +106,7 @@ class MembersStack(Stack):
         folder = self._folder()
         [wheel] = side.tree.glob("build/clients/*.whl")
         shutil.unpack_archive(wheel, folder, "zip")
-        shutil.copytree(HERE / "wsgi", folder, dirs_exist_ok=True)
+        shutil.copytree(side.tree / "tests/bench/felt/wsgi", folder, dirs_exist_ok=True)
         if side.kind == "django":
             self._install_django(folder, files_of(side.tree, "django", "python"))
         return folder
@@ -106,9 +114,9 @@ class MembersStack(Stack):
     def _install_django(self, folder: Path, files: dict[str, str]) -> None:
         callbacks = files["shop/members.py"]
         if self.create_s:
-            before, after = callbacks.split(DJANGO_CREATE)
+            before, head, after = re.split(DJANGO_CREATE, callbacks)
             sleep = f"    time.sleep({self.create_s})\n"
-            callbacks = f"import time\n{before}{DJANGO_CREATE}{sleep}{after}"
+            callbacks = f"import time\n{before}{head}{sleep}{after}"
         (folder / "shop").mkdir()
         (folder / "shop/__init__.py").touch()
         (folder / "shop/models.py").write_text(DJANGO_IMPORTS + files["shop/models.py"])
@@ -116,6 +124,8 @@ class MembersStack(Stack):
         for command in manage("migrate", "--run-syncdb", "-v0"), in_shell("migrate"):
             subprocess.run(command, cwd=folder, env=self.environment, check=True)
         self.query(DJANGO_VIEWS)
+        if self.side.is_released:
+            self.query(DJANGO_DOMAINS)
 
 
 def manage(*words: str) -> list[Any]:

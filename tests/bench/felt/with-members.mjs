@@ -10,6 +10,7 @@ export function connect(customer) {
   return members.connect(customer, { provider: 'okta', settings: { default_role: 'member' } });
 }
 
-export function catchUp() {
-  return members.catchUp();
+/** @param {string | null} customer */
+export function catchUp(customer) {
+  return members.catchUp(customer ?? undefined);
 }

@@ -9,7 +9,7 @@ from django.urls import clear_url_caches, path
 from rollcall_client import Members
 from rollcall_client.testing import FakeServer
 from shop import members as guide
-from shop.models import Domain, Membership
+from shop.models import Membership
 from test_app import TABLES, manage, query
 
 urlpatterns: list[Any] = []
@@ -39,13 +39,14 @@ class SecondDatabaseTest(TransactionTestCase):
         self.enterContext(self.settings(DATABASE_ROUTERS=[Router(*routed_apps)]))
         self.fake = FakeServer()
         members = Members(**self.fake.options, list=guide.list_members, create=guide.create,
-                          changed=guide.changed)
+                          changed=guide.changed, domains=True)
         self.enterContext(patch.object(guide, "members", members))
         urlpatterns[:] = [path("webhook", members.django_webhook)]
         clear_url_caches()
-        Domain.objects.create(org="maple", domain="maple.example")
         members.connect(connections[database], "maple", provider="okta")
         self.fake.customer("maple").go_live()
+        self.fake.customer("maple").verify("maple.example")
+        members.catch_up(connections[database], "maple")
         self.ann = self.fake.customer("maple").join(email="ann@maple.example")
         self.fake.deliver(lambda *webhook: members.receive(connections[database], *webhook))
         self.assertEqual(Membership.objects.count(), 1)

@@ -17,7 +17,7 @@ from rollcall_client import Members
 from rollcall_client.django.models import RollcallAccount
 from rollcall_client.testing import FakeServer
 from shop import members as guide
-from shop.models import Domain, Login, Membership
+from shop.models import Login, Membership
 
 TABLES = [f"rollcall_{name}" for name in ("customers", "accounts", "items", "memberships")]
 ORGS = [7, UUID(int=7)]
@@ -53,7 +53,8 @@ class AppTest(TransactionTestCase):
         self.changed = Mock(side_effect=guide.changed)
         self.failed = Mock(return_value=None)
         self.members = Members(**self.fake.options, list=guide.list_members, create=guide.create,
-                               changed=self.changed, failed=self.failed, group=lambda *_: None)
+                               changed=self.changed, failed=self.failed, group=lambda *_: None,
+                               domains=True)
         self.enterContext(patch.object(guide, "members", self.members))
         self.login = Login.objects.create(email="ann@maple.example", verified=True)
         for org in ORGS:
@@ -132,7 +133,8 @@ class AppTest(TransactionTestCase):
         self.failed.assert_not_called()
 
     def test_an_heir_gets_a_new_login_once_the_old_one_loses_the_email(self):
-        Domain.objects.create(org=7, domain="maple.example")
+        self.fake.customer(7).verify("maple.example")
+        manage("rollcall_catch_up")
         leaver = self.fake.customer(7).join(email="bob@maple.example")
         self.deliver()
         old = Login.objects.get(email="bob@maple.example").pk
@@ -182,7 +184,7 @@ class AppTest(TransactionTestCase):
     def test_changed_only_reads_if_nothing_differs(self):
         account = self.members.rollcall.get(connection, 7, self.login.pk)
         with self.assertNumQueries(1):
-            guide.changed(connection, account)
+            guide.changed(connection, account, lambda email: True)
 
     def test_a_database_of_another_vendor_is_dumped_without_the_tables(self):
         drop_tables()

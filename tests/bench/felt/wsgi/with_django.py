@@ -28,6 +28,12 @@ def connect(request: HttpRequest) -> HttpResponse:
     return HttpResponse()
 
 
-urlpatterns = [path("webhook", members.django_webhook), path("connect", connect)]
+def catch_up(request: HttpRequest) -> HttpResponse:
+    members.catch_up(connection, *json.loads(request.body))
+    return HttpResponse()
+
+
+urlpatterns = [path("webhook", members.django_webhook), path("connect", connect),
+               path("catchUp", catch_up)]
 if __name__ == "__main__":
     execute_from_command_line()

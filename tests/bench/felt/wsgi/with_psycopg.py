@@ -5,9 +5,8 @@ from typing import Any
 from wsgiref.types import StartResponse, WSGIEnvironment
 
 import psycopg2
-from rollcall_client import Account, Members, Row
+from rollcall_client import Account, Members, Owns, Row
 
-OWNS = "SELECT 1 FROM domains WHERE org = %(org)s AND domain = substring(lower(%(of)s), '@(.*)')"
 LIST = """
     SELECT id, CASE WHEN verified THEN email END, name, role = 'owner'
     FROM memberships JOIN logins ON id = login
@@ -39,15 +38,15 @@ def list_members(db: Any, org: str, ids: list[str] | None) -> list[Row]:
     return [Row(*row) for row in query(db, LIST, org=org, ids=ids and list(map(int, ids)))]
 
 
-def create(db: Any, person: Account) -> int | None:
-    if not query(db, OWNS, org=person.customer, of=person.email):
+def create(db: Any, person: Account, owns: Owns) -> int | None:
+    if not owns(person.email):
         return None
     query(db, ADD_LOGIN, email=person.email, name=person.name)
     found = query(db, FIND_LOGIN, email=person.email)
     return found[0][0] if found else None
 
 
-def changed(db: Any, person: Account) -> None:
+def changed(db: Any, person: Account, owns: Owns) -> None:
     member = {"org": person.customer, "id": person.id}
     if not person.open:
         query(db, "DELETE FROM memberships WHERE org = %(org)s AND login = %(id)s", **member)
@@ -61,7 +60,7 @@ def changed(db: Any, person: Account) -> None:
         query(db, PUT_MEMBER, **member, role=role, is_live=person.roles is not None)
     if email == (person.email or "").lower():
         return
-    if query(db, OWNS, **member, of=email) and query(db, OWNS, **member, of=person.email):
+    if owns(email) and owns(person.email):
         query(db, RENAME, **member, email=person.email)
 
 
@@ -69,6 +68,7 @@ members = Members(
     environ["ROLLCALL_URL"],
     environ["ROLLCALL_TOKEN"],
     secret=environ["WEBHOOK_SECRET"],
+    domains=True,
     list=list_members,
     create=create,
     changed=changed,
@@ -89,6 +89,6 @@ def application(request: WSGIEnvironment, respond: StartResponse) -> list[bytes]
                 settings = {"default_role": "member"}
                 members.connect(connection, org, provider="okta", settings=settings)
         case "/catchUp":
-            members.catch_up(connection)
+            members.catch_up(connection, *json.loads(body))
     respond("204 No Content", [])
     return []
