@@ -10,16 +10,18 @@ import { pool } from './db.js';
 import { callbacks } from './members.js';
 
 const fake = new FakeServer();
-const open = options => new Members({ ...fake.options, database: postgres(pool), ...callbacks, ...options });
+const open = options =>
+    new Members({ ...fake.options, database: postgres(pool), domains: true, ...callbacks, ...options });
 const members = open();
 const count = async org => (await pool.query('SELECT FROM memberships WHERE org = $1', [org])).rowCount;
 after(() => pool.end());
 
 /** Takes a customer live, and returns its only member. @param {string | number | bigint} org */
 async function start(org) {
-    await pool.query('INSERT INTO domains VALUES ($1, $2)', [`${org}.example`, org]);
     await members.connect(org, { provider: 'okta' });
+    fake.customer(org).verify(`${org}.example`);
     fake.customer(org).goLive();
+    await members.catchUp(org);
     const ann = fake.customer(org).join({ email: `ann@${org}.example` });
     await fake.deliver(members.receive);
     assert.equal(await count(org), 1);

@@ -16,6 +16,7 @@ pytestmark = [pytest.mark.group("clients/the_test_of_the_express_guide_passes"),
 
 HERE = Path(__file__).resolve().parent
 PAGE = (HERE.parents[1] / "docs/guides/express.md").read_text()
+DOMAINS = (HERE.parents[1] / "docs/guides/domains.md").read_text()
 TOOLS = HERE.parents[1] / "deploy/examples/app/node_modules"
 # What the reader's application already has. A form's field is any text.
 HOST = """
@@ -46,7 +47,7 @@ new Members({
 def project(tmp_path_factory):
     with chdir(tmp_path_factory.mktemp("project")):
         install("typescript", "new")
-        for name, code in re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", PAGE, re.S):
+        for name, code in re.findall(r"```(?:js|sql)\n\S+ (\S+)\n(.*?)```", PAGE + DOMAINS, re.S):
             with Path("new", name).open("a") as file:
                 file.write(code)
         Path("new/db.js").write_text("import pg from 'pg'; export const pool = new pg.Pool();")
@@ -69,6 +70,8 @@ def test_the_types_fit() -> None:
         (types / name).symlink_to(TOOLS / "@types" / name)
     Path("new/host.d.ts").write_text(HOST)
     Path("new/inferred.ts").write_text(INFERRED)
+    shutil.copy(HERE / "domains_types.mts", "new")
     options = "--strict --allowJs --checkJs --noEmit --skipLibCheck --module nodenext".split()
-    files = ["host.d.ts", "inferred.ts", "members.js", "members.test.js", "server.js"]
+    files = ["host.d.ts", "inferred.ts", "domains_types.mts", "members.js", "members.test.js",
+             "server.js"]
     subprocess.run([TOOLS / ".bin/tsc", *options, *files], cwd="new", check=True)
