@@ -8,7 +8,7 @@
  *   receivers.c     receivers that refuse, stall, limit bodies and vanish
  *   copies.c        the rows that those receivers keep
  *
- * deliveries.h, copies.h, people.h, identities.h and claims.h have the rules. Those of consensus
+ * deliveries.h, copies.h, people.h, identities.h and holders.h have the rules. Those of consensus
  * hold too (rules.h), but the state is not compared with the model, which knows neither expiry nor
  * loads.
  *

@@ -66,7 +66,7 @@ struct bytes customer_encode(struct customer *c, struct users_command command)
     struct users_traits traits = users_traits_of(&command);
     if (!traits.global)
         command.scope = c->scope;
-    /* A command for a domain keeps a token that is too weak, because claims.c checks the denial. */
+    /* Keep a weak token in a command for a domain, because holders.c checks the denial. */
     bool is_for_domain = command.kind == USERS_ADMIN && command.admin.wanted.type == ADMIN_DOMAIN;
     if (traits.role == TOKEN_ADMIN && !is_for_domain)
         command.scope.token.len = 0;

@@ -1,7 +1,7 @@
 /* The operations that administer directories and their tokens. */
 #include "raft/directory/protocol/overview.h"
-#include "tests/sim/service/claims.h"
 #include "tests/sim/service/customers/customer.h"
+#include "tests/sim/service/holders.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -126,7 +126,7 @@ static void load_rows(struct customer *c, const struct users_answer *answer)
     if (c->loaded_own != 0)
         pack_choices(c, &out);
     pack_groups(c, &out);
-    for (unsigned i = 0; i < CLAIMS_DOMAINS && c->loads_domains; i++)
+    for (unsigned i = 0; i < HOLDERS_DOMAINS && c->loads_domains; i++)
         if (CHANCE(2))
             pack_row(c, &out, customer_saved_domain(c, i));
     c->load.load = answer->scim_done.ref;

@@ -1,7 +1,7 @@
 /* The operations on domains. The simulator has no DNS, so customers also send what a sender would:
  * any outcome of a lookup, at any time. They send all of this before format 11 too. */
-#include "tests/sim/service/claims.h"
 #include "tests/sim/service/customers/customer.h"
+#include "tests/sim/service/holders.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +14,7 @@ static struct bytes new_value(struct customer *c)
 
 struct row customer_saved_domain(struct customer *c, uint64_t number)
 {
-    struct row row = {TABLE_DOMAINS, .domain = {.name = claims_domain(number),
+    struct row row = {TABLE_DOMAINS, .domain = {.name = holders_domain(number),
 
                                                 .value = new_value(c)}};
     row.domain.verified = !CHANCE(3);
@@ -56,7 +56,7 @@ static void send_command(struct customer *c, const struct users_answer *answer)
 
 static void draw_command(struct customer *c)
 {
-    struct bytes name = claims_domain(CHANCE(2) ? 0 : service_below(CLAIMS_DOMAINS));
+    struct bytes name = holders_domain(CHANCE(2) ? 0 : service_below(HOLDERS_DOMAINS));
     struct row row = {TABLE_DOMAINS, .domain = {.directory = c->directory.number, .name = name}};
     struct admin_object *wanted = &c->domain.wanted;
     c->domain = (struct users_admin){ADMIN_CHANGE, {ADMIN_DOMAIN, .domain.name = name}};

@@ -12,21 +12,21 @@
  *  6. A claim that is verified, `found` or `taken` gets no lookup unless one is requested. The
  *     sender's queues have exactly the other claims of the directories that are not frozen.
  */
-#ifndef ROLLCALL_TESTS_SIM_CLAIMS_H
-#define ROLLCALL_TESTS_SIM_CLAIMS_H
+#ifndef ROLLCALL_TESTS_SIM_HOLDERS_H
+#define ROLLCALL_TESTS_SIM_HOLDERS_H
 
 #include "tests/sim/service/service_state.h"
 
-#define CLAIMS_DOMAINS 3u /* All directories compete for these. */
+#define HOLDERS_DOMAINS 3u /* All directories compete for these. */
 
-struct claims *claims_new(void);
-void claims_free(struct claims *all);
+struct holders *holders_new(void);
+void holders_free(struct holders *all);
 /* Fills a new model with that of a cluster whose backup is being taken. */
-void claims_inherit(struct claims *all, const struct claims *old);
+void holders_inherit(struct holders *all, const struct holders *old);
 
-struct bytes claims_domain(uint64_t number);
+struct bytes holders_domain(uint64_t number);
 /* Checks the rules. `command` is NULL if the entry has none. Returns true if it needs a record. */
-bool claims_record(const struct state_view *view, const struct users_command *command,
-                   const struct users_answer *answer);
+bool holders_record(const struct state_view *view, const struct users_command *command,
+                    const struct users_answer *answer);
 
 #endif

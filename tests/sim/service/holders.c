@@ -1,11 +1,11 @@
-#include "tests/sim/service/claims.h"
+#include "tests/sim/service/holders.h"
 
 #include "raft/directory/admin/query.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define MODEL  (world_now->service->claims)
+#define MODEL  (world_now->service->holders)
 #define COUNTS (world_now->counts.identities)
 
 struct claim {
@@ -17,45 +17,45 @@ struct claim {
 struct claimant {
     uint64_t number; /* of a directory or a load */
     bool exists, is_frozen;
-    struct claim claim[CLAIMS_DOMAINS];
+    struct claim claim[HOLDERS_DOMAINS];
 };
 
-struct claims {
+struct holders {
     struct claimant directory[SERVICE_NAMES];
     size_t loads;
     struct claimant *load;
 };
 
-struct claims *claims_new(void)
+struct holders *holders_new(void)
 {
-    struct claims *all = calloc(1, sizeof(*all));
+    struct holders *all = calloc(1, sizeof(*all));
     assert(all != NULL);
     return all;
 }
 
-void claims_free(struct claims *all)
+void holders_free(struct holders *all)
 {
     free(all->load);
     free(all);
 }
 
-void claims_inherit(struct claims *all, const struct claims *old)
+void holders_inherit(struct holders *all, const struct holders *old)
 {
     memcpy(all->directory, old->directory, sizeof(all->directory));
 }
 
 /* The first name is a prefix of the second, and the parent of the third. */
-struct bytes claims_domain(uint64_t number)
+struct bytes holders_domain(uint64_t number)
 {
-    static const char *const names[CLAIMS_DOMAINS] = {"acme.test", "acme.test.example",
-                                                      "eu.acme.test"};
+    static const char *const names[HOLDERS_DOMAINS] = {"acme.test", "acme.test.example",
+                                                       "eu.acme.test"};
     return bytes_of_text(names[number]);
 }
 
 static unsigned number_of(struct bytes domain)
 {
-    for (unsigned number = 0; number < CLAIMS_DOMAINS; number++)
-        if (bytes_equal(claims_domain(number), domain))
+    for (unsigned number = 0; number < HOLDERS_DOMAINS; number++)
+        if (bytes_equal(holders_domain(number), domain))
             return number;
     abort();
 }
@@ -112,7 +112,7 @@ static struct claimant new_directory(uint64_t number)
     for (size_t i = 0; i < MODEL->loads; i++)
         if (MODEL->load[i].number == number)
             directory = MODEL->load[i];
-    for (unsigned domain = 0; domain < CLAIMS_DOMAINS; domain++) {
+    for (unsigned domain = 0; domain < HOLDERS_DOMAINS; domain++) {
         struct claim *claim = &directory.claim[domain];
         if (claim->is_verified && has_holder(domain)) {
             claim->is_verified = false;
@@ -221,7 +221,7 @@ static void compare(const struct state_view *view, uint32_t name, unsigned domai
 {
     const struct claim *wanted = &MODEL->directory[name].claim[domain];
     struct row row = {TABLE_DOMAINS, .domain = {.directory = MODEL->directory[name].number,
-                                                .name = claims_domain(domain)}};
+                                                .name = holders_domain(domain)}};
     struct claim found = {.exists = false};
     if (view_get(view, &row))
         found = claim_of(&row.domain);
@@ -235,7 +235,7 @@ static void compare(const struct state_view *view, uint32_t name, unsigned domai
 
 static void check_queue(const struct state_view *view, enum domain_list queue)
 {
-    unsigned listed[SERVICE_NAMES][CLAIMS_DOMAINS] = {{0}};
+    unsigned listed[SERVICE_NAMES][HOLDERS_DOMAINS] = {{0}};
     struct admin_walk walk = {.like = {ADMIN_DOMAIN, .domain.list = queue}};
     for (struct admin_object one; admin_next(view, &walk, &one);) {
         uint32_t name = service_name_of(one.domain.owner);
@@ -243,7 +243,7 @@ static void check_queue(const struct state_view *view, enum domain_list queue)
         listed[name][number_of(one.domain.name)]++;
     }
     for (uint32_t name = 0; name < SERVICE_NAMES; name++) {
-        for (unsigned i = 0; i < CLAIMS_DOMAINS; i++) {
+        for (unsigned i = 0; i < HOLDERS_DOMAINS; i++) {
             const struct claim *claim = &MODEL->directory[name].claim[i];
             bool belongs = awaits_lookup(claim) && !MODEL->directory[name].is_frozen &&
                            claim->is_checking == (queue == DOMAINS_REQUESTED);
@@ -254,8 +254,8 @@ static void check_queue(const struct state_view *view, enum domain_list queue)
     }
 }
 
-bool claims_record(const struct state_view *view, const struct users_command *command,
-                   const struct users_answer *answer)
+bool holders_record(const struct state_view *view, const struct users_command *command,
+                    const struct users_answer *answer)
 {
     /* Skip the many SCIM writes for speed. The next other entry would show their damage. */
     if (command == NULL || command->kind == USERS_SCIM || answer->index != view->index)
@@ -267,7 +267,7 @@ bool claims_record(const struct state_view *view, const struct users_command *co
     if (command->kind == USERS_ADMIN && command->admin.wanted.type == ADMIN_DOMAIN)
         has_changed = follow_command(view, command, answer);
     for (uint32_t name = 0; name < SERVICE_NAMES; name++)
-        for (unsigned i = 0; i < CLAIMS_DOMAINS && MODEL->directory[name].exists; i++)
+        for (unsigned i = 0; i < HOLDERS_DOMAINS && MODEL->directory[name].exists; i++)
             compare(view, name, i);
     check_queue(view, DOMAINS_REQUESTED);
     check_queue(view, DOMAINS_WAITING);
