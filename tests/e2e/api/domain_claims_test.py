@@ -105,9 +105,17 @@ def test_links_and_support_claim_but_only_an_administrator_verifies(d: Directory
 
 def test_a_pending_check_is_not_written_again(d: Directory) -> None:
     path = _claim(d, "pressed.test")
-    answers = [request("PATCH", path, CHECK) for _ in range(100)]
-    assert all(answer.json["checking"] for answer in answers)
-    assert len({answer.headers["Raft-Index"] for answer in answers}) < 50
+    keys = [{"Idempotency-Key": str(number)} for number in range(40)]
+    for presses in [{}] * 40, keys, [keys[0]] * 40:
+        answers = [request("PATCH", path, CHECK, headers) for headers in presses]
+        assert all(answer.json["checking"] for answer in answers)
+        assert len({answer.headers["Raft-Index"] for answer in answers}) < 20, presses[1]
+
+
+def test_checks_of_a_missing_claim_are_not_written(d: Directory) -> None:
+    answers = [request("PATCH", d.root + "/domains/gone.test", CHECK) for _ in range(40)]
+    assert all(answer.status == 404 for answer in answers)
+    assert len({answer.headers["Raft-Index"] for answer in answers}) < 20
 
 
 def test_the_audit_log_shows_verified_and_dns(d: Directory) -> None:
