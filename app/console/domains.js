@@ -95,7 +95,7 @@ function remove(host, {name, verified}) {
   writeDialog({
     title: [`Delete ${name}?`], action: 'Delete the domain', danger: true,
     explainPlainly: host.isForCustomer ? host.explain : undefined,
-    content: [make('p', null, verified && 'People in this domain get no new login from now on. Existing logins stay. ',
+    content: [make('p', null, verified && 'New logins in this domain stop, usually within minutes. Existing logins stay. ',
       'If you add the domain again, its record needs a new value.')],
     call: () => ({path: domainsPath(host.directory, name), method: 'DELETE'}),
     done() {

@@ -55,7 +55,7 @@ async function verify({directory, signal}, name, reload) {
 function unverify({directory}, name, reload) {
   writeDialog({
     title: [`Unverify ${name}?`], action: 'Unverify the domain', danger: true,
-    content: [make('p', null, 'People in this domain get no new login from now on. Existing logins stay. ' +
+    content: [make('p', null, 'New logins in this domain stop, usually within minutes. Existing logins stay. ' +
       'While its record is in the DNS, a check can verify it again. To make that record worthless, delete the domain.')],
     call: () => ({path: domainsPath(directory, name), method: 'PATCH', body: {verified: false}}),
     done() {
