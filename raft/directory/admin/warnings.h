@@ -21,6 +21,7 @@
  *   skipped       It stands while the last run that did not fail has left entries out (sources.c).
  *   roles_kept    rules.c begins and ends it.
  *   cut_off       cut_off.h has its rules.
+ *   application   report.h has its rules.
  */
 #ifndef ROLLCALL_DIRECTORY_WARNINGS_H
 #define ROLLCALL_DIRECTORY_WARNINGS_H

@@ -10,6 +10,12 @@ uint64_t events_next_sequence(const struct applying *entry, const struct directo
     return sequence_reached(entry->view, directory->last_event) + 1;
 }
 
+/* Returns true if the application has to confirm this event (admin/report.h). */
+static bool is_leaver(const struct event_row *event)
+{
+    return event->type == EVENT_USER_DEACTIVATED || event->type == EVENT_USER_DELETED;
+}
+
 void events_add(struct applying *entry, struct event_row event)
 {
     struct directory_row *directory = &entry->directory;
@@ -20,6 +26,8 @@ void events_add(struct applying *entry, struct event_row event)
     event.time_ms = entry->time_ms;
     event.nonce = entry->nonce;
     event.actor = entry->actor;
+    if (is_leaver(&event))
+        entry->state->leaver_sequence = event.sequence;
     view_add(entry->view, &(struct row){.table = TABLE_EVENTS, .event = event});
 }
 

@@ -387,12 +387,21 @@ struct users_traits users_traits_of(const struct users_command *command)
         format = FORMAT_REPORTS;
     if (names_warning(wanted, WARNING_CUT_OFF))
         format = FORMAT_CAUSES;
+    for (enum warning_kind kind = WARNING_APPLICATION; kind < WARNING_KINDS; kind++)
+        if (names_warning(wanted, kind))
+            format = FORMAT_APPLICATION;
     traits.role =
         operation->role | (command->admin.verb == ADMIN_CHANGE ? admin_links_for(wanted) : 0);
     traits.global = operation->reach != REACH_SCOPE;
     traits.concerns = operation->reach == REACH_CLUSTER ? CONCERNS_ALL : CONCERNS_DIRECTORY;
     traits.format = format > traits.format ? format : traits.format;
     return traits;
+}
+
+bool users_ignores_freeze(const struct users_command *command)
+{
+    return command->kind == USERS_EXPIRE ||
+           (command->kind == USERS_ADMIN && command->admin.wanted.type == ADMIN_REPORT);
 }
 
 struct bytes users_directory_of(const struct users_command *command)

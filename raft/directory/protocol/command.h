@@ -326,6 +326,8 @@ uint64_t users_command_digest(const struct users_command *command);
 
 /* Returns the traits of its kind, or for an ADMIN those of its type, verb and fields. */
 struct users_traits users_traits_of(const struct users_command *command);
+/* Returns true if a frozen directory accepts the command, because it changes nothing that moves. */
+bool users_ignores_freeze(const struct users_command *command);
 /* Returns a REPLACE or a PATCH as a patch. For any other command, the patch sets nothing. */
 struct users_patch users_patch_of(const struct users_command *command);
 /* Returns true if a PATCH may have these `sets`. */

@@ -25,8 +25,9 @@ enum warning_kind {
     WARNING_DELIVERY,
     WARNING_SKIPPED,
     WARNING_ROLES_KEPT,
-    WARNING_SIGN_INS, /* from FORMAT_REPORTS on */
-    WARNING_CUT_OFF,  /* from FORMAT_CAUSES on */
+    WARNING_SIGN_INS,    /* from FORMAT_REPORTS on */
+    WARNING_CUT_OFF,     /* from FORMAT_CAUSES on */
+    WARNING_APPLICATION, /* from FORMAT_APPLICATION on */
     WARNING_KINDS
 };
 _Static_assert(WARNING_KINDS <= WARNING_STATES_MAX, "each kind has a state");
