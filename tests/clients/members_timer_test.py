@@ -32,6 +32,15 @@ def test_catching_up_compares_in_a_stored_turn(app, company):
     same(calls("list", "customer"), names + names[:1])
 
 
+def test_customers_without_work_share_the_search_for_it(app, language):
+    """A search for each customer would add 400 statements, and 800 with Python's transactions."""
+    sql("INSERT INTO rollcall_customers SELECT 'c' || n, '{}' FROM generate_series(1, 200) n")
+    app.call("catch_up")
+    with app.counting() as cost:
+        app.call("catch_up")
+    assert cost["statements"] < (1500 if language == "python" else 600), cost
+
+
 def test_without_webhooks_all_leavers_go_and_one_who_returned_stays(app, company):
     _, returned, *leavers = company.begin("ann", "returned", *range(130))
     same(len(company.run_timer()), 132)

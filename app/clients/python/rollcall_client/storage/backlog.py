@@ -3,8 +3,9 @@ import sys
 import time
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import Literal
+from typing import Literal, get_args
 
+from ..rules import Customer
 from .items import NO_CUSTOMER, OF_KIND, UPSERT
 from .sql import Sql
 from .store import Store
@@ -23,6 +24,16 @@ def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
     first = f"SELECT kind FROM (SELECT kind {OF_KIND} ORDER BY id LIMIT 1) one"
     rows = store.sql.rows_of_each(first, [[store.name, kind] for kind in kinds])
     return [row[0] for row in rows]
+
+
+def customers_without_backlog(sql: Sql, names: list[str]) -> list[Customer]:
+    """Avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items."""
+    kinds = get_args(BacklogKind)
+    first = "SELECT id FROM rollcall_items WHERE customer = name AND kind = ? ORDER BY id LIMIT 1"
+    are_empty = " AND ".join([f"({first}) IS NULL"] * len(kinds))
+    listed = ", ".join("?" * len(names))
+    query = f"SELECT name, data FROM rollcall_customers WHERE name IN ({listed}) AND {are_empty}"
+    return [Store(sql, name).parse_customer(data) for name, data in sql.rows(query, *names, *kinds)]
 
 
 def waiting_ids(store: Store, kind: BacklogKind) -> list[str]:

@@ -15,6 +15,7 @@ import type { Found, UserEvent } from '../rules/messages.js';
 import { readDomains, type Domains } from '../storage/domains.js';
 import { readGaps } from '../storage/gaps.js';
 import { customerNames } from '../storage/store.js';
+import { busyCustomers } from './busy.js';
 import { Comparison } from './compare.js';
 import { findPerson, hasLeft } from './directory.js';
 import { refreshDomains } from './domains.js';
@@ -49,7 +50,9 @@ export class Timer<C> {
       const customers = await engine.transaction(customerNames);
       if (number && customers.some((name) => /^\d+$/.test(name))) return this.serve(number);
       await serveInTurn(engine, 'last', customers, (name) => this.#compare(name));
-      for (const name of customers) await this.#attempt(name, () => catchUp(engine, name));
+      for await (const name of busyCustomers(engine, customers)) {
+        await this.#attempt(name, () => catchUp(engine, name));
+      }
       await this.#attempt('', () => noteRun(engine));
       await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
       await this.#refreshDomains();

@@ -1,8 +1,12 @@
 // The work that is left for later transactions, as rows of `rollcall_items`.
+import type { Customer } from '../rules/records.js';
 import { NO_CUSTOMER, OF_KIND, UPSERT } from './items.js';
-import type { Store } from './store.js';
+import type { Sql } from './sql.js';
+import { Store } from './store.js';
 
-export type BacklogKind = 'postponed' | 'stale' | 'untold' | 'closing' | 'unprovided' | 'declined';
+const KINDS = ['postponed', 'stale', 'untold', 'closing', 'unprovided', 'declined'] as const;
+
+export type BacklogKind = (typeof KINDS)[number];
 
 // The subqueries hide the count and the range from PostgreSQL's planner. With missing or outdated
 // statistics, it would otherwise sort the whole backlog, or scan the table, for each portion.
@@ -16,6 +20,20 @@ export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]):
   const lists = kinds.map((kind) => [store.name, kind]);
   const rows = await store.sql.rowsOfEach(first, lists);
   return rows.map((row) => row.kind);
+}
+
+/** Avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items. */
+export async function customersWithoutBacklog<C>(
+  sql: Sql<C>,
+  names: string[],
+): Promise<Customer[]> {
+  const first =
+    'SELECT id FROM rollcall_items WHERE customer = name AND kind = ? ORDER BY id LIMIT 1';
+  const areEmpty = KINDS.map(() => `(${first}) IS NULL`).join(' AND ');
+  const list = names.map(() => '?').join(', ');
+  const query = `SELECT name, data FROM rollcall_customers WHERE name IN (${list}) AND ${areEmpty}`;
+  const rows = await sql.rows(query, ...names, ...KINDS);
+  return rows.map(({ name, data }) => new Store(sql, name).parseCustomer(data));
 }
 
 /** Returns a whole backlog, and leaves it as it is. */

@@ -84,13 +84,13 @@ export class Store<C> {
       'SELECT data FROM rollcall_customers WHERE name = ?',
       this.name,
     );
-    return this.#parseCustomer(data);
+    return this.parseCustomer(data);
   }
 
   /** Returns the customer, and locks it until the transaction ends. */
   async lockCustomer(willSave = false): Promise<Customer> {
     lastLockers.set(Object(this.sql.connection), this);
-    return this.#parseCustomer(await lockCustomer(this.sql, this.name, willSave));
+    return this.parseCustomer(await lockCustomer(this.sql, this.name, willSave));
   }
 
   async saveCustomer(customer: Customer): Promise<void> {
@@ -210,7 +210,7 @@ export class Store<C> {
     return Boolean(name);
   }
 
-  #parseCustomer(data = '{}'): Customer {
+  parseCustomer(data = '{}'): Customer {
     return { ...newCustomer(this.name), ...JSON.parse(data) };
   }
 
