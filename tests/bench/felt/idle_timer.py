@@ -5,19 +5,23 @@ It needs `make all clients` and tests/console/setup. tests/bench/README.md has t
 """
 import argparse
 import os
+import re
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from functools import partial
+from http.client import HTTPConnection
 from typing import NamedTuple
 
 import okta
 import report
 from client import Client
-from members_stack import MembersStack, Side, prepare
-from meter import Meter
+from members_stack import RELEASE, MembersStack, Side, prepare
+from meter import Cost, Meter
 from run import await_rows
 
 SIDES = [Side(kind, released) for kind in ("typescript", "python") for released in (False, True)]
+CURRENT = [side for side in SIDES if not side.is_released]
 CALLS_MAX = 10
 
 
@@ -29,7 +33,7 @@ class Customer(NamedTuple):
 def add_customer(stack: MembersStack, people: int, number: int) -> Customer:
     name = f"customer-{number}"
     scim = stack.rehearse(name)
-    users = [okta.assign(scim, person, name) for person in range(people)]
+    users = [okta.create(scim, person, name) for person in range(people)]
     scim.connection.close()
     stack.go_live(name)
     return Customer(scim, users)
@@ -49,6 +53,49 @@ def remove_leavers(stack: MembersStack, app: Client, customers: list[Customer]) 
     return left
 
 
+def applied_index(stack: MembersStack) -> int:
+    with closing(HTTPConnection("127.0.0.1", stack.node_port)) as connection:
+        connection.request("GET", "/metrics")
+        page = connection.getresponse().read().decode()
+    return int(re.findall(r"^rollcall_raft_applied_index (\d+)$", page, re.M)[0])
+
+
+def print_ratios(costs: dict[Side, list[Cost]], entries: Counter[Side]) -> None:
+    """Each ratio compares two runs of the same round."""
+    report.print_heading([f"this tree / {RELEASE}"], ["time", "processor time", "log entries"])
+    for side in CURRENT:
+        pairs = list(zip(costs[side], costs[Side(side.kind, is_released=True)]))
+        times = [new.wall_ms / old.wall_ms for new, old in pairs]
+        used = [sum(new.processor_ms.values()) / sum(old.processor_ms.values())
+                for new, old in pairs]
+        report.print_row(str(side), report.spread(times), report.spread(used), str(entries[side]))
+
+
+def start_warm(stack: MembersStack, side: Side) -> Client:
+    """In its first ten calls, the timer fetches each customer's domains and sends its report."""
+    app = stack.add_application(side)
+    for _ in range(CALLS_MAX):
+        app.ask("POST", "/catchUp", [None])
+    return app
+
+
+def compare(stack: MembersStack, apps: dict[Side, Client], options: argparse.Namespace) -> None:
+    work = f"an idle minute for {options.customers:,} customers"
+    costs: dict[Side, list[Cost]] = {side: [] for side in SIDES}
+    entries: Counter[Side] = Counter()
+    for _ in range(options.rounds):
+        for side, app in apps.items():
+            meter, index = Meter(stack, str(side), options.profile), applied_index(stack)
+            with meter.measure(work, 1):
+                app.ask("POST", "/catchUp", [None])
+            entries[side] += applied_index(stack) - index
+            costs[side].append(meter.costs[work])
+    results = {str(side): [{work: cost} for cost in costs[side]] for side in SIDES}
+    report.print_times(results)
+    report.print_costs(results)
+    print_ratios(costs, entries)
+
+
 def measure(stack: MembersStack, options: argparse.Namespace) -> None:
     with ThreadPoolExecutor(4) as threads:
         add = partial(add_customer, stack, options.people)
@@ -57,26 +104,17 @@ def measure(stack: MembersStack, options: argparse.Namespace) -> None:
     stack.await_webhooks()
     stack.query("VACUUM ANALYZE")
 
-    apps = {side: stack.add_application(side) for side in SIDES}
-    # In its first round, the timer compares each customer that an older release has connected.
-    for app in apps.values():
-        for _ in range(CALLS_MAX):
-            app.ask("POST", "/catchUp", [None])
-    results: report.Results = {str(side): [] for side in SIDES}
-    for _ in range(options.rounds):
-        for side, app in apps.items():
-            meter = Meter(stack, str(side), options.profile)
-            with meter.measure(f"an idle minute for {options.customers:,} customers", 1):
-                app.ask("POST", "/catchUp", [None])
-            results[str(side)].append(meter.costs)
-    report.print_times(results)
-    report.print_costs(results)
+    apps = {side: start_warm(stack, side) for side in SIDES}
+    compare(stack, apps, options)
+    while options.repeat and input("\nMeasure build/clients again? [y/n] ") == "y":
+        apps |= {side: start_warm(stack, side) for side in CURRENT}
+        compare(stack, apps, options)
 
     stack.admin.ask("PATCH", stack.endpoint, {"paused": True})
     report.print_heading(["without webhooks"], ["leavers who are left after each call"])
-    for side, app in apps.items():
-        if not side.is_released:
-            report.print_row(str(side), ", ".join(map(str, remove_leavers(stack, app, customers))))
+    for side in CURRENT:
+        left = remove_leavers(stack, apps[side], customers)
+        report.print_row(str(side), ", ".join(map(str, left)))
 
 
 def main() -> None:
@@ -85,6 +123,7 @@ def main() -> None:
     parser.add_argument("--people", type=int, default=20, help="of each; default: %(default)s")
     parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
     parser.add_argument("--profile", action="store_true", help="list the costliest statements")
+    parser.add_argument("--repeat", action="store_true", help="keep the customers for more runs")
     options = parser.parse_args()
     if options.people < 2 or options.rounds < 1:
         parser.error("--people must be at least 2, and --rounds at least 1")

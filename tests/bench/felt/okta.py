@@ -22,10 +22,15 @@ def patch(scim: Client, resource: str, **operation: object) -> None:
 
 def assign(scim: Client, number: int, customer: str = CUSTOMER) -> str:
     """Searches for a user and then creates it, as Okta does. Returns its id."""
-    claims = claims_of(number, customer)
-    email = claims["email"]
+    email = claims_of(number, customer)["email"]
     found = scim.ask("GET", "/Users?filter=" + quote(f'userName eq "{email}"'))
     assert found["totalResults"] == 0, found
+    return create(scim, number, customer)
+
+
+def create(scim: Client, number: int, customer: str) -> str:
+    claims = claims_of(number, customer)
+    email = claims["email"]
     user = {
         "schemas": [f"{CORE}:User"],
         "userName": email,

@@ -19,6 +19,10 @@ def rounded(figure: float) -> str:
     return f"{figure:,.0f}" if figure >= 10 else f"{figure:#.2g}"
 
 
+def spread(values: list[float]) -> str:
+    return f"{rounded(median(values))} ({rounded(min(values))} to {rounded(max(values))})"
+
+
 def print_row(*cells: str) -> None:
     print(f"| {' | '.join(cells)} |")
 
@@ -61,17 +65,13 @@ def ratios(ours: Round, polis: Round) -> dict[str, float]:
 
 def print_ratios(results: Results) -> None:
     """Each ratio compares two runs of the same round."""
-
-    def cell(values: list[float]) -> str:
-        return f"{rounded(median(values))} ({rounded(min(values))} to {rounded(max(values))})"
-
     libraries = [side for side in results if side != "Polis"]
     if not libraries or "Polis" not in results:
         return
     columns = [list(map(ratios, results[side], results["Polis"])) for side in libraries]
     print_heading(["Rollcall / Polis"], libraries)
     for name in columns[0][0]:
-        print_row(name, *(cell([one[name] for one in column]) for column in columns))
+        print_row(name, *(spread([one[name] for one in column]) for column in columns))
 
 
 def print_costs(results: Results) -> None:
