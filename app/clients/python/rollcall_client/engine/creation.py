@@ -6,11 +6,11 @@ from typing import NamedTuple
 
 from ..options import Options
 from ..rules import Account
+from ..rules.records import VACATED
 from ..rules.roster import may_take_login
 from ..storage.store import Store
 from .callbacks import Callbacks
 
-_VACATED = "removed:"
 _IDS_PER_BLOCK = 32
 
 
@@ -70,9 +70,8 @@ def _block_of(account_id: str) -> list[str]:
     return [str(first + offset) for offset in range(_IDS_PER_BLOCK)]
 
 
-def is_vacated(account: Account) -> bool:
-    """Returns True if `vacate` has given the record an id that the application does not know."""
-    return account.id.startswith(_VACATED)
+def vacated_id() -> str:
+    return f"{VACATED}{uuid.uuid4()}"
 
 
 def vacate(store: Store, removed: Account) -> None:
@@ -82,5 +81,5 @@ def vacate(store: Store, removed: Account) -> None:
     clues = [removed.user_id, removed.user_key, removed.entered_key]
     if any(clues) or removed.former_ids:
         renamed = copy(removed)
-        renamed.id = f"{_VACATED}{uuid.uuid4()}"
+        renamed.id = vacated_id()
         store.save(renamed)

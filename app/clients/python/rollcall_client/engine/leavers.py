@@ -28,7 +28,7 @@ _LONG_BATCH = 50
 
 def is_leaving(message: Message) -> bool:
     if isinstance(message, UserEvent):
-        return message.type in ("user.deactivated", "user.deleted")
+        return message.type in ("user.deactivated", "user.deleted") and not message.withdrawn
     return isinstance(message, UserErased)
 
 
@@ -59,6 +59,7 @@ def leavers_after(sequence: int, events: list[Json]) -> list[Found]:
         Found(replace(parse_user(event["data"]["user"]), active=False), event["sequence"])
         for event in events
         if event["sequence"] > sequence and event["type"] != "events.lost"
+        if not event["data"].get("withdrawn")
     ]
 
 

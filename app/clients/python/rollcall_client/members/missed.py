@@ -5,7 +5,6 @@ or loses commits in a failover, those events leave a gap. The timer then closes 
 because an endpoint may be down or have no `sync`. It requests a sync for all other changes.
 """
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 
@@ -19,7 +18,8 @@ from ..rules.logins import is_known_only_by_email
 from ..rules.messages import Found, Json, User, parse_user
 from ..rules.steps import Leave, Provide
 from ..storage.gaps import Gap, note_mended, read_gaps
-from .directory import find_person, has_left, list_people
+from .announcements import unbind_withdrawn
+from .directory import find_person, has_left, list_people, read_events
 from .endpoints import endpoints_of, request_sync
 
 _ASSIGNING = ["user.created", "user.updated", "user.reactivated"]
@@ -42,9 +42,11 @@ def mend_gaps(engine: Engine, newest: int) -> None:
         gaps.append(Gap(first, newest))
 
     is_loss = bool(gaps) and not _are_explained(engine, gaps, sequence)
+    may_have_leavers = is_loss or mended is None or _contain_leavers(engine, gaps)
+    if may_have_leavers:
+        unbind_withdrawn(engine)
     if is_loss:
         _match_unmanaged(engine, gaps)
-    may_have_leavers = is_loss or mended is None or _contain_leavers(engine, gaps)
     had_leavers = may_have_leavers and _close_unlisted(engine, newest)
     # An older release has noted no gaps, so there only a missed leaver shows a loss.
     if is_loss or (mended is None and had_leavers):
@@ -92,21 +94,7 @@ def _contain_leavers(engine: Engine, gaps: list[Gap]) -> bool:
 
 def _find_events(engine: Engine, types: list[str], start: int) -> set[int]:
     """Returns the sequence numbers, from `start` on, of the events with these types."""
-    return {event["sequence"] for event in _read_events(engine, types, start)}
-
-
-def _read_events(engine: Engine, types: list[str], start: int) -> Iterator[Json]:
-    """Yields the events of these types, from the newest back to `start`."""
-    path = f"{path_of(engine.customer)}/events?type={','.join(types)}&order=desc&limit=100"
-    page = engine.api.request("GET", path)
-    while True:
-        for event in page["events"]:
-            if event["sequence"] < start:
-                return
-            yield event
-        if not page["more"]:
-            return
-        page = engine.api.request("GET", f"{path}&since={page['next']}")
+    return {event["sequence"] for event in read_events(engine, types, start)}
 
 
 def _start_of(gaps: list[Gap]) -> int:
@@ -130,7 +118,7 @@ def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
         return
     by_email = {fold(account.email): account for account in unmanaged}
     first_holders = {}
-    for event in _read_events(engine, _ASSIGNING, _start_of(gaps)):
+    for event in read_events(engine, _ASSIGNING, _start_of(gaps)):
         user = parse_user(event["data"]["user"])
         account = by_email.get(fold(user.email)) or by_email.get(fold(user.user_name))
         if not account or not user.active or not user.external_id:
@@ -180,5 +168,8 @@ def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | N
         return None
     if isinstance(answer, Found):
         return Found(replace(answer.user, id=user_id), sequence)
+    # Leave the member to the sync if an expired event may have been its user's withdrawal.
+    if not account.user_key and not answer.live and _has_expired(engine, account.stamp + 1):
+        return None
     user = User(user_id, external_id=account.user_key, name=account.name, email=account.email)
     return Found(user, sequence)
