@@ -166,8 +166,10 @@ void event_json_add_data(struct writer *out, const struct event *event)
         event_json_add_user(out, event);
     else
         add_group(out, event->group != 0 ? "member" : "group", subject->ref, subject->document);
-    if (event->type == EVENT_USER_DELETED && event->first != 0)
+    if (event->type == EVENT_USER_DELETED && event->first == DELETION_ERASED)
         json_add_bool(out, "erased", true);
+    if (event->type == EVENT_USER_DELETED && event->first == DELETION_WITHDRAWN)
+        json_add_bool(out, "withdrawn", true);
     if (event->type == EVENT_USER_ROLES_CHANGED) {
         role_list_json(out, "roles", event->roles);
         event_json_add_roles(out, "previous_roles", event->previous_roles, event->had_roles != 0);

@@ -17,6 +17,7 @@ static uint64_t get_seat(struct reader *in)
 
 /* An optional field before a scope begins with a byte with which no scope begins. */
 enum {
+    MARK_ANNOUNCED = 0xf6,
     MARK_CONFIRMED = 0xf7,
     MARK_FILTER = 0xf8,
     MARK_CLAIMED = 0xf9,
@@ -26,7 +27,7 @@ enum {
     MARK_FLAG = 0xfe,
     MARK_STEP = 0xff
 };
-_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_CONFIRMED,
+_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_ANNOUNCED,
                "a scope begins with the length of a name");
 
 static bool get_mark(struct reader *in, uint8_t mark)
@@ -52,15 +53,18 @@ static void put_activity(struct writer *out, enum user_activity activity)
 {
     if (activity == ACTIVITY_ANY)
         return;
-    put_u8(out, activity >= ACTIVITY_CONFIRMED ? MARK_CONFIRMED
-                : activity >= ACTIVITY_CLAIMED ? MARK_CLAIMED
-                                               : MARK_FILTER);
+    put_u8(out, activity == ACTIVITY_ANNOUNCED   ? MARK_ANNOUNCED
+                : activity >= ACTIVITY_CONFIRMED ? MARK_CONFIRMED
+                : activity >= ACTIVITY_CLAIMED   ? MARK_CLAIMED
+                                                 : MARK_FILTER);
     put_flag(out, activity == ACTIVITY_ACTIVE || activity == ACTIVITY_CLAIMED ||
                       activity == ACTIVITY_CONFIRMED);
 }
 
 static enum user_activity get_activity(struct reader *in)
 {
+    if (get_mark(in, MARK_ANNOUNCED))
+        return ACTIVITY_ANNOUNCED;
     if (get_mark(in, MARK_CONFIRMED))
         return get_flag(in) ? ACTIVITY_CONFIRMED : ACTIVITY_UNCONFIRMED;
     if (get_mark(in, MARK_CLAIMED))

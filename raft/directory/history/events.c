@@ -13,7 +13,8 @@ uint64_t events_next_sequence(const struct applying *entry, const struct directo
 /* Returns true if the application has to confirm this event (admin/report.h). */
 static bool is_leaver(const struct event_row *event)
 {
-    return event->type == EVENT_USER_DEACTIVATED || event->type == EVENT_USER_DELETED;
+    return event->type == EVENT_USER_DEACTIVATED ||
+           (event->type == EVENT_USER_DELETED && event->withdraws == 0);
 }
 
 void events_add(struct applying *entry, struct event_row event)

@@ -153,6 +153,23 @@ void mass_removal_record(struct state_view *view, const struct row *old, const s
     view_put(view, &(struct row){TABLE_PROFILES, .profile = profile});
 }
 
+void mass_removal_discount(struct state_view *view, uint64_t directory, uint64_t created_ms)
+{
+    uint8_t buffer[(PEAKS_MAX + 1) * (sizeof(struct peak) + 2)];
+    struct writer peaks = writer_of(buffer, sizeof(buffer));
+    struct profile_row profile = directory_profile(view, directory);
+    for (struct reader in = reader_of(profile.peaks); reader_left(&in) > 0 && !in.bad;) {
+        uint64_t time_ms = key_get_number(&in);
+        uint64_t users = key_get_number(&in);
+        key_put_number(&peaks, time_ms);
+        key_put_number(&peaks, time_ms >= created_ms && users > 0 ? users - 1 : users);
+    }
+    profile.peaks = writer_bytes(&peaks);
+    if (profile.mass_since_ms >= created_ms && profile.mass_peak > profile.mass_users)
+        profile.mass_peak--;
+    view_store(view, &(struct row){TABLE_PROFILES, .profile = profile});
+}
+
 void mass_removal_dismiss(struct state_view *view, uint64_t directory, uint64_t now_ms)
 {
     struct profile_row profile = directory_profile(view, directory);

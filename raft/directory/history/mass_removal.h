@@ -23,5 +23,8 @@ bool mass_removal_is_large(uint64_t loss, uint64_t users);
 /* Returns true if enough users have come back to end the warning. `loss` is the number of users
  * that are still missing, and `deepest` is the most that were missing at one time. */
 bool mass_removal_is_undone(uint64_t loss, uint64_t deepest);
+/* Takes a withdrawn announcement out of the counts since its creation, so that it does not add to
+ * the loss of a later removal. */
+void mass_removal_discount(struct state_view *view, uint64_t directory, uint64_t created_ms);
 
 #endif

@@ -230,7 +230,8 @@ int users_command_decode(struct bytes bytes, struct users_command *ret_command)
         kind &= (uint8_t)~TAG_RUN;
     get_head(&in, &command);
     get_fields(&in, kind, &command);
-    if (!reader_done(&in) || (command.is_of_support && kind != USERS_ADMIN && kind != USERS_CREATE))
+    bool is_for_support = kind == USERS_ADMIN || kind == USERS_CREATE || kind == USERS_WITHDRAW;
+    if (!reader_done(&in) || (command.is_of_support && !is_for_support))
         return -EBADMSG;
     *ret_command = command;
     return 0;
@@ -321,6 +322,8 @@ bool users_command_valid(const struct users_command *command)
         return command->exchange.hash.len == TOKEN_HASH_BYTES;
     case USERS_ERASE:
         return is_user(command->erase.id);
+    case USERS_WITHDRAW:
+        return is_user(command->withdraw.id);
     case USERS_SWEEP:
     case USERS_SCIM: /* See scim_command_valid, which only nodes have. */
     case USERS_STAGE:
@@ -369,6 +372,10 @@ struct users_traits users_traits_of(const struct users_command *command)
         traits.role |= OR_SUPPORT;
         if (command->is_of_support)
             traits.format = FORMAT_EVIDENCE;
+    }
+    if (command->kind == USERS_WITHDRAW) {
+        traits.role |= OR_SUPPORT;
+        traits.format = FORMAT_ANNOUNCEMENTS; /* also with a `run` */
     }
     if (command->kind != USERS_ADMIN)
         return traits;

@@ -41,6 +41,8 @@
  * ERASE deletes a user if it exists, and removes its attributes from all rows. EXPIRE removes rows
  * of a directory that are too old; the leader proposes it for directories that nobody writes to.
  *
+ * WITHDRAW deletes a user that its sender has announced (scim/announced.h), or gets NOT_FOUND.
+ *
  * ANNOUNCE adds the events of the warnings that have begun or ended by `now_ms`.
  *
  * DELIVERED has packed reports (put_webhook_report) of the sender.
@@ -93,7 +95,9 @@
     M(USERS_ADMIN, users_admin, admin, 26, \
         ADMIN, true,  6, ALL,           10, DONE,      AS_ADMIN) \
     M(USERS_ANNOUNCE, users_announce, announce, 27, \
-        ADMIN, false, 8, DIRECTORY,     10, DONE,      NEVER)
+        ADMIN, false, 8, DIRECTORY,     10, DONE,      NEVER) \
+    M(USERS_WITHDRAW, users_withdraw, withdraw, 29, \
+        ADMIN, false, 11, DIRECTORY,    10, DONE,      NEVER)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts) F(mark, deactivates)
@@ -108,6 +112,7 @@
 #define USERS_ERASE_FIELDS(F)   F(u64, id)
 #define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
 #define USERS_ANNOUNCE_FIELDS(F)  F(u64, now_ms)
+#define USERS_WITHDRAW_FIELDS(F)  F(u64, id)
 #define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
 #define USERS_NOTES_FIELDS(F)     F(bytes, notes)
 #define USERS_EVIDENCE_FIELDS(F)  F(bytes, notes) F(bytes, sign_ins)

@@ -45,7 +45,7 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 /*
  * An event. `after` and `step` are the reader's cursor after this event. `nonce` and `sequence`
  * make up its id. EVENT_LOST stands for the sequence numbers from `first` to `sequence`. In an
- * EVENT_USER_DELETED, `first` is 1 if the user was erased.
+ * EVENT_USER_DELETED, `first` is an enum event_deletion.
  *
  * `subject` is the user or group that changed, or the member, as of the event; after a deletion,
  * as it was last. Its document is empty if it was erased. `name`, `email` and `inactive` are those
@@ -85,6 +85,8 @@ struct event_filter {
 #define EVENT_CHOICE_MEMBERS(F)  EVENT_CHOICE_FIELDS(F) F(event_filter, filter)
 SCHEMA_STRUCT(event_choice, EVENT_CHOICE_MEMBERS)
 SCHEMA_STRUCT(event, EVENT_ALL_FIELDS)
+
+enum event_deletion { DELETION_PLAIN, DELETION_ERASED, DELETION_WITHDRAWN };
 
 /* Which events a reader gets, and in which order. The value 0 means that it asks for no events. */
 enum event_order {

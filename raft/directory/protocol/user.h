@@ -55,8 +55,8 @@ struct user {
     bool is_tied;  /* in a feed: the next user has the same index */
 };
 
-/* Which users a list has. The last four are active ones: with and without an externalId, and
- * written or not since the restore that the directory warns of. */
+/* Which users a list has. The last five are active ones: with and without an externalId, written or
+ * not since the restore that the directory warns of, and announced by the caller. */
 enum user_activity {
     ACTIVITY_ANY,
     ACTIVITY_ACTIVE,
@@ -64,7 +64,8 @@ enum user_activity {
     ACTIVITY_CLAIMED,
     ACTIVITY_UNCLAIMED,
     ACTIVITY_CONFIRMED,
-    ACTIVITY_UNCONFIRMED
+    ACTIVITY_UNCONFIRMED,
+    ACTIVITY_ANNOUNCED
 };
 
 /* Returns true for UTF-8 of at most USER_NAME_BYTES_MAX, which may be empty. */

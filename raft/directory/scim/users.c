@@ -18,6 +18,7 @@
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/document.h"
+#include "raft/directory/scim/announced.h"
 #include "raft/directory/scim/matching.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/person.h"
@@ -182,7 +183,8 @@ struct users_answer users_create(struct applying *entry)
     const struct user_texts *texts = &entry->command->create.texts;
     uint64_t id = ids_next(entry, ITEM_USER);
     struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = id,
-                         .name = texts->name, .email = texts->email, .created_ms = entry->time_ms);
+                         .name = texts->name, .email = texts->email, .created_ms = entry->time_ms,
+                         .announcer = announced_sender(entry));
     struct users_answer answer;
     if (!user_name_valid(texts->name) || !is_email(entry, texts->email) || id == 0)
         return ANSWER(USERS_REJECTED, rejected, 0);
@@ -227,6 +229,8 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
         toggle_active(&row.user);
     if (new_name || new_email || toggles)
         change_apply(entry, &old, &row);
+    if (old.user.announcer.len > 0)
+        announced_end(entry, patch.id);
     if ((patch.sets & USERS_SETS_STATE) != 0)
         unsettled_follow_decision(entry, patch.id);
     bool inactive = person_simple(&row.user).inactive;

@@ -15,6 +15,7 @@
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/roles/kept.h"
 #include "raft/directory/roles/roles.h"
+#include "raft/directory/scim/announced.h"
 #include "raft/directory/scim/matching.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/scim/takeover.h"
@@ -275,8 +276,8 @@ static bool check_quota(struct writing *w, const struct user_row *old, uint64_t 
            (old->flags & PERSON_INACTIVE) == 0;
 }
 
-/* If the write takes a deactivated user's userName, that user is renamed first, so that the events
- * never show two users with the same name. */
+/* If the write takes the userName of a leaver or an announcement, that user is renamed first, so
+ * that the events never show two users with the same name. */
 static void change_user(struct writing *w, struct row old)
 {
     if (w->leaver != 0) {
@@ -295,6 +296,7 @@ static struct users_answer store_user(struct writing *w)
     struct user_row old = w->row.user, *user = &w->row.user;
     drop_blank_name(w);
     user->document = w->now;
+    user->announcer.len = 0;
     person_derive_after(entry->view->counters.format, &old, user, texts);
     bool is_same = bytes_equal(w->now, w->old) && bytes_equal(user->email, old.email);
     uint64_t old_bytes = old.version != 0 ? change_user_bytes(&old) : 0;
@@ -311,6 +313,8 @@ static struct users_answer store_user(struct writing *w)
         if (!check_quota(w, &old, old_bytes))
             return w->refusal;
         change_user(w, (struct row){TABLE_USERS, .user = old});
+    } else if (old.announcer.len > 0) {
+        announced_end(entry, user->id);
     }
     entry->directory.last_id = larger(entry->directory.last_id, user->id);
     return ANSWER(USERS_SCIM_DONE, scim_done, .ref = w->ref, .etag = user->version);
