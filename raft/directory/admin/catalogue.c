@@ -10,6 +10,7 @@
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/mapping.h"
+#include "raft/directory/roles/replaced.h"
 #include "raft/directory/roles/roles_private.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/links.h"
@@ -139,6 +140,7 @@ struct admin_object mappings_describe(const struct state_view *view, const struc
         mapping_name_group(&object.mapping, group.group.document, view->counters.format);
     object.mapping.members = links_count_members(view, mapping->directory, mapping->group);
     object.mapping.groups = links_count_subgroups(view, mapping->directory, mapping->group);
+    object.mapping.replaced = replaced_is_marked(view, mapping);
     object.mapping.users = object.mapping.members - object.mapping.groups;
     return object;
 }

@@ -25,9 +25,10 @@ enum warning_kind {
     WARNING_DELIVERY,
     WARNING_SKIPPED,
     WARNING_ROLES_KEPT,
-    WARNING_SIGN_INS,    /* from FORMAT_REPORTS on */
-    WARNING_CUT_OFF,     /* from FORMAT_CAUSES on */
-    WARNING_APPLICATION, /* from FORMAT_APPLICATION on */
+    WARNING_SIGN_INS,       /* from FORMAT_REPORTS on */
+    WARNING_CUT_OFF,        /* from FORMAT_CAUSES on */
+    WARNING_APPLICATION,    /* from FORMAT_APPLICATION on */
+    WARNING_GROUP_REPLACED, /* from FORMAT_GROUP_KEYS on */
     WARNING_KINDS
 };
 _Static_assert(WARNING_KINDS <= WARNING_STATES_MAX, "each kind has a state");
@@ -108,13 +109,16 @@ struct warning {
     uint8_t kind;
     uint64_t since_ms;
     struct warning_values values;
+    /* For WARNING_ROLES_LOST a list of roles, and for WARNING_GROUP_REPLACED a packed struct
+     * warning_replacement. */
     struct bytes roles;
 };
 /* clang-format off */
 #define WARNING_FIELDS(F) \
     F(u8, kind) F(u64, since_ms) F(u64, values.amount) F(u64, values.detail) F(bytes, roles)
 /* clang-format on */
-#define WARNINGS_BYTES_MAX (WARNING_KINDS * sizeof(struct warning) + ROLE_LIST_BYTES_MAX)
+#define WARNINGS_BYTES_MAX \
+    (WARNING_KINDS * sizeof(struct warning) + ROLE_LIST_BYTES_MAX + WARNING_REPLACEMENT_BYTES_MAX)
 
 struct warning warning_of(const struct admin_directory *directory, unsigned kind, uint64_t now_ms);
 /* Encodes the directory's active warnings into `out`, and returns the encoded bytes. */

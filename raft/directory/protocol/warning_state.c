@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "raft/base/json.h"
 #include "raft/directory/protocol/key.h"
+#include "raft/directory/protocol/mapping.h"
 
 union all_states {
     uint64_t numbers[WARNING_STATES_MAX * WARNING_STATE_NUMBERS];
@@ -43,4 +45,33 @@ struct bytes warning_states_set(struct bytes states, unsigned kind, struct warni
     for (size_t i = 0; i < count; i++)
         key_put_number(&out, all.numbers[i]);
     return writer_bytes(&out);
+}
+
+struct bytes warning_replacement_pack(struct warning_replacement replacement,
+                                      uint8_t buffer[static WARNING_REPLACEMENT_BYTES_MAX])
+{
+    struct writer out = writer_of(buffer, WARNING_REPLACEMENT_BYTES_MAX);
+    if (replacement.round != 0) {
+        put_u64(&out, replacement.round);
+        put_bytes(&out, replacement.roles);
+        put_bytes(&out, replacement.group_name);
+    }
+    assert(!out.bad);
+    return writer_bytes(&out);
+}
+
+struct warning_replacement warning_replacement_get(struct bytes packed)
+{
+    struct reader in = reader_of(packed);
+    struct warning_replacement replacement = {.round = get_u64(&in)};
+    replacement.roles = get_bytes(&in);
+    replacement.group_name = get_bytes(&in);
+    return reader_done(&in) ? replacement : (struct warning_replacement){0};
+}
+
+bool warning_replacement_valid(struct bytes packed)
+{
+    struct warning_replacement replacement = warning_replacement_get(packed);
+    return (replacement.round != 0 || packed.len == 0) && role_list_valid(replacement.roles) &&
+           mapping_text_valid(replacement.group_name) && json_utf8_valid(replacement.group_name);
 }

@@ -25,6 +25,7 @@ struct warning_values {
         uint64_t is_refused;      /* delivery: 1 if a receiver refuses an event */
         uint64_t has_old_cause;   /* roles_kept: 1 if it began before FORMAT_CAUSES */
         uint64_t from_ms;         /* cut_off: when the warning begins (admin/cut_off.h) */
+        uint64_t group;           /* group_replaced: the id of the first such group */
         uint64_t announced_large; /* roles_lost: 1 if its last event announced a large loss */
         uint64_t announced_cause; /* source: the `cause` that its last event announced */
     };
@@ -32,7 +33,7 @@ struct warning_values {
         uint64_t detail;
         uint64_t cause;            /* source, keys, cut_off: a value of its enum in warning.h */
         uint64_t reason;           /* sign_ins: an enum miss_reason */
-        uint64_t groups;           /* refused: the number of affected groups */
+        uint64_t groups;           /* refused, group_replaced: the number of affected groups */
         uint64_t quota_bytes;      /* quota: the limit */
         uint64_t waits;            /* delivery: DELIVERY_WAITS or 0 */
         uint64_t has_marked_users; /* roles_kept: 1 if an active user is marked (roles/kept.h) */
@@ -59,5 +60,22 @@ struct warning_state warning_states_get(struct bytes states, unsigned kind);
 struct bytes warning_states_set(struct bytes states, unsigned kind, struct warning_state state,
                                 uint8_t buffer[static WARNING_STATES_BYTES_MAX]);
 bool warning_states_valid(struct bytes states);
+
+/* The part of the warning `group_replaced` that does not fit its state (roles/replaced.h). Its
+ * texts are cut, because the reply cache must hold a whole directory. */
+struct warning_replacement {
+    uint64_t round; /* 0 if there is no warning; it is then packed as no bytes */
+    struct bytes roles;
+    struct bytes group_name; /* with JSON's escapes, but without quotes */
+};
+#define WARNING_REPLACED_ROLES_BYTES 192u
+#define WARNING_GROUP_NAME_BYTES     128u
+#define WARNING_REPLACEMENT_BYTES_MAX \
+    (16u + WARNING_REPLACED_ROLES_BYTES + WARNING_GROUP_NAME_BYTES)
+
+struct bytes warning_replacement_pack(struct warning_replacement replacement,
+                                      uint8_t buffer[static WARNING_REPLACEMENT_BYTES_MAX]);
+struct warning_replacement warning_replacement_get(struct bytes packed);
+bool warning_replacement_valid(struct bytes packed);
 
 #endif

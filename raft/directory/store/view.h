@@ -143,8 +143,9 @@ enum view_index {
      * lack it. For a user loaded from a backup the lost roles are unknown, so ROLE_SLOTS is used as
      * the slot. */
     INDEX_LACKED_ROLES,
-    INDEX_DOMAINS, /* length of a domain's name, the name, directory + 1: of verified claims */
-    INDEX_LOOKUPS, /* domain_queue(), directory, name: of the claims that need a lookup */
+    INDEX_DOMAINS,  /* length of a domain's name, the name, directory + 1: of verified claims */
+    INDEX_LOOKUPS,  /* domain_queue(), directory, name: of the claims that need a lookup */
+    INDEX_REPLACED, /* directory, replaced_round, group: of mappings (roles/replaced.h) */
 };
 
 /* view_store does not update the indexes, so a caller that changes roles with it must do that
