@@ -1,11 +1,11 @@
 // Gives a new account its id, which a removed account may have had before.
 import { randomUUID } from 'node:crypto';
 import type { Account } from '../records.js';
+import { VACATED } from '../rules/records.js';
 import { mayTakeLogin } from '../rules/roster.js';
 import type { Store } from '../storage/store.js';
 import type { Callbacks } from './callbacks.js';
 
-const VACATED = 'removed:';
 const IDS_PER_BLOCK = 32;
 
 /** The id from `create`, and whether a record has this id already. */
@@ -61,9 +61,8 @@ function blockOf(id: string): string[] {
   return Array.from({ length: IDS_PER_BLOCK }, (_, offset) => String(first + offset));
 }
 
-/** Returns true if `vacate` has given the record an id that the application does not know. */
-export function isVacated(account: Account): boolean {
-  return account.id.startsWith(VACATED);
+export function vacatedId(): string {
+  return VACATED + randomUUID();
 }
 
 /** Frees the id of a removed account. A record that still knows its person gets another id. */
@@ -72,5 +71,5 @@ export async function vacate<C>(store: Store<C>, removed: Account): Promise<void
   // A subject alone is dropped, because no erasure could ever reach that record.
   const { user_id, user_key, entered_key, former_ids } = removed;
   const knowsPerson = [user_id, user_key, entered_key, ...former_ids].some(Boolean);
-  if (knowsPerson) await store.save({ ...removed, id: VACATED + randomUUID() });
+  if (knowsPerson) await store.save({ ...removed, id: vacatedId() });
 }

@@ -12,8 +12,9 @@ export const NEWEST_LEAVERS = 'events?type=user.deactivated,user.deleted&order=d
 const LONG_BATCH = 50;
 const EVENTS_OF_EACH_MEMBER = ['group.member_added', 'group.member_removed', 'user.roles_changed'];
 
-export function isLeaving({ type }: Message): boolean {
-  return type === 'user.deactivated' || type === 'user.deleted';
+export function isLeaving(message: Message): boolean {
+  if (message.type === 'user.deleted') return !message.data.withdrawn;
+  return message.type === 'user.deactivated';
 }
 
 /** Returns true if many events may wait behind these messages. */

@@ -1,7 +1,6 @@
 // Finds the members that the application has added or removed by itself, and tells the rules.
 // The search takes no lock. Each difference is read again under the lock, in portions.
 import { usersOf } from '../customers/receiver.js';
-import { isVacated } from '../engine/creation.js';
 import type { Engine } from '../engine/engine.js';
 import { knownUsers } from '../engine/reconcile.js';
 import type { Writer } from '../engine/writer.js';
@@ -10,6 +9,7 @@ import type { Customer, Message } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import { fold } from '../rules/identity.js';
 import { secondLoginsOf } from '../rules/logins.js';
+import { isVacated } from '../rules/records.js';
 import type { Listed } from '../rules/steps.js';
 import { Items } from '../storage/items.js';
 import { changeOf, isMember, readPairs, type Pair } from '../storage/rows.js';

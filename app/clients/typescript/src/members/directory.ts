@@ -4,11 +4,12 @@ import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
-import type { Answer, Found } from '../rules/messages.js';
+import type { Answer, Found, UserEvent } from '../rules/messages.js';
 
 const WAIT_MS = 5000;
 const BACKOFF_MS = 30_000;
 
+export type EventPage = { events: UserEvent[]; next: string; more: boolean };
 type PeoplePage = { users: Found[]; next: string; more: boolean };
 
 export type Listing = {
@@ -73,4 +74,23 @@ export async function findPerson(
 
 export function hasLeft(answer: Answer): boolean {
   return answer.user ? !answer.user.active : answer.reason === 'no_user';
+}
+
+/** Yields the events of these types, from the newest back to `start`. */
+export async function* readEvents(
+  api: Api,
+  name: string,
+  types: string[],
+  start: number,
+): AsyncGenerator<UserEvent> {
+  const path = `${pathOf(name)}/events?type=${types.join()}&order=desc&limit=100`;
+  let page = await api.request<EventPage>('GET', path);
+  for (;;) {
+    for (const event of page.events) {
+      if (event.sequence < start) return;
+      yield event;
+    }
+    if (!page.more) return;
+    page = await api.request('GET', `${path}&since=${page.next}`);
+  }
 }

@@ -10,15 +10,14 @@ import type { Copy } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { isKnownOnlyByEmail } from '../rules/logins.js';
-import type { Found, UserEvent } from '../rules/messages.js';
+import type { Found } from '../rules/messages.js';
 import { noteMended, readGaps, type Gap } from '../storage/gaps.js';
-import { findPerson, hasLeft, listPeople } from './directory.js';
+import { unbindWithdrawn } from './announcements.js';
+import { findPerson, hasLeft, listPeople, readEvents, type EventPage } from './directory.js';
 import { endpointsOf, requestSync, type Endpoint } from './endpoints.js';
 
 const ASSIGNING = ['user.created', 'user.updated', 'user.reactivated'];
 const LEAVING = ['user.deactivated', 'user.deleted'];
-
-type EventPage = { events: UserEvent[]; next: string; more: boolean };
 
 /** @param newest The directory's sequence number. */
 export async function mendGaps<C>(engine: Engine<C>, name: string, newest: number): Promise<void> {
@@ -37,8 +36,9 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   }
 
   const isLoss = gaps.length > 0 && !(await areExplained(api, name, gaps, sequence));
-  if (isLoss) await matchUnmanaged(engine, name, gaps);
   const mayHaveLeavers = isLoss || mended === null || (await containLeavers(api, name, gaps));
+  if (mayHaveLeavers) await unbindWithdrawn(engine, name);
+  if (isLoss) await matchUnmanaged(engine, name, gaps);
   const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
   // An older release has noted no gaps, so there only a missed leaver shows a loss.
   if (isLoss || (mended === null && hadLeavers)) await requestSync(api, name);
@@ -97,25 +97,6 @@ async function findEvents(
   const found = new Set<number>();
   for await (const { sequence } of readEvents(api, name, types, start)) found.add(sequence);
   return found;
-}
-
-/** Yields the events of these types, from the newest back to `start`. */
-async function* readEvents(
-  api: Api,
-  name: string,
-  types: string[],
-  start: number,
-): AsyncGenerator<UserEvent> {
-  const path = `${pathOf(name)}/events?type=${types.join()}&order=desc&limit=100`;
-  let page = await api.request<EventPage>('GET', path);
-  for (;;) {
-    for (const event of page.events) {
-      if (event.sequence < start) return;
-      yield event;
-    }
-    if (!page.more) return;
-    page = await api.request('GET', `${path}&since=${page.next}`);
-  }
 }
 
 function startOf(gaps: Gap[]): number {
@@ -190,6 +171,9 @@ async function confirmLeaver(api: Api, account: Account, id: string): Promise<Fo
   const sequence = await sequenceOf(api, customer);
   const answer = await findPerson(api, customer, id, externalId);
   if (!sequence || !hasLeft(answer)) return null;
+  // Leave the member to the sync if an expired event may have been its user's withdrawal.
+  const mayBeWithdrawn = !externalId && !answer.user && !answer.live;
+  if (mayBeWithdrawn && (await hasExpired(api, customer, account.stamp + 1))) return null;
   const user = answer.user ?? { externalId, name, email };
   return { user: { ...user, id, active: false }, sequence };
 }

@@ -1,6 +1,5 @@
 // What a customer's administrators should see.
 import { isDeepStrictEqual } from 'node:util';
-import { isVacated } from '../engine/creation.js';
 import type { Engine } from '../engine/engine.js';
 import type { Options } from '../options.js';
 import type { CopiedUser } from '../provisioning/copy.js';
@@ -8,6 +7,7 @@ import type { Account, Customer, Provider } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { hasMoved, hashEmail, isOwner } from '../rules/logins.js';
 import type { Found, User } from '../rules/messages.js';
+import { isVacated } from '../rules/records.js';
 import { waitingIds } from '../storage/backlog.js';
 import { Items } from '../storage/items.js';
 import { changeOf, isMember, readPairs, type Pair } from '../storage/rows.js';

@@ -11,13 +11,14 @@ import { ApiError, Unavailable } from '../errors.js';
 import { pathOf } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import { keyOf } from '../rules/binding.js';
-import type { Found, UserEvent } from '../rules/messages.js';
+import type { Found } from '../rules/messages.js';
 import { readDomains, type Domains } from '../storage/domains.js';
 import { readGaps } from '../storage/gaps.js';
 import { customerNames } from '../storage/store.js';
+import { findOutdated, withdraw, type Outdated } from './announcements.js';
 import { busyCustomers } from './busy.js';
 import { Comparison } from './compare.js';
-import { findPerson, hasLeft } from './directory.js';
+import { findPerson, hasLeft, type EventPage } from './directory.js';
 import { refreshDomains } from './domains.js';
 import { hasRunRecently, noteRun } from './last-run.js';
 import { mendGaps } from './missed.js';
@@ -29,11 +30,11 @@ const ASKING_MS_PER_CALL = 30_000;
 /** After so many unanswered requests for domains in a row, a call sends no more of them. */
 const UNANSWERED_MAX = 3;
 
-type EventPage = { events: UserEvent[]; next: string; more: boolean };
-
 export class Timer<C> {
   /** For each customer that this call has compared, the ids of the members who need a user. */
   readonly #unlisted = new Map<string, string[]>();
+  /** The customers whose comparison has succeeded in this call. */
+  readonly #compared = new Set<string>();
   /** The stored domains of each customer whose directory has answered in this call. */
   readonly #domains = new Map<string, Domains>();
   #wasRefused = false;
@@ -81,6 +82,7 @@ export class Timer<C> {
       const comparison = await Comparison.begin(this.engine, name);
       const members = await comparison.compareAll();
       this.#unlisted.set(name, comparison.findUnlisted(members));
+      this.#compared.add(name);
       count = members.length;
     });
     return count / COMPARED_MEMBERS_PER_CALL;
@@ -108,7 +110,8 @@ export class Timer<C> {
     // A member may have got `keep` or another email since the customer's last turn.
     if (!this.#unlisted.has(name)) await this.#compare(name);
     const unlisted = live ? [] : (this.#unlisted.get(name) ?? []);
-    if (!lacksEvents && unlisted.length === 0) return;
+    const outdated = lacksEvents ? null : await this.#findOutdated(name, false);
+    if (outdated?.length === 0 && unlisted.length === 0) return;
     const directory = await findDirectory(engine.api, name);
     if (!directory) return;
     if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) return;
@@ -118,7 +121,16 @@ export class Timer<C> {
     const isRestored = directory.warnings?.some(({ kind }) => kind === 'restored');
     if (lacksEvents && !isRestored) await mendGaps(engine, name, newest);
     if (directory.live) return;
+    if (!directory.was_live) {
+      const due = outdated ?? (await this.#findOutdated(name, true));
+      await this.#attempt(name, () => withdraw(engine, name, due));
+    }
     await enrolNewMembers(engine, name, unlisted, directory.was_live);
+  }
+
+  /** Finds nothing after a failed comparison, which has already reported a broken `list`. */
+  async #findOutdated(name: string, lacksEvents: boolean): Promise<Outdated[]> {
+    return this.#compared.has(name) ? findOutdated(this.engine, name, lacksEvents) : [];
   }
 
   async #mayHaveGaps(name: string): Promise<boolean> {

@@ -5,6 +5,7 @@ import {
   awaitsUser,
   enteredWithAnotherKey,
   invitationFor,
+  mayBeAnnounced,
   setUserId,
   update,
   type Evidence,
@@ -89,6 +90,7 @@ function apply(draft: Draft, message: Message): void {
       follow(draft, { ...message.data, sequence }, evidenceOf(message));
       break;
     case 'user.deleted':
+      if (message.data.withdrawn) return unbindAnnounced(draft.boundTo(message.data.user));
       rememberDeletedUser(draft, message.data.user, sequence);
       bindInvitationOfLeaver(draft, message.data.user, sequence);
       follow(
@@ -105,7 +107,7 @@ function apply(draft: Draft, message: Message): void {
       break;
     case 'sync.finished': {
       const wasOvertaken = sequence < draft.customer.sequence;
-      closeMissing(draft, message.data.from);
+      closeMissing(draft, message.data.from, message.data.live);
       // The sync may stand for a lost `directory.live`, which only provisioning can notice.
       const wasRehearsal = Boolean(draft.features.provision) && !draft.customer.live;
       if (message.data.live) suspendUnassigned(draft, wasRehearsal);
@@ -123,6 +125,13 @@ function apply(draft: Draft, message: Message): void {
       delete draft.customer.warnings[message.data.warning.kind];
       break;
   }
+}
+
+/** Nobody has left if an announcement is withdrawn, so its account only loses the user. */
+function unbindAnnounced(account?: Account): void {
+  if (!account?.user_id || !mayBeAnnounced(account)) return;
+  setUserId(account, null);
+  account.stamp = 0;
 }
 
 /** A removal outlasts its directory only for a restore. A new directory assigns people anew. */
@@ -293,9 +302,13 @@ export function wasFollowed(customer: Customer, account: Account): boolean {
   return Boolean(account.user_key) || account.stamp > customer.released;
 }
 
-/** A user whom a whole sync has not mentioned was deleted while events were lost. */
-function closeMissing(draft: Draft, syncStart: number): void {
+/**
+ * A user whom a whole sync has not mentioned was deleted while events were lost. In a rehearsal of
+ * `Members`, that may have been a withdrawal.
+ */
+function closeMissing(draft: Draft, syncStart: number, isLive: boolean): void {
   for (const account of draft.accounts) {
+    if (draft.features.members && !isLive && account.stamp < syncStart) unbindAnnounced(account);
     const followsUser = account.user_id || account.namesake;
     if (followsUser && account.stamp < syncStart) {
       draft.close(account);

@@ -45,7 +45,7 @@ export type Status = { live: boolean; warnings?: Warning[] };
 export type UserEvent = {
   type: `user.${'created' | 'updated' | 'deactivated' | 'reactivated' | 'roles_changed' | 'deleted'}`;
   sequence: number;
-  data: Person & { previous?: Record<string, unknown>; erased?: boolean };
+  data: Person & { previous?: Record<string, unknown>; erased?: boolean; withdrawn?: boolean };
 };
 
 export type MembershipEvent = {

@@ -119,6 +119,14 @@ export type Survey = {
   has_waiting: boolean;
 };
 
+/** The prefix of an id that the application does not know. */
+export const VACATED = 'removed:';
+
+/** Returns true if the record has no login, and only remembers a person or a user. */
+export function isVacated(account: Account): boolean {
+  return account.id.startsWith(VACATED);
+}
+
 export function newCustomer(name: string): Customer {
   return {
     name,

@@ -28,6 +28,8 @@ export class Directory {
   readonly events: Event[] = [];
   readonly undelivered = new Set<Event>();
   readonly users = new Map<string, StoredUser>();
+  /** The ids of the users that the library has added, and that nobody has written since. */
+  readonly announcements = new Set<string>();
   readonly customRoles = new Map<string, Role>();
   readonly verifiedDomains = new Set<string>();
   /** Each user's roles, once roles have begun. */
@@ -95,6 +97,11 @@ export class Directory {
   }
 
   updateUser(id: string, changes: Partial<StoredUser>): void {
+    this.announcements.delete(id);
+    this.#writeUser(id, changes);
+  }
+
+  #writeUser(id: string, changes: Partial<StoredUser>): void {
     const before = this.user(id);
     const user = { ...before, ...changes };
     const previous = previousOf(before, user);
@@ -118,7 +125,16 @@ export class Directory {
     this.#emitUser('user.deleted', user);
   }
 
+  withdraw(id: string): void {
+    const user = { ...summaryOf(this.user(id)), userName: `user-${id}`, email: null };
+    if (user.name?.includes('@')) user.name = user.userName;
+    this.announcements.delete(id);
+    this.users.delete(id);
+    this.#emit('user.deleted', { user, withdrawn: true });
+  }
+
   eraseUser(id: string): void {
+    this.announcements.delete(id);
     this.#leaveGroups(id);
     this.users.delete(id);
     for (const { data } of this.events.filter((event) => event.data.user?.id === id)) {
@@ -209,12 +225,14 @@ export class Directory {
     for (const group of this.#groupsOf(member)) this.removeMember(group.summary.id, member);
   }
 
-  /** A leaver is renamed when another person needs the name. */
+  /** A leaver or an announcement is renamed when another person needs the name. */
   #freeUserName(userName: string, forId?: string): void {
     const [holder] = this.find('userName', userName);
     if (!holder || holder.id === forId) return;
-    if (holder.active) throw new Error(`An active user has ${userName}. Use another email.`);
-    this.updateUser(holder.id, { userName: `user-${holder.id}` });
+    if (holder.active && !this.announcements.has(holder.id)) {
+throw new Error(`An active user has ${userName}. Use another email.`);
+}
+    this.#writeUser(holder.id, { userName: `user-${holder.id}` });
   }
 
   #emitUser(type: string, user: StoredUser, previous?: Resource): void {

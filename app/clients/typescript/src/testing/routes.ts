@@ -26,6 +26,8 @@ const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['GET', /^events$/, newestEvents],
   ['POST', /^users$/, addUser],
   ['DELETE', /^users\/(\d+)$/, eraseUser],
+  ['GET', /^announcements$/, listAnnouncements],
+  ['DELETE', /^announcements\/(\d+)$/, withdraw],
   ['GET', /^roles$/, listRoles],
   ['POST', /^roles$/, addRole],
   ['PATCH', /^roles\/(.+)$/, changeRole],
@@ -144,6 +146,7 @@ function addUser(directory: Directory, { body }: Request): Reply {
   const [holder] = directory.find('email', email);
   if (holder) return [409, { detail: `email: user ${holder.id} has it already` }];
   const id = directory.createUser({ name, email, externalId: null, attributes: {} });
+  if (!directory.live) directory.announcements.add(id);
   directory.updateRoles();
   return [201, { id: Number(id), name, email }];
 }
@@ -153,6 +156,19 @@ function eraseUser(directory: Directory, request: Request, id: string): Reply {
   const hasExisted = directory.events.some(({ data }) => data.user?.id === id);
   if (!hasExisted) return [404, { detail: 'No user has this id.' }];
   directory.eraseUser(id);
+  return [204, {}];
+}
+
+function listAnnouncements(directory: Directory, { url }: Request): Reply {
+  const { after = '0', limit = 'Infinity' } = Object.fromEntries(url.searchParams);
+  const ids = [...directory.announcements].filter((id) => Number(id) > Number(after));
+  const users = ids.slice(0, Number(limit)).map((id) => directory.user(id));
+  return [200, users.map(({ id, name, email }) => ({ id: Number(id), name, email }))];
+}
+
+function withdraw(directory: Directory, _request: Request, id: string): Reply {
+  if (!directory.announcements.has(id)) return [404, { detail: 'No announcement has this id.' }];
+  directory.withdraw(id);
   return [204, {}];
 }
 
