@@ -1,4 +1,4 @@
-// The types of the option `domains`, beside those of applications without it. This file never runs.
+// The types of the options `domains` and `report`, and of older applications. This file never runs.
 import { Pool, type PoolClient } from 'pg';
 import { Members, postgres } from 'rollcall-client';
 import type { Account, MembersOptions, MembersOptionsWithDomains, Owns } from 'rollcall-client';
@@ -16,6 +16,7 @@ new Members({
   token: process.env.ROLLCALL_TOKEN,
   database: postgres(new Pool()),
   domains: true,
+  report: true,
   list: async (db) => (await db.query('')).rows,
   create: (_, { email }, owns) => (owns(email) ? email : null),
   // @ts-expect-error There is no such method.
@@ -24,6 +25,9 @@ new Members({
 new Members<PoolClient>({ ...older, domains: true, changed: (_, { email }, owns) => owns(email) });
 new Members(newer) satisfies Members<PoolClient>;
 new Members({ ...older, domains: flag });
+new Members({ ...older, report: flag });
+// @ts-expect-error Only `true` would enable it.
+new Members({ ...older, report: 'yes' });
 // @ts-expect-error Without the option, no callback gets `owns`.
 new Members({ ...older, create });
 // @ts-expect-error The option may be false.
@@ -34,6 +38,7 @@ older.create(client, account);
 derived.changed(client, account);
 interface Configuration extends MembersOptions<PoolClient> {
   domains: string[];
+  report(error: unknown): void;
 }
 export class OwnMembers extends Members<PoolClient> {
   constructor(configuration: Configuration) {

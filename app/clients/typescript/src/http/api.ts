@@ -170,9 +170,14 @@ export class Api {
 
   /** Returns the same API with one brief attempt for each request. */
   hasty(): Api {
-    const hasty = this.within(this.#timeoutMs / 3);
-    hasty.#retries = false;
-    return hasty;
+    return this.once(this.#timeoutMs / 3);
+  }
+
+  /** Returns the same API with one attempt of at most this time for each request. */
+  once(limitMs: number): Api {
+    const limited = this.within(limitMs);
+    limited.#retries = false;
+    return limited;
   }
 
   /** Returns the same API with at most this time limit. */

@@ -121,7 +121,11 @@ function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated
     const holders = holdersByEmail.get(fold(user.email)) ?? [];
     const isNeeded = losing.has(fold(user.email)) && !holders.some(({ active }) => active);
     if (isNeeded && !(bound && isVacated(bound))) return [];
-    return { user, accountIds: accounts.map(({ id }) => id), holderIds: holders.map(({ id }) => id) };
+    return {
+      user,
+      accountIds: accounts.map(({ id }) => id),
+      holderIds: holders.map(({ id }) => id),
+    };
   });
 }
 
@@ -143,7 +147,13 @@ async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string
     const holders = people.filter((person) => holderIds.includes(person.user.id));
     for (const { id, row, account } of pairs.filter((pair) => accountIds.includes(pair.id))) {
       if (!account || !(await unbind(writer, account)) || !row) continue;
-      await writer.take({ do: 'match', account: id, email: row.email, keep: row.keep, people: holders });
+      await writer.take({
+        do: 'match',
+        account: id,
+        email: row.email,
+        keep: row.keep,
+        people: holders,
+      });
     }
     if ((await store.accounts([['user_id', user.id]])).length > 0) continue;
     await store.save({ ...newAccount(store.name, vacatedId()), user_id: user.id, removed: true });

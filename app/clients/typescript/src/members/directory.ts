@@ -33,10 +33,10 @@ export class DirectoryReader {
       engine.api.within(deadline - performance.now()).request('GET', pathOf(customer) + path);
 
     try {
-      const { live, created, warnings: standing = [] } = await get<Directory>('');
+      const directory = await get<Directory>('');
+      if (isRestored(directory)) return null;
+      const { live, created, warnings: standing = [] } = directory;
       const warnings = Object.fromEntries(standing.map((one) => [one.kind, one.message]));
-      // A restored directory may lack joiners, and show leavers as active.
-      if (warnings.restored) return null;
       if (!(await engine.read(customer, (store) => isCopyOf(store, created)))) return null;
       await listPeople(get, people);
       return { live, warnings, people };
@@ -47,6 +47,11 @@ export class DirectoryReader {
       return null;
     }
   }
+}
+
+/** A restored directory may lack joiners, and show leavers as active. */
+export function isRestored({ warnings = [] }: Directory): boolean {
+  return warnings.some(({ kind }) => kind === 'restored');
 }
 
 /** Adds the directory's active people to `people`, by the ids of their users. */

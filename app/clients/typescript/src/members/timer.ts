@@ -10,6 +10,7 @@ import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../engine/leavers.js
 import { ApiError, Unavailable } from '../errors.js';
 import { pathOf } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
+import type { Customer } from '../records.js';
 import { keyOf } from '../rules/binding.js';
 import type { Found } from '../rules/messages.js';
 import { readDomains, type Domains } from '../storage/domains.js';
@@ -18,30 +19,34 @@ import { customerNames } from '../storage/store.js';
 import { findOutdated, withdraw, type Outdated } from './announcements.js';
 import { busyCustomers } from './busy.js';
 import { Comparison } from './compare.js';
-import { findPerson, hasLeft, type EventPage } from './directory.js';
+import { findPerson, hasLeft, isRestored, type EventPage } from './directory.js';
 import { refreshDomains } from './domains.js';
 import { hasRunRecently, noteRun } from './last-run.js';
 import { mendGaps } from './missed.js';
+import { readReport, type Reports, type StoredReport } from './report.js';
 import { serveInTurn } from './turn.js';
 
 const COMPARED_MEMBERS_PER_CALL = 5000;
 const ASKED_CUSTOMERS_PER_CALL = 100;
 const ASKING_MS_PER_CALL = 30_000;
-/** After so many unanswered requests for domains in a row, a call sends no more of them. */
+/** After so many unanswered requests in a row, further domains or reports wait for a later call. */
 const UNANSWERED_MAX = 3;
 
 export class Timer<C> {
   /** For each customer that this call has compared, the ids of the members who need a user. */
   readonly #unlisted = new Map<string, string[]>();
-  /** The customers whose comparison has succeeded in this call. */
-  readonly #compared = new Set<string>();
+  /** The customers whose comparison has failed in this call. */
+  readonly #uncompared = new Set<string>();
   /** The stored domains of each customer whose directory has answered in this call. */
   readonly #domains = new Map<string, Domains>();
+  #unansweredReports = 0;
   #wasRefused = false;
 
+  /** @param reports Null without the option `report`. */
   constructor(
     readonly engine: Engine<C>,
-    readonly report: (error: unknown, customer: string) => Promise<void>,
+    readonly reports: Reports<C> | null,
+    readonly failed: (error: unknown, customer: string) => Promise<void>,
   ) {}
 
   /** @param number The only customer to serve. If no customer has a number, it is a timer's count. */
@@ -57,6 +62,7 @@ export class Timer<C> {
       await this.#attempt('', () => noteRun(engine));
       await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
       await this.#refreshDomains();
+      await this.#sendReports();
     });
   }
 
@@ -73,16 +79,19 @@ export class Timer<C> {
     });
     await this.#ask(name);
     await this.#refreshDomains();
+    await this.#sendReports();
   }
 
   async #compare(name: string): Promise<number> {
     let count = 0;
     this.#unlisted.set(name, []);
+    this.#uncompared.add(name);
     await this.#attempt(name, async () => {
       const comparison = await Comparison.begin(this.engine, name);
       const members = await comparison.compareAll();
       this.#unlisted.set(name, comparison.findUnlisted(members));
-      this.#compared.add(name);
+      this.#uncompared.delete(name);
+      this.reports?.noteMembers(name, members);
       count = members.length;
     });
     return count / COMPARED_MEMBERS_PER_CALL;
@@ -96,17 +105,42 @@ export class Timer<C> {
 
   async #followDirectory(name: string): Promise<void> {
     const { engine } = this;
-    const { connected, live, sequence, domains } = await engine.read(name, async (store) => ({
-      ...(await store.customer()),
+    const { customer, domains } = await engine.read(name, async (store) => ({
+      customer: await store.customer(),
       domains: engine.options.passesOwns ? await readDomains(store) : null,
     }));
+    const { connected, live, sequence } = customer;
     if (!connected) return;
-    const newest = await sequenceOf(engine.api.hasty(), name);
+    const { newest, stored } = await this.#readNewest(name);
     if (newest === undefined) return; // The directory is missing.
     if (domains) this.#domains.set(name, domains);
     const lacksEvents =
       newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
-    if (live && !lacksEvents) return;
+    if (lacksEvents || !live) await this.#reconcile(customer, newest, lacksEvents);
+    // Tables that are ahead of the directory ignore its events, and so can confirm nothing.
+    if (!stored || newest < sequence || this.#uncompared.has(name)) return;
+    this.reports?.noteTurn({ name, stored, hasChanged: lacksEvents });
+  }
+
+  /** Returns the directory's sequence number and the stored report, usually by one request. */
+  async #readNewest(name: string): Promise<{ newest?: number; stored?: StoredReport }> {
+    const { api } = this.engine;
+    const asks = this.reports && this.#unansweredReports < UNANSWERED_MAX;
+    const stored = asks && (await readReport(api, name));
+    if (stored) {
+      this.#unansweredReports = 0;
+      return { newest: stored.newest, stored };
+    }
+    this.#unansweredReports += 1;
+    const newest = await sequenceOf(api.hasty(), name);
+    // A missing directory says nothing about the others' reports.
+    if (newest === undefined) this.#unansweredReports -= 1;
+    return { newest };
+  }
+
+  async #reconcile(customer: Customer, newest: number, lacksEvents: boolean): Promise<void> {
+    const { engine } = this;
+    const { name, live, sequence } = customer;
     // A member may have got `keep` or another email since the customer's last turn.
     if (!this.#unlisted.has(name)) await this.#compare(name);
     const unlisted = live ? [] : (this.#unlisted.get(name) ?? []);
@@ -117,9 +151,7 @@ export class Timer<C> {
     if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) return;
 
     if (newest > sequence) await this.#closeLeaversAfter(name, sequence);
-    // A restored directory may lack joiners, who would look like leavers.
-    const isRestored = directory.warnings?.some(({ kind }) => kind === 'restored');
-    if (lacksEvents && !isRestored) await mendGaps(engine, name, newest);
+    if (lacksEvents && !isRestored(directory)) await mendGaps(engine, name, newest);
     if (directory.live) return;
     if (!directory.was_live) {
       const due = outdated ?? (await this.#findOutdated(name, true));
@@ -130,7 +162,7 @@ export class Timer<C> {
 
   /** Finds nothing after a failed comparison, which has already reported a broken `list`. */
   async #findOutdated(name: string, lacksEvents: boolean): Promise<Outdated[]> {
-    return this.#compared.has(name) ? findOutdated(this.engine, name, lacksEvents) : [];
+    return this.#uncompared.has(name) ? [] : findOutdated(this.engine, name, lacksEvents);
   }
 
   async #mayHaveGaps(name: string): Promise<boolean> {
@@ -167,7 +199,7 @@ export class Timer<C> {
     return confirmed.map((one) => withLastDeparture(one, leavers));
   }
 
-  /** This runs last, so that no customer's leaver waits for a list or for its joiners. */
+  /** This follows all turns, so that no leaver waits for a list or for its joiners. */
   async #refreshDomains(): Promise<void> {
     let unanswered = 0;
     for (const [name, known] of this.#domains) {
@@ -184,13 +216,19 @@ export class Timer<C> {
     }
   }
 
+  async #sendReports(): Promise<void> {
+    const { reports } = this;
+    if (!reports) return;
+    for (const turn of reports.due()) await this.#attempt(turn.name, () => reports.send(turn));
+  }
+
   /** A token that Rollcall refuses fails for every customer, and is reported only once. */
   async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
       const isRefusal = error instanceof ApiError && [401, 403].includes(error.status);
-      if (!isRefusal || !this.#wasRefused) await this.report(error, name);
+      if (!isRefusal || !this.#wasRefused) await this.failed(error, name);
       this.#wasRefused ||= isRefusal;
     }
   }

@@ -34,6 +34,8 @@ export class Directory {
   readonly verifiedDomains = new Set<string>();
   /** Each user's roles, once roles have begun. */
   readonly roles = new Map<string, string[]>();
+  /** The application's last report. */
+  report: object = {};
   live = false;
   readonly #groups = new Map<string, StoredGroup>();
   /** Deleted groups by key. The next group with that key gets their roles. */
@@ -230,8 +232,8 @@ export class Directory {
     const [holder] = this.find('userName', userName);
     if (!holder || holder.id === forId) return;
     if (holder.active && !this.announcements.has(holder.id)) {
-throw new Error(`An active user has ${userName}. Use another email.`);
-}
+      throw new Error(`An active user has ${userName}. Use another email.`);
+    }
     this.#writeUser(holder.id, { userName: `user-${holder.id}` });
   }
 

@@ -23,6 +23,8 @@ const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['GET', /^access-list$/, accessList],
   ['GET', /^scim\/v2\/Users$/, search],
   ['GET', /^domains$/, listDomains],
+  ['GET', /^report$/, showReport],
+  ['PUT', /^report$/, storeReport],
   ['GET', /^events$/, newestEvents],
   ['POST', /^users$/, addUser],
   ['DELETE', /^users\/(\d+)$/, eraseUser],
@@ -174,6 +176,16 @@ function withdraw(directory: Directory, _request: Request, id: string): Reply {
 
 function listDomains({ verifiedDomains }: Directory): Reply {
   return [200, [...verifiedDomains].sort().map((name) => ({ name, verified: true }))];
+}
+
+function showReport({ report, events }: Directory): Reply {
+  const empty = { connected: null, sequence: null, remaining: null, unmanaged: null };
+  return [200, { ...empty, ...report, newest: events.length }];
+}
+
+function storeReport(directory: Directory, { body }: Request): Reply {
+  directory.report = body;
+  return [204, {}];
 }
 
 function listRoles({ customRoles }: Directory): Reply {

@@ -1,0 +1,70 @@
+// Withdrawals and reports of `Members`, with the fake.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import driver from 'node-sqlite3-wasm';
+import { Members, sqlite } from 'rollcall-client';
+import { FakeServer } from 'rollcall-client/testing';
+
+/** Begins a rehearsal with these members. */
+async function start(names, options = {}) {
+  const fake = new FakeServer();
+  const rows = new Map(names.map((id) => [id, { id, email: `${id}@acme.example` }]));
+  const failures = [];
+  const members = new Members({
+    ...fake.options,
+    database: sqlite(new driver.Database()),
+    list: () => [...rows.values()],
+    create: () => null,
+    changed: (db, { id, open }) => open || rows.delete(id),
+    failed: (error) => failures.push(error),
+    ...options,
+  });
+  await members.migrate();
+  await members.connect('acme', { provider: 'okta' });
+  async function run() {
+    await fake.deliver(members.receive);
+    await members.catchUp();
+    assert.deepEqual(failures, []);
+  }
+  async function get(path) {
+    const { url, fetch } = fake.options;
+    const response = await fetch(`${url}/directories/acme/${path}`, { method: 'GET' });
+    return JSON.parse(await response.text());
+  }
+  return { members, acme: fake.customer('acme'), rows, run, get };
+}
+
+test('a person who is renamed to a listed email keeps that member', async () => {
+  const { acme, rows, run } = await start(['liz', 'forgotten']);
+  acme.join({ email: 'elizabeth@acme.example' }).change({ email: 'liz@acme.example' });
+  await run();
+  acme.goLive();
+  await run();
+  assert.deepEqual([...rows.keys()], ['liz']);
+});
+
+test('one run withdraws more announcements than a page has', async () => {
+  const names = Array.from({ length: 1002 }, (_, index) => `m${index}`);
+  const { rows, run, get } = await start(names);
+  for (const name of names.slice(1)) rows.get(name).keep = true;
+  await run();
+  const listed = (await get('announcements')).map(({ email }) => email);
+  await run();
+  assert.deepEqual([listed, rows.size], [['m0@acme.example'], names.length]);
+});
+
+test('the job reports its counts, and `disconnect` ends them', async () => {
+  const { members, acme, run, get } = await start(['ann', 'bob'], { report: true });
+  acme.join({ email: 'ann@acme.example' }).leave();
+  await run();
+  const { newest, ...report } = await get('report');
+  assert.deepEqual(report, { connected: true, sequence: newest, remaining: 0, unmanaged: 1 });
+  await members.disconnect('acme');
+  assert.equal((await get('report')).connected, false);
+});
+
+test("an older application's own `report` is not the option", async () => {
+  const { run, get } = await start(['ann'], { report() {} });
+  await run();
+  assert.equal((await get('report')).connected, null);
+});
