@@ -4,13 +4,16 @@ The application has a `support` token, as in the guides.
 """
 import os
 import subprocess
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler
 
 import rig
 from rig import Application, Customer, after, claims, numbers, serve, tokens
 from scim import Directory, request, same
 from web import CLOSE, connections
+
+TABLES = ["logins", "members", "rollcall_customers", "rollcall_accounts", "rollcall_items",
+          "rollcall_memberships"]
 
 
 def sql(statement, *values):
@@ -35,6 +38,15 @@ def renaming():
         UPDATE logins SET email = account ->> 'email' FROM members
         WHERE id = (account ->> 'id')::INT AND login = id AND role <> 'owner'
         AND NOT EXISTS (SELECT FROM logins WHERE email = account ->> 'email')""")
+
+
+@contextmanager
+def undone():
+    """Afterwards, the application's tables are restored to their present state."""
+    sql("".join(f"CREATE TABLE saved_{one} AS TABLE {one};" for one in TABLES))
+    yield
+    sql("".join(f"DELETE FROM {one}; INSERT INTO {one} TABLE saved_{one}; DROP TABLE saved_{one};"
+                for one in TABLES))
 
 
 def ctl(*words, input=None):
@@ -67,7 +79,7 @@ class Gateway:
                 with suppress(ConnectionError):
                     self.wfile.write(f"HTTP/1.0 {status} X\r\n\r\n".encode() + content)
 
-            do_POST = do_PATCH = do_GET
+            do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
         self.app = Application(members=True, token=tokens["support"], url=serve(Handler), **options)
 
@@ -97,6 +109,25 @@ class Company(Customer):
     def begin(self, *people, **options):
         self.connect(**options)
         return self.go_live_with(*people)
+
+    def rehearse(self, *people):
+        """Connects with these members, whom the provider has not assigned."""
+        for person in people:
+            self.invite(person)
+        self.connect()
+        self.deliver()
+        same(self.listed(), sorted(people))
+
+    def listed(self):
+        """Returns the people whom the set-up page lists as losing access."""
+        users = [one["user"] for one in request("GET", f"{self.root}/access-list").json["users"]]
+        return sorted(one["email"].split("@")[0] for one in users if not one["externalId"])
+
+    def assert_going_live_removes(self, *people):
+        before = set(self.deliver())
+        same(self.listed(), sorted(people))
+        self.go_live_with()
+        same(sorted(before - set(self.run_timer())), sorted(people))
 
     def go_live_with(self, *people):
         """Returns the users of these people."""

@@ -1,10 +1,9 @@
 """The application's database loses webhooks that it has acknowledged. Nobody requests a sync."""
-from contextlib import contextmanager
 from threading import Event
 
 import pytest
 
-from company import Gateway, sql
+from company import Gateway, sql, undone
 from rig import cleanup, tokens
 from rig_sender import Endpoint
 from scim import events, request, same
@@ -17,18 +16,7 @@ pytestmark = [
     pytest.mark.application(members=True),
 ]
 
-TABLES = ["logins", "members", "rollcall_customers", "rollcall_accounts", "rollcall_items",
-          "rollcall_memberships"]
 USER_TYPES = ["user.created", "user.updated", "user.deactivated", "user.reactivated"]
-
-
-@contextmanager
-def _undone():
-    """Afterwards, the application's tables are restored to their present state."""
-    sql("".join(f"CREATE TABLE saved_{one} AS TABLE {one};" for one in TABLES))
-    yield
-    sql("".join(f"DELETE FROM {one}; INSERT INTO {one} TABLE saved_{one}; DROP TABLE saved_{one};"
-                for one in TABLES))
 
 
 def _settle(endpoint):
@@ -63,7 +51,7 @@ def test_a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
     ann = company.assign("ann")
     _settle(endpoint)
     for later, members in ([], ["bob0"]), (["cy"], ["bob1", "cy"]):
-        with _undone():
+        with undone():
             company.go_live()
             company.deactivate(ann)
             ann = company.assign(members[0])
@@ -80,7 +68,7 @@ def test_a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
 def test_without_a_sync_lost_leavers_go_and_can_return(app, company):
     _, *leavers, again = company.begin("ann", "deactivated", "deleted", "erased", "again")
     login = company.login("deleted")
-    with _undone():
+    with undone():
         for leave, user in zip([company.deactivate, company.delete, company.erase], leavers):
             leave(user)
         company.delete(again)
@@ -99,7 +87,7 @@ def test_a_member_whose_assignment_and_departure_are_both_lost_goes(app, company
     company.invite("ann")
     company.invite("cy", "owner")
     company.run_timer()
-    with _undone():
+    with undone():
         ann = company.assign("ann")
         company.rename(ann, "anna")
         company.deactivate(ann)
@@ -111,7 +99,7 @@ def test_a_member_whose_assignment_and_departure_are_both_lost_goes(app, company
 
 
 def _lose_departure(company, user):
-    with _undone():
+    with undone():
         company.deactivate(user)
         company.deliver()
     company.assign("bob")
@@ -193,7 +181,7 @@ def test_another_applications_selection_explains_no_loss(app, company):
     [ann] = company.begin("ann")
     for settings in {"sync": True}, {"types": ["user.created"]}, {"types": ["user.updated"]}:
         _add_bystander(company, **settings)
-    with _undone():
+    with undone():
         company.map_bakers(ann)
         company.deliver()
     company.rename(ann, "anna")
