@@ -12,6 +12,7 @@ export const members = new Members<Tx>({
   secret: setting('WEBHOOK_SECRET'),
   database: prisma(db),
   domains: true,
+  report: true,
 
   async list(tx, customerId, ids) {
     const memberships = await tx.membership.findMany({
