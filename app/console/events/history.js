@@ -166,7 +166,8 @@ export function historyPage(view) {
   let typing = 0;
   function chosen() {
     const text = input.value.trim();
-    if (text && select.value !== REMOVALS)
+    // A withdrawn user has its email only in the event of its creation.
+    if (text && select.value !== REMOVALS && select.value !== 'user.created')
       select.value = 'user.deleted';
     const selection = {type: select.value, actor: actor.value.trim(), from: new Date(from.value).toJSON(), until: new Date(until.value).toJSON()};
     keepInUrl(signal, {...selection, q: text});
