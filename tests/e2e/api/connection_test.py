@@ -106,6 +106,8 @@ def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool
                 and (reads or (role == "support" and method in writes)))
     if "/domains" in path:
         return (home is None or path.startswith(home + "/")) and _may_at_domains(role, method, path)
+    if re.fullmatch(r"(GET|HEAD) .*/announcements|DELETE .*/announcements/\d+", f"{method} {path}"):
+        return role == "support"
     if "/source" in path:
         return (home is None or path.startswith(home + "/")) and _may_at_source(role, method, path)
     if (role, method) == ("support", "POST") and path.endswith("/users"):

@@ -272,6 +272,7 @@ MAPPINGS += [
     *(("createDomain", "/domains", JSON, '{"name":"acme.test"}', status) for status in (201, 409)),
     ("createDomain", "/domains", JSON, LONG, 413),
     ("createDomain", "/domains", TEXT, "{}", 415),
+    ("withdrawAnnouncement", "/announcements/1", KEY, None, 422),
     ("listDomains", "/domains", {}, None, 200),
     ("patchDomain", DOMAIN, MERGE, '{"checking":true}', 200),
     ("patchDomain", DOMAIN, MERGE, '{"verified":true}', 200),
@@ -368,7 +369,7 @@ def refused(status):
 
 def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
-    if re.search("/mappings|/rules|/source|/roles|/domains", operation.path):
+    if re.search("/announcements|/mappings|/rules|/source|/roles|/domains", operation.path):
         return 403 if operation.path.startswith("/roles") else 404
     if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
@@ -462,6 +463,16 @@ def ask_as_a_connector(document: Document, seen: set[tuple[str, str]]) -> None:
                  *(("pinWorkspace" + suffix, status) for status in ("204", "409", "412"))}
 
 
+def ask_as_an_application(document: Document, seen: set[tuple[str, str]]) -> None:
+    token = document.call(NODE, "createToken", {}, {"name": "app", "role": "support"}).json["token"]
+    bearer, path = {"Authorization": "Bearer " + token}, "/directories/new/announcements"
+    document.call(NODE, "createDirectory", {}, {"name": "new", "live": False})
+    send(NODE, "POST", "/directories/new/users", bearer | JSON, EVE)
+    ask_rows(document, [("listAnnouncementsInDirectory", path, bearer, None, 200),
+                        ("withdrawAnnouncementInDirectory", path + "/1", bearer, None, 204)], seen)
+    seen.add(("withdrawAnnouncement", "204"))  # `default` begins live, so it has no announcements.
+
+
 def opened_by(role):
     """The role that is described opens an operation, and the one below does not."""
     def status_of(operation, answer):
@@ -516,6 +527,7 @@ def contract():
     ask_with_a_bound_token(document, seen)
     ask_as_a_customer(document, seen)
     ask_as_a_connector(document, seen)
+    ask_as_an_application(document, seen)
     ask_all(document, seen, {"Authorization": "Bearer rc_0"}, refused(401), front + 1)
     for role, token in tokens.items():
         ask_all(document, seen, {"Authorization": f"Bearer {token}"}, opened_by(role), front + 1)
