@@ -103,8 +103,11 @@ static enum users_answer_kind change_role(uint8_t verb)
 
 Test(directory_load, a_mapping_needs_its_group_and_its_roles_and_then_keeps_them)
 {
-    const struct mapping_row rows[] = {
-        {7, 3, T("a")}, {7, 2, T("a b")}, {7, 2, T("a a")}, {7, 2, T("")}, {7, 2, T("a")}};
+    const struct mapping_row rows[] = {{7, 3, .roles = T("a")},
+                                       {7, 2, .roles = T("a b")},
+                                       {7, 2, .roles = T("a a")},
+                                       {7, 2, .roles = T("")},
+                                       {7, 2, .roles = T("a")}};
     state_skip(s.state, s.view->index + 1, FORMAT_ADMIN);
     must(change_role(ADMIN_CREATE) == USERS_OBJECT);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
