@@ -280,6 +280,12 @@ MAPPINGS += [
     ("patchDomain", DOMAIN, TEXT, "{}", 415),
     ("deleteDomain", DOMAIN, KEY, None, 422),
     ("deleteDomain", DOMAIN, {}, None, 204),
+    ("putReport", "/report", JSON, '{"connected":false}', 204),
+    ("putReport", "/report", JSON,
+     '{"connected":true,"sequence":999999999,"remaining":0,"unmanaged":0}', 409),
+    ("putReport", "/report", JSON, LONG, 413),
+    ("putReport", "/report", TEXT, "{}", 415),
+    ("getReport", "/report", {}, None, 200),
 ]
 MAPPINGS += [(name + "InDirectory", "/directories/default" + path, *rest)
              for name, path, *rest in MAPPINGS]
@@ -361,7 +367,7 @@ def refused(status):
             return 204 if operation.method == "OPTIONS" else 400
         if operation.path.startswith(("/directories", "/tokens", "/webhooks", "/roles", "/rules",
                                       "/mappings", "/audit", "/warnings", "/source", "/release",
-                                      "/domains")):
+                                      "/report", "/domains")):
             return 401
         return status if operation.role else 204 if operation.method == "OPTIONS" else 200
     return status_of
@@ -369,7 +375,7 @@ def refused(status):
 
 def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
-    if re.search("/announcements|/mappings|/rules|/source|/roles|/domains", operation.path):
+    if re.search("/announcements|/mappings|/rules|/source|/roles|/report|/domains", operation.path):
         return 403 if operation.path.startswith("/roles") else 404
     if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
