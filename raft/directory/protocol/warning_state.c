@@ -26,10 +26,39 @@ bool warning_states_valid(struct bytes states)
     return unpack(states, &all);
 }
 
+static bool is_empty_at(struct bytes states, size_t offset)
+{
+    static const uint8_t empty[WARNING_STATE_NUMBERS] = {0};
+    return states.len - offset >= sizeof(empty) &&
+           memcmp(states.at + offset, empty, sizeof(empty)) == 0;
+}
+
+/* Returns the offset after the state at `offset`. Most states are empty, and take a single step. */
+static size_t skip_state(struct bytes states, size_t offset)
+{
+    if (is_empty_at(states, offset))
+        return offset + WARNING_STATE_NUMBERS;
+    for (size_t i = 0; i < WARNING_STATE_NUMBERS && offset < states.len; i++)
+        offset += 1u + states.at[offset];
+    return offset;
+}
+
+/* Decodes only the wanted state, because every write of a user reads several. */
 struct warning_state warning_states_get(struct bytes states, unsigned kind)
 {
-    union all_states all;
-    return states.len > 0 && unpack(states, &all) ? all.of[kind] : (struct warning_state){0};
+    union {
+        uint64_t numbers[WARNING_STATE_NUMBERS];
+        struct warning_state state;
+    } one = {{0}};
+    size_t offset = 0;
+    for (; kind > 0 && offset < states.len; kind--)
+        offset = skip_state(states, offset);
+    if (offset >= states.len || is_empty_at(states, offset))
+        return one.state;
+    struct reader in = reader_of(bytes_from(states, offset));
+    for (size_t i = 0; i < WARNING_STATE_NUMBERS && reader_left(&in) > 0; i++)
+        one.numbers[i] = key_get_number(&in);
+    return one.state;
 }
 
 struct bytes warning_states_set(struct bytes states, unsigned kind, struct warning_state state,
