@@ -143,21 +143,23 @@ export class Timer<C> {
     const { name, live, sequence } = customer;
     // A member may have got `keep` or another email since the customer's last turn.
     if (!this.#unlisted.has(name)) await this.#compare(name);
-    const unlisted = live ? [] : (this.#unlisted.get(name) ?? []);
     const outdated = lacksEvents ? null : await this.#findOutdated(name, false);
-    if (outdated?.length === 0 && unlisted.length === 0) return;
+    if (outdated?.length === 0 && this.#unlisted.get(name)?.length === 0) return;
     const directory = await findDirectory(engine.api, name);
     if (!directory) return;
     if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) return;
 
     if (newest > sequence) await this.#closeLeaversAfter(name, sequence);
     if (lacksEvents && !isRestored(directory)) await mendGaps(engine, name, newest);
-    if (directory.live) return;
+    if (directory.live || live) return;
+    // Compare again, because mending may have unbound a member, who must be announced anew.
+    if (lacksEvents && !this.#uncompared.has(name)) await this.#compare(name);
     if (!directory.was_live) {
-      const due = outdated ?? (await this.#findOutdated(name, true));
-      await this.#attempt(name, () => withdraw(engine, name, due));
+      await this.#attempt(name, async () => {
+        await withdraw(engine, name, outdated ?? (await this.#findOutdated(name, true)));
+      });
     }
-    await enrolNewMembers(engine, name, unlisted, directory.was_live);
+    await enrolNewMembers(engine, name, this.#unlisted.get(name) ?? [], directory.was_live);
   }
 
   /** Finds nothing after a failed comparison, which has already reported a broken `list`. */
