@@ -140,6 +140,7 @@ async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string
   const ids = [...portion.flatMap(({ accountIds }) => accountIds), ...bound.map(({ id }) => id)];
   const pairs = await readMembers(writer, ids);
   const userIds = portion.flatMap(({ user, holderIds }) => [user.id, ...holderIds]);
+  await copy.users.load(userIds);
   const people = await knownUsers(copy, [...new Set(userIds)]);
 
   const outdated = selectOutdated(users, pairs, people);
