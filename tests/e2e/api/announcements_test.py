@@ -5,7 +5,8 @@ import uuid
 import pytest
 
 from scim import Directory, Object, events, request, same
-from vendor import ask, configure
+from vendor import ask, configure, fitting
+from webhooks import Endpoint, Receiver
 
 pytestmark = pytest.mark.group("connection/withdraws_announcements")
 
@@ -57,6 +58,15 @@ def test_a_withdrawal_shows_no_email(d: Directory, app: Application, name: str) 
     assert "@" not in json.dumps([data, d.changes(since)[0]])
     same(ask(200, "GET", d.root + "/users"), [])
     ask(404, "GET", d.root + "/access?email=ann@acme.test")
+
+
+def test_its_webhook_has_no_email(d: Directory, app: Application) -> None:
+    receiver = Receiver()
+    with Endpoint(receiver.url, d, types=["user.deleted"]):
+        app.withdraw(204, app.announce("ann"))
+        event = fitting("Event", receiver.got(1)[0].json)
+    assert event["data"]["withdrawn"]
+    assert "@" not in json.dumps(event)
 
 
 def test_only_a_support_token_of_the_same_name_has_them(d: Directory, app: Application) -> None:

@@ -35,9 +35,9 @@ static const enum method method_of[METHODS] = {METHOD_GET,     METHOD_HEAD,  MET
 
 /*
  * By method, in this order: the role that it takes (none, read, write, admin; a capital if the path
- * is guarded; s and u for read and write under /scim/v2; P, v and V for A, w and W that support
- * passes), and what one who has it is answered: by a handler, what Allow says (o), 405 (x) or that
- * there is nothing (4).
+ * is guarded; s and u for read and write under /scim/v2; p, P, v and V for a, A, w and W that
+ * support passes), and what one who has it is answered: by a handler, what Allow says (o), 405 (x)
+ * or that there is nothing (4).
  */
 struct row {
     const char *path;
@@ -199,23 +199,23 @@ struct guest {
 };
 
 static const struct guest guests[] = {
-    {"nobody", "", "192.0.2.1", true, false, "GNNNNNNNNNNN"},
-    {"nobody, at loopback", "", "127.0.0.1", true, false, "GNNNNNNNNNNN"},
-    {"one of another scheme", "Basic YWRtaW46", "127.0.0.1", true, false, "GNNNNNNNNNNN"},
-    {"a stranger", "Bearer stranger", "127.0.0.1", true, false, "GUUUUUUUUUUU"},
-    {"a reader", "Bearer reader", "192.0.2.1", true, false, "GGSSGSSGSSSS"},
-    {"a writer", "Bearer writer", "192.0.2.1", true, false, "GGGSGGSGGSGG"},
-    {"support", "Bearer support", "192.0.2.1", true, false, "GGSSGSSGSGGG"},
-    {"an admin", "Bearer admin", "192.0.2.1", true, false, "GGGGGGGGGGGG"},
-    {"anybody, where all is open", "", "192.0.2.1", false, true, "GGGGNNNNNNGN"},
-    {"a stranger, where all is open", "Bearer stranger", "", false, true, "GGGGNNNUUNGN"},
-    {"anybody at loopback", "", "127.0.0.1", false, false, "GGGGGGGNNGGG"},
-    {"anybody elsewhere", "", "192.0.2.1", false, false, "GXXXNNNNNNXN"},
-    {"an admin elsewhere", "Bearer admin", "192.0.2.1", false, false, "GXXXNNNUUNXN"},
-    {"anybody at an unknown address", "", "", false, false, "GXXXNNNNNNXN"},
+    {"nobody", "", "192.0.2.1", true, false, "GNNNNNNNNNNNN"},
+    {"nobody, at loopback", "", "127.0.0.1", true, false, "GNNNNNNNNNNNN"},
+    {"one of another scheme", "Basic YWRtaW46", "127.0.0.1", true, false, "GNNNNNNNNNNNN"},
+    {"a stranger", "Bearer stranger", "127.0.0.1", true, false, "GUUUUUUUUUUUU"},
+    {"a reader", "Bearer reader", "192.0.2.1", true, false, "GGSSGSSGSSSSS"},
+    {"a writer", "Bearer writer", "192.0.2.1", true, false, "GGGSGGSGGSGGS"},
+    {"support", "Bearer support", "192.0.2.1", true, false, "GGSSGSSGSGGGG"},
+    {"an admin", "Bearer admin", "192.0.2.1", true, false, "GGGGGGGGGGGGG"},
+    {"anybody, where all is open", "", "192.0.2.1", false, true, "GGGGNNNNNNGNG"},
+    {"a stranger, where all is open", "Bearer stranger", "", false, true, "GGGGNNNUUNGNG"},
+    {"anybody at loopback", "", "127.0.0.1", false, false, "GGGGGGGNNGGGG"},
+    {"anybody elsewhere", "", "192.0.2.1", false, false, "GXXXNNNNNNXNX"},
+    {"an admin elsewhere", "Bearer admin", "192.0.2.1", false, false, "GXXXNNNUUNXNX"},
+    {"anybody at an unknown address", "", "", false, false, "GXXXNNNNNNXNX"},
 };
 
-static const char role_letters[] = "-rwaRWAsuPvV";
+static const char role_letters[] = "-rwaRWAsuPvVp";
 
 static char verdict_for(const struct guest *guest, char role)
 {
@@ -337,7 +337,7 @@ static bool is_denied(const struct reply *reply, bool head, char verdict, char r
     if (reply_header(reply, "Allow")[0] != '\0')
         return false; /* unauthenticated clients cannot probe which paths exist */
     const char *challenge = reply_header(reply, "WWW-Authenticate");
-    int needed = role == 'P' ? 'a' : tolower(role) == 'v' ? 'w' : tolower(role);
+    int needed = tolower(role) == 'p' ? 'a' : tolower(role) == 'v' ? 'w' : tolower(role);
     switch (verdict) {
     case 'N':
         return reply->status == 401 && strcmp(challenge, "Bearer realm=\"rollcall\"") == 0;

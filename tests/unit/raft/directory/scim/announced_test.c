@@ -1,0 +1,61 @@
+/* The rules of scim/announced.h that depend on formats or times. */
+#include "raft/directory/scim/announced.h"
+
+#include "tests/unit/raft/directory/admin/warnings_support.h"
+
+TestSuite(announced, .fini = end);
+
+static void begin_rehearsal(uint32_t format)
+{
+    s = script_begin(1u << 14, format);
+    succeed(ADMIN(ADMIN_CREATE, {ADMIN_DIRECTORY, .directory = {T("acme"), .rehearses = 1}}));
+    s.directory = "acme";
+}
+
+static struct users_answer as_application(struct users_command command)
+{
+    command.actor = T("app");
+    command.is_of_support = true;
+    return run(&s, command);
+}
+
+static uint64_t announce(void)
+{
+    struct users_answer answer = as_application((struct users_command){.kind = USERS_CREATE});
+    must(answer.kind == USERS_CREATED);
+    return answer.created.id;
+}
+
+static enum users_answer_kind withdraw(uint64_t id)
+{
+    return as_application((struct users_command){.kind = USERS_WITHDRAW, .withdraw = {id}}).kind;
+}
+
+Test(announced, a_user_of_an_older_format_is_no_announcement)
+{
+    begin_rehearsal(FORMAT_ANNOUNCEMENTS - 1);
+    uint64_t old = announce();
+    must(withdraw(old) == USERS_REJECTED);
+    state_skip(s.state, s.view->index + 1, FORMAT_ANNOUNCEMENTS);
+    must(withdraw(old) == USERS_NOT_FOUND);
+    must(withdraw(announce()) == USERS_DONE);
+}
+
+Test(announced, withdrawals_neither_add_to_a_mass_removal_nor_hide_one)
+{
+    begin_rehearsal(FORMAT_ANNOUNCEMENTS);
+    for (unsigned count = 0; count < 40; count++)
+        (void)announce();
+    (void)delete_user(&s, 1);
+    s.time_ms += MINUTE_MS;
+    for (uint64_t id = 21; id <= 40; id++)
+        must(withdraw(id) == USERS_DONE && withdraw(announce()) == USERS_DONE);
+    for (uint64_t id = 2; id <= 10; id++) {
+        must(!stands(WARNING_MASS_REMOVAL));
+        (void)delete_user(&s, id);
+    }
+    must(shown(WARNING_MASS_REMOVAL).values.users == 10);
+    must(withdraw(20) == USERS_DONE);
+    (void)delete_user(&s, 11);
+    must(shown(WARNING_MASS_REMOVAL).values.users == 11);
+}
