@@ -157,6 +157,16 @@ class Company(Customer):
         status = self.call("status")
         same({name: status.get(name) for name in fields}, fields)
 
+    def report(self):
+        """Returns the application's report, as Rollcall has it."""
+        return request("GET", f"{self.root}/report").json
+
+    def assert_confirmed(self, **fields):
+        report = self.report()
+        expected = {"connected": True, "sequence": report["newest"], "remaining": 0,
+                    "unmanaged": 0, "unconfirmed_since": None} | fields
+        same({name: report[name] for name in expected}, expected)
+
     def assert_clean(self):
         self.reports(failing=[], unmanaged=[], waiting=[], pending=[])
 

@@ -323,7 +323,7 @@ def relay(meanwhile):
             with suppress(ConnectionError):
                 self.wfile.write(head.encode() + answer.body)
 
-        do_POST = do_PATCH = do_GET
+        do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
     return serve(Handler)
 

@@ -1,0 +1,227 @@
+"""With `report`, the job confirms that leavers are out, but only what it has checked."""
+import time
+from collections.abc import Callable
+
+import pytest
+
+from company import Company, Gateway, ctl, sql
+from rig import after, claims, failing
+from scim import same
+from vendor import ask
+
+pytestmark = [
+    pytest.mark.group("database/members_report_in_{language}"),
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True, report=True),
+]
+
+
+def _after_list(action: Callable[[], object]) -> Gateway:
+    return Gateway(after=lambda path: "/access-list" in path and action(), report=True)
+
+
+def _begin(company: Company, *people: str) -> list[str]:
+    users = company.begin(*people)
+    company.catch_up()
+    company.assert_confirmed()
+    return users
+
+
+def _assert_remaining(company: Company) -> None:
+    report = company.report()
+    same([report["remaining"], bool(report["unconfirmed_since"])], [1, True])
+
+
+def test_one_run_removes_and_confirms_a_leaver_whose_webhook_is_late(company):
+    ann, _ = _begin(company, "ann", "bob")
+    company.deactivate(ann)
+    assert company.report()["unconfirmed_since"]
+    same(company.run_timer(), ["bob"])
+    company.assert_confirmed()
+
+
+def test_nothing_is_reported_without_the_option(company):
+    gateway = Gateway()
+    company.app = gateway.app
+    company.begin("ann")
+    company.run_timer()
+    company.call("disconnect")
+    company.call("forget")
+    assert not [path for path in gateway.paths if "/report" in path]
+
+
+def test_a_quiet_turn_only_reads_the_report(company):
+    _begin(company, "ann")
+    gateway = Gateway(report=True)
+    gateway.app.call("catch_up")
+    same(gateway.paths, [f"{company.root}/report"])
+
+
+def test_owners_and_unverified_members_are_counted_and_do_not_prevent_a_confirmation(company):
+    company.invite("owner", "owner")
+    company.invite("unverified", verified=False)
+    company.invite("named")
+    company.connect()
+    company.deliver()
+    company.catch_up()
+    company.assert_confirmed(unmanaged=3)
+    company.assign("named", externalId=claims("named")["email"])
+    company.go_live_with("ann")
+    company.catch_up()
+    company.assert_confirmed(unmanaged=2)
+    company.expel("unverified")
+    company.run_timer()
+    company.assert_confirmed(unmanaged=1)
+
+
+def test_a_joiner_during_each_comparison_does_not_prevent_a_confirmation(company):
+    joiners = ["cy", "di"]
+    gateway = _after_list(lambda: [company.assign(joiners.pop()), company.deliver()])
+    for user in _begin(company, "ann", "bob"):
+        company.deactivate(user)
+        newest = company.report()["newest"]
+        gateway.app.call("catch_up")
+        company.assert_confirmed(sequence=newest)
+    same(list(company.members()), ["cy", "di"])
+
+
+def test_a_leaver_after_the_list_stays_unconfirmed(company):
+    ann, bob = _begin(company, "ann", "bob")
+    company.deactivate(ann)
+    _after_list(lambda: company.deactivate(bob)).app.call("catch_up")
+    same(list(company.members()), ["bob"])
+    assert company.report()["unconfirmed_since"]
+
+
+def test_a_failed_role_update_does_not_prevent_a_confirmation(app, company):
+    ann, bob = _begin(company, "ann", "bob")
+    company.map_bakers(bob)
+    company.deactivate(ann)
+    with failing("changed", open=True):
+        app.receive(company)
+        app.call("catch_up")
+        company.reports(failing=[company.login("bob")])
+    company.assert_confirmed()
+
+
+def test_a_leaver_who_is_invited_again_remains_until_the_removal_works(app, company):
+    ann, _ = _begin(company, "ann", "bob")
+    company.deactivate(ann)
+    company.deliver()
+    company.run_timer()
+    company.invite("ann")
+    with failing("changed", open=False):
+        app.call("catch_up")
+    assert app.call("failures")
+    _assert_remaining(company)
+    same(company.run_timer(), ["bob"])
+    company.assert_confirmed()
+
+
+def test_a_callback_that_removes_nobody_is_not_believed(app, company):
+    company.deactivate(*_begin(company, "ann"))
+    undo = "INSERT INTO members SELECT account ->> 'customer', (account ->> 'id')::INT, 'member'"
+    with after("changed", undo):
+        app.call("catch_up")
+    _assert_remaining(company)
+
+
+def test_the_list_shows_a_leaver_whom_the_tables_have_missed(company):
+    company.deactivate(*_begin(company, "ann"))
+    sql("""UPDATE rollcall_customers SET data = jsonb_set(data::JSONB, '{sequence}', %s)""",
+        str(company.report()["newest"]))
+    same(company.run_timer(), ["ann"])
+    _assert_remaining(company)
+
+
+def test_a_failed_comparison_reports_nothing(app, company):
+    company.deactivate(*_begin(company, "ann"))
+    company.deliver()
+    before = company.report()
+    with failing("list"):
+        app.call("catch_up")
+    same([len(app.call("failures")), company.report()], [1, before])
+
+
+@pytest.mark.parametrize("route, answered", [("/report", 0), ("/access-list", 0), ("/report", 1)])
+def test_a_failed_request_is_ignored_and_not_repeated(company, route, answered):
+    def count() -> int:
+        return sum(route in path for path in gateway.paths)
+
+    company.deactivate(*_begin(company, "ann"))
+    before = company.report()
+    gateway = Gateway(lambda path: route in path and count() > answered and 503, report=True)
+    company.app = gateway.app
+    same([company.run_timer(), count(), company.report()], [[], answered + 1, before])
+
+
+def test_a_slow_list_is_confirmed_and_keeps_no_other_customers_leaver_waiting(app):
+    def delay(path: str) -> None:
+        if path.startswith(f"{slow.root}/access-list"):
+            seen.append(list(other.members()))
+            time.sleep(5.5)  # `status` would give up after five seconds.
+
+    slow, other = Company(app), Company(app)
+    slow.deactivate(*_begin(slow, "ann"))
+    other.deactivate(*_begin(other, "bob"))
+    seen: list[list[str]] = []
+    Gateway(delay, report=True).app.call("catch_up")
+    same(seen, [[]])
+    slow.assert_confirmed()
+    other.assert_confirmed()
+
+
+def test_the_directory_is_listed_outside_transactions(company):
+    company.begin("ann")
+    waiting = "SELECT pid FROM pg_stat_activity WHERE state = 'idle in transaction'"
+    seen = []
+    _after_list(lambda: seen.append(sql(waiting))).app.call("catch_up")
+    same(seen, [[]])
+
+
+@pytest.mark.parametrize("call", ["disconnect", "forget"])
+def test_the_end_of_provisioning_is_reported_and_awaits_no_confirmation(company, call):
+    ann, bob = _begin(company, "ann", "bob")
+    company.deactivate(ann)
+    company.call(call)
+    company.deactivate(bob)
+    same(company.run_timer(), ["ann", "bob"])
+    same([company.report()["connected"], company.report()["unconfirmed_since"]], [False, None])
+
+
+def test_disconnect_works_while_rollcall_is_down(company):
+    _begin(company, "ann")
+    Gateway(lambda path: 503, report=True).app.call("disconnect", company.name)
+    company.reports(state="off")
+
+
+@pytest.mark.parametrize("route, number", [("/access-list", 1), ("/report", 2)])
+def test_a_running_job_does_not_undo_the_report_of_disconnect(company, route, number):
+    def disconnect(path: str) -> None:
+        if route in path and sum(route in one for one in gateway.paths) == number:
+            company.call("disconnect")
+
+    company.begin("ann")
+    gateway = Gateway(disconnect, report=True)
+    gateway.app.call("catch_up")
+    same(company.report()["connected"], False)
+
+
+def test_another_applications_disconnection_stops_no_removal(company):
+    company.deactivate(*_begin(company, "ann"))
+    ask(204, "PUT", f"{company.root}/report", {"connected": False})
+    same(company.run_timer(), [])
+    company.assert_confirmed()
+
+
+def test_the_removals_before_a_freeze_are_confirmed(company):
+    company.deactivate(*_begin(company, "ann"))
+    ctl("directory", "freeze", company.name)
+    same(company.run_timer(), [])
+    company.assert_confirmed()
+
+
+def test_another_directory_of_the_same_name_gets_no_report(company):
+    _begin(company, "ann")
+    company.replace_directory()
+    same([company.run_timer(), company.report()["connected"]], [["ann"], None])
