@@ -344,7 +344,8 @@ def ask_rows(document, rows, seen):
 def path_of(path):
     path = path.replace("}/roles/{role}", "}/roles/_none").replace("{domain}", "none.test")
     path = path.replace("{role}", "none").replace("{group}", "g1").replace("{kind}", "restored")
-    return path.replace("{id}", "1").replace("{type}", "not-found").replace("{directory}", "default")
+    path = path.replace("{type}", "not-found")
+    return path.replace("{id}", "1").replace("{directory}", "default")
 
 
 def ask_all(document, seen, headers, status_of, port=NODE, unix=None, query=""):
