@@ -5,6 +5,7 @@
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
+#include "tests/sim/service/causes/causes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -200,11 +201,13 @@ static bool write_user(struct customer_model *model, const struct users_command 
 
     struct identity *rival = find(&model->users, NAME, wanted.is[NAME]).any;
     if (rival != NULL && rival != user) {
-        if (by_key && wanted.is[KEY] != 0 && rival->is[ACTIVE] == 0) {
+        bool is_announced =
+            causes_is_announced(service_name_of(users_directory_of(command)), rival->is[REF]);
+        if (by_key && wanted.is[KEY] != 0 && (rival->is[ACTIVE] == 0 || is_announced)) {
             char name[32];
             snprintf(name, sizeof(name), "user-%" PRIu64, ref_id(rival->is[REF]));
             rival->is[NAME] = hash_of(bytes_of_text(name));
-            COUNT(COUNT_RENAMED_LEAVERS);
+            COUNT(is_announced ? COUNT_RENAMED_ANNOUNCEMENTS : COUNT_RENAMED_LEAVERS);
         } else if (must_pass) {
             wanted.is[NAME] = user->is[NAME];
         } else {

@@ -9,8 +9,8 @@
  *     format 7 on, a new user has one too. No roles apply until the directory has been live.
  *  3. `active_users` is the number of active users.
  *  4. A quick loss of over 20 % of them, and of at least ten, leaves the mark of a mass removal. A
- *     mark never counts more users than the directory has lost. Going live leaves none.
- *     From format 7 on, it ends when the users are back.
+ *     mark never counts more users than the directory has lost. Going live leaves none, nor does a
+ *     withdrawal. From format 7 on, it ends when the users are back.
  *
  * The roles are also facts of truth.h, so the rules of copies.h hold for pages and receivers.
  */
@@ -26,8 +26,8 @@
 
 struct people *people_new(void);
 void people_free(struct people *all);
-/* Checks the rules. Directories without new events are skipped unless `checks_all`. */
-void people_record(const struct state_view *view, bool checks_all);
+/* Checks the rules. `command` is NULL if the entry has none. */
+void people_record(const struct state_view *view, const struct users_command *command);
 
 /* Adds a fact for each user of the directory whose roles are not null, as of people_record. */
 void people_add_roles(struct facts *facts, uint32_t name);

@@ -48,6 +48,7 @@ void causes_inherit(struct causes *all, const struct causes *old)
         const struct cause_model *from = &old->at[name];
         struct cause_model *model = &all->at[name];
         *model = *from;
+        model->report = (struct report_row){0};
         model->worked = copy_facts(&from->worked);
         model->revoked = copy_facts(&from->revoked);
         model->places = (struct facts){0};
@@ -67,6 +68,11 @@ struct item *causes_item(struct cause_model *model, uint64_t ref)
     facts_put(&model->places, place);
     model->item = service_grow(model->item, &model->items, sizeof(*model->item));
     return &model->item[place.value];
+}
+
+bool causes_is_announced(uint32_t name, uint64_t ref)
+{
+    return causes_item(&world_now->service->causes->at[name], ref)->announcer != ANNOUNCER_NONE;
 }
 
 bool causes_is_active(const struct row *user)
@@ -116,7 +122,8 @@ static void check_link(const struct step *step, unsigned kind, bool is_done)
 {
     bool may =
         step->has_new_rules && step->token.may_map != 0 &&
-        (kind == WARNING_SIGN_INS || kind == WARNING_ROLES_LOST || kind == WARNING_ROLES_KEPT);
+        (kind == WARNING_SIGN_INS || kind == WARNING_ROLES_LOST || kind == WARNING_ROLES_KEPT ||
+         (kind == WARNING_GROUP_REPLACED && step->view->counters.format >= FORMAT_GROUP_KEYS));
     RULE(world_now, is_done == may, "a link's dismissal of `%s` is wrongly %s",
          warning_traits(kind)->name, is_done ? "accepted" : "refused");
     COUNT(COUNT_LINK_DISMISSALS) += is_done;
@@ -131,6 +138,8 @@ static void read_command(struct step *step, const struct users_command *command,
         if (view_get(step->view, &row))
             step->token = row.token;
     }
+    step->command = command;
+    step->answer = answer;
     read_write(step, command, answer);
     if (!step->is_admin || command->admin.wanted.type != ADMIN_DIRECTORY)
         return;
@@ -177,10 +186,14 @@ static void check_directory(struct step step, const struct users_command *comman
     read_note(&step, command);
     causes_check_delivery(&step, model);
     causes_check_cut_off(&step, model);
+    causes_check_application(&step, model);
+    if (is_target)
+        causes_check_withdrawals(&step, model);
     if (is_target || step.has_note || concerns_all) {
         causes_check_refused(&step, model);
         causes_check_kept_roles(&step, model);
         causes_check_lost_roles(&step, model);
+        causes_check_replaced_groups(&step, model);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "raft/directory/protocol/note.h"
 #include "raft/directory/protocol/program.h"
 #include "raft/directory/protocol/warning.h"
+#include "tests/sim/service/causes/causes.h"
 #include "tests/sim/service/people.h"
 
 #define MINUTE_MS   UINT64_C(60000)
@@ -18,6 +19,9 @@ struct step {
     struct profile_row profile;
     uint64_t clock_ms, now_ms; /* the leader's clock, and the later of that and the log's time */
     bool has_new_rules;        /* The cluster has FORMAT_CAUSES. */
+
+    const struct users_command *command; /* NULL unless it is for this directory */
+    const struct users_answer *answer;
 
     bool is_admin, releases, is_of_google;
     unsigned dismissed;           /* a kind of warning, or WARNING_KINDS */
@@ -33,7 +37,9 @@ struct step {
 
 /* What the models remember of a user or a group. Roles are sets, as in people.h. */
 struct item {
-    bool is_refused, is_removal, is_marked;
+    bool is_refused, is_removal, is_marked, is_replaced;
+    uint64_t last_key; /* of a mapped group, as a hash */
+    enum announcer announcer;
     uint64_t written; /* the last entry that wrote or changed it */
     bool is_active;
     uint64_t given;                          /* by groups and rules */
@@ -58,6 +64,8 @@ struct cause_model {
     uint64_t writer;      /* the newest token that has written */
     bool has_worked, is_cut_dismissed;
     uint64_t cut_ms, cut_cause; /* when `cut_off` begins, or 0 */
+
+    struct report_row report; /* zeros without one */
 };
 
 /* The result lasts until the next call. */
@@ -71,5 +79,9 @@ bool causes_is_superseded(const struct step *step, const struct cause_model *mod
 void causes_check_refused(const struct step *step, struct cause_model *model);
 void causes_check_kept_roles(const struct step *step, struct cause_model *model);
 void causes_check_lost_roles(const struct step *step, struct cause_model *model);
+void causes_check_replaced_groups(const struct step *step, struct cause_model *model);
+void causes_check_application(const struct step *step, struct cause_model *model);
+/* The step must have a command. */
+void causes_check_withdrawals(const struct step *step, struct cause_model *model);
 
 #endif

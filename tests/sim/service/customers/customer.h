@@ -26,11 +26,13 @@ struct customer {
     struct cut cut;
     uint32_t part;
     uint64_t leaver, leavers; /* the next id of a mass removal, and how many are left */
+    uint64_t announced;       /* the id to withdraw */
     struct bytes loaded_roles;
     uint64_t loaded_own; /* a set of roles */
-    bool loads_settings, loads_domains;
+    bool loads_settings, loads_domains, loads_announcement;
     struct users_load load;
-    struct users_admin mapping; /* or a dismissal, or a list of rules, which is in `rules` */
+    struct users_admin
+        mapping; /* or a dismissal, a report, or a list of rules, which is in `rules` */
     uint8_t rules[1024];
     struct users_admin domain; /* Its value is in `value`. */
     char value[DOMAIN_VALUE_BYTES + 1];
@@ -63,6 +65,7 @@ void customer_write_plain(struct customer *c);
 void customer_write_user(struct customer *c);
 void customer_write_identity(struct customer *c);
 void customer_write_group(struct customer *c);
+void customer_claim_group(struct customer *c);
 void customer_change_member(struct customer *c);
 void customer_remove_many(struct customer *c);
 void customer_import_user(struct customer *c);
@@ -78,6 +81,7 @@ struct bytes customer_some_rules(struct customer *c, uint64_t roles);
 void customer_add_link(struct customer *c, bool may_map);
 void customer_replace_rules(struct customer *c);
 void customer_reassign_group(struct customer *c);
+void customer_replace_group(struct customer *c);
 void customer_map_group(struct customer *c);
 void customer_set_default_role(struct customer *c);
 void customer_read_people(struct customer *c);
@@ -99,6 +103,10 @@ void customer_change_domain(struct customer *c);
 void customer_list_domains(struct customer *c);
 /* Returns a row for a load, which borrows from the customer. */
 struct row customer_saved_domain(struct customer *c, uint64_t number);
+
+/* applications.c */
+void customer_report(struct customer *c);
+void customer_announce_or_withdraw(struct customer *c);
 
 /* mistakes.c */
 void customer_note_request(struct customer *c);

@@ -40,7 +40,8 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
     void (*then)(struct customer *, const struct users_answer *) = c->then;
     c->then = NULL;
     if (then != NULL && (result.kind == USERS_SCIM_DONE || result.kind == USERS_OBJECT ||
-                         result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND))
+                         result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND ||
+                         result.kind == USERS_CREATED || result.kind == USERS_PATCHED))
         then(c, &result);
     think(c);
 }
@@ -70,8 +71,8 @@ struct bytes customer_encode(struct customer *c, struct users_command command)
     bool is_for_domain = command.kind == USERS_ADMIN && command.admin.wanted.type == ADMIN_DOMAIN;
     if (traits.role == TOKEN_ADMIN && !is_for_domain)
         command.scope.token.len = 0;
-    command.is_of_support = (command.kind == USERS_ADMIN || command.kind == USERS_CREATE) &&
-                            command.scope.token.len == 0 && !world_now->faults.over && CHANCE(12);
+    command.is_of_support |= (command.kind == USERS_ADMIN || command.kind == USERS_CREATE) &&
+                             command.scope.token.len == 0 && !world_now->faults.over && CHANCE(12);
     c->is_intruder &= !traits.global && command.scope.token.len > 0;
     users_command_put(&out, &command);
     assert(!out.bad);
@@ -114,6 +115,8 @@ static void operate(struct customer *c)
         {customer_reassign_group, 4},  {customer_change_own_role, 6},
         {customer_replace_rules, 5},   {customer_patch_user, 10},
         {customer_change_domain, 16},  {customer_list_domains, 1},
+        {customer_report, 14},         {customer_announce_or_withdraw, 1},
+        {customer_claim_group, 3},     {customer_replace_group, 4},
     };
     uint64_t sum = 0;
     size_t i = 0;
@@ -130,6 +133,8 @@ static void operate(struct customer *c)
     else if (view_count(c->view, TABLE_WEBHOOKS) < 4 && c->view->counters.directories > 0 &&
              ALL->endpoints < SERVICE_ENDPOINTS && c->view->counters.id_base == 0 && CHANCE(6))
         customer_add_endpoint(c);
+    else if (directory_profile(c->view, c->directory.number).never_live != 0 && CHANCE(4))
+        customer_announce_or_withdraw(c);
     else
         operations[i].begin(c);
 }

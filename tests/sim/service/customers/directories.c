@@ -1,5 +1,6 @@
 /* The operations that administer directories and their tokens. */
 #include "raft/directory/protocol/overview.h"
+#include "tests/sim/service/causes/causes.h"
 #include "tests/sim/service/customers/customer.h"
 #include "tests/sim/service/holders.h"
 
@@ -120,9 +121,14 @@ static void load_rows(struct customer *c, const struct users_answer *answer)
 {
     uint8_t rows[5120];
     struct writer out = writer_of(rows, sizeof(rows));
-    for (uint64_t id = 1; id <= LOADED_USERS; id++)
-        pack_row(c, &out,
-                 (struct row){TABLE_USERS, .user = {.id = id, .name = bytes_of_text(c->mark)}});
+    for (uint64_t id = 1; id <= LOADED_USERS; id++) {
+        struct user_row user = {.id = id, .name = bytes_of_text(c->mark)};
+        if (id == LOADED_USERS && c->loads_announcement) {
+            user.name = bytes_of_text(CAUSES_LOADED_ANNOUNCEMENT);
+            user.announcer = causes_announcer_name(ANNOUNCER_APP);
+        }
+        pack_row(c, &out, (struct row){TABLE_USERS, .user = user});
+    }
     if (c->loaded_own != 0)
         pack_choices(c, &out);
     pack_groups(c, &out);
@@ -147,6 +153,7 @@ void customer_add_directory(struct customer *c)
             customer_some_roles((people_known(c->view, 0) & ~PEOPLE_OWN) | c->loaded_own);
         c->loads_settings = has_settings;
         c->loads_domains = c->view->counters.format >= FORMAT_DOMAINS;
+        c->loads_announcement = c->view->counters.format >= FORMAT_ANNOUNCEMENTS;
         c->then = load_rows;
         customer_submit(c, COMMAND(USERS_LOAD, .load = c->load));
     } else if (has_settings) {

@@ -152,6 +152,29 @@ void customer_reassign_group(struct customer *c)
     write_team(c, c->leaver);
 }
 
+static void write_new_key(struct customer *c, const struct users_answer *answer)
+{
+    char document[128];
+    (void)answer;
+    snprintf(document, sizeof(document), "{\"displayName\":\"%s\",\"externalId\":\"k%u\"}", c->mark,
+             (unsigned)++ALL->serial);
+    customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_REPLACE, ITEM_GROUP, c->leaver,
+                                                    .change = bytes_of_text(document)}));
+}
+
+/* A mapped group gets a key, which may be its first, and then another. */
+void customer_replace_group(struct customer *c)
+{
+    struct row row = row_of_directory(TABLE_MAPPINGS, c->directory.number);
+    if (!view_find_from(c->view, &row, 1)) {
+        customer_map_group(c);
+        return;
+    }
+    c->leaver = row.mapping.group;
+    c->then = write_new_key;
+    write_new_key(c, NULL);
+}
+
 void customer_set_default_role(struct customer *c)
 {
     struct admin_object wanted = {ADMIN_DIRECTORY, ADMIN_BIT(ADMIN_DIRECTORY_default_role),

@@ -137,6 +137,23 @@ void customer_write_group(struct customer *c)
     write_scim(c, ITEM_GROUP, document, writer_bytes(&out));
 }
 
+/* The second creation, which has the first one's answer, adds a key. */
+static void create_namesake(struct customer *c, const struct users_answer *answer)
+{
+    char document[160], key[80] = "";
+    if (answer != NULL)
+        snprintf(key, sizeof(key), ",\"externalId\":\"%s-k\"", c->mark);
+    snprintf(document, sizeof(document), "{\"displayName\":\"%s\"%s}", c->mark, key);
+    customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_CREATE, ITEM_GROUP,
+                                                    .change = bytes_of_text(document)}));
+}
+
+void customer_claim_group(struct customer *c)
+{
+    c->then = create_namesake;
+    create_namesake(c, NULL);
+}
+
 /* Groups come to contain each other, and themselves. */
 void customer_change_member(struct customer *c)
 {

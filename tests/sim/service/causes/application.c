@@ -1,0 +1,130 @@
+/*
+ * The rules of the application's report, and of the warning `application`.
+ *
+ *  1. Only support and administrators report, from format 11 on, even in a frozen directory. A
+ *     sequence number below the stored one, or above the directory's, is refused.
+ *  2. A connected report needs the directory's sequence number at first, and then that of the last
+ *     leaver. A leaver makes it unconfirmed. A withdrawn announcement is no leaver.
+ *  3. A report without `remaining` confirms if it reaches that number, or else restarts the time if
+ *     it has advanced. No other report moves that time, unless it lies in the future.
+ *  4. The warning stands from an hour after that time.
+ *  5. A dismissal, a restore, a load and a reclaim leave no report.
+ */
+#include "raft/directory/admin/query.h"
+#include "raft/directory/history/sequence.h"
+#include "tests/sim/service/causes/models.h"
+
+#include <inttypes.h>
+
+#define WAIT_MS (60 * MINUTE_MS)
+
+static void leave_unconfirmed(const struct step *step, struct report_row *report)
+{
+    if (report->unconfirmed_ms == 0 || report->unconfirmed_ms > step->clock_ms)
+        report->unconfirmed_ms = step->clock_ms;
+}
+
+/* Returns false if the report must be refused. */
+static bool take_report(const struct step *step, struct report_row *report)
+{
+    const struct admin_report *sent = &step->command->admin.wanted.report;
+    uint64_t newest = sequence_reached(step->view, step->directory.last_event);
+    if (sent->connected == 0) {
+        *report = (struct report_row){.received_ms = step->clock_ms};
+        return true;
+    }
+    if (sent->sequence < report->sequence || sent->sequence > newest) {
+        COUNT(sent->sequence > newest ? COUNT_HIGH_REPORTS : COUNT_STALE_REPORTS)++;
+        return false;
+    }
+    if (report->connected == 0)
+        report->needed = newest;
+    if (sent->remaining == 0 && sent->sequence >= report->needed) {
+        COUNT(COUNT_CONFIRMATIONS) += report->unconfirmed_ms != 0;
+        report->unconfirmed_ms = 0;
+    } else if (sent->remaining == 0 && sent->sequence > report->sequence) {
+        report->unconfirmed_ms = step->clock_ms;
+    } else {
+        leave_unconfirmed(step, report);
+    }
+    report->connected = 1;
+    report->sequence = sent->sequence;
+    report->remaining = sent->remaining;
+    report->unmanaged = sent->unmanaged;
+    report->received_ms = step->clock_ms;
+    COUNT(COUNT_FROZEN_REPORTS) += step->directory.frozen != 0;
+    return true;
+}
+
+static void follow_admin(const struct step *step, struct report_row *report)
+{
+    const struct users_admin *asked = &step->command->admin;
+    enum users_answer_kind answer = step->answer->kind;
+    if (asked->wanted.type == ADMIN_REPORT) {
+        bool succeeds = step->command->scope.token.len == 0 &&
+                        step->view->counters.format >= FORMAT_APPLICATION &&
+                        take_report(step, report);
+        RULE(world_now, succeeds == (answer == USERS_DONE), "a report wrongly gets answer %u",
+             answer);
+    }
+    if (asked->wanted.type != ADMIN_DIRECTORY)
+        return;
+    if (asked->wanted.directory.warning == WARNING_APPLICATION + 1 && answer == USERS_DONE) {
+        COUNT(COUNT_DISMISSED_REPORTS) += report->received_ms != 0;
+        *report = (struct report_row){0};
+    }
+    if (asked->verb == ADMIN_RECLAIM && answer == USERS_OBJECT)
+        *report = (struct report_row){0};
+}
+
+static void follow_leavers(const struct step *step, struct report_row *report)
+{
+    struct directory_row old;
+    if (report->connected == 0 || step->command->kind == USERS_WITHDRAW ||
+        !directory_find(step->before, step->directory.name, &old))
+        return;
+    struct row row = {TABLE_EVENTS, .event = {old.number, .sequence = old.last_event}};
+    struct map_cursor cursor;
+    map_seek(&cursor, &step->view->rows, view_range_after(step->view, &row, 1));
+    while (view_next(&cursor, &row)) {
+        if (row.event.type != EVENT_USER_DEACTIVATED && row.event.type != EVENT_USER_DELETED)
+            continue;
+        report->needed = row.event.sequence;
+        leave_unconfirmed(step, report);
+    }
+}
+
+static void compare(const struct step *step, const struct report_row *wanted)
+{
+    struct admin_walk walk = {.like = {ADMIN_REPORT, .report.directory = step->directory.number}};
+    struct admin_object object = admin_empty(ADMIN_REPORT);
+    const struct admin_report *shown = &object.report;
+    bool is_served = admin_next(step->view, &walk, &object);
+    RULE(world_now, is_served == (step->view->counters.format >= FORMAT_APPLICATION),
+         "the report is served in the wrong formats");
+    RULE(world_now,
+         shown->connected == wanted->connected && shown->sequence == wanted->sequence &&
+             shown->remaining == wanted->remaining && shown->unmanaged == wanted->unmanaged &&
+             shown->received_ms == wanted->received_ms,
+         "directory %u shows a wrong report", step->name);
+    RULE(world_now, shown->unconfirmed_ms == wanted->unconfirmed_ms,
+         "directory %u is unconfirmed since %" PRIu64 " instead of %" PRIu64, step->name,
+         shown->unconfirmed_ms, wanted->unconfirmed_ms);
+}
+
+void causes_check_application(const struct step *step, struct cause_model *model)
+{
+    if (step->command != NULL && step->is_admin)
+        follow_admin(step, &model->report);
+    if (step->command != NULL)
+        follow_leavers(step, &model->report);
+    compare(step, &model->report);
+    struct warning_times shown = WARNING_TIMES(step->profile, WARNING_APPLICATION);
+    uint64_t from_ms = model->report.unconfirmed_ms + WAIT_MS;
+    bool is_right = model->report.unconfirmed_ms == 0
+                        ? shown.until_ms == 0
+                        : warning_stands(shown, from_ms) && !warning_stands(shown, from_ms - 1);
+    RULE(world_now, is_right, "`application` of directory %u is wrong", step->name);
+    if (step->command != NULL && step->command->kind == USERS_ANNOUNCE)
+        COUNT(COUNT_LATE_REPORTS) += warning_stands(shown, step->clock_ms);
+}
