@@ -24,7 +24,8 @@ DETAILS = {"mass_removal": ["users"], "roles_lost": ["roles", "users"], "restore
            "unclaimed": ["users"], "quota": ["bytes", "quota_bytes"], "source": ["state"],
            "keys": ["cause", "users"], "refused": ["users", "groups"], "token": ["expires"],
            "delivery": [], "skipped": ["users"], "roles_kept": [], "sign_ins": ["reason", "users"],
-           "cut_off": ["cause"]}
+           "cut_off": ["cause"], "application": [],
+           "group_replaced": ["groups", "group", "group_name", "roles"]}
 UNREAD_MAX = 2 * len(DETAILS)  # So many events may follow the last write.
 
 

@@ -10,6 +10,7 @@ import announcements
 import claims
 import grants
 import model
+import reports
 import settings
 from attention import Attention, key_is_name
 from audit import ledger
@@ -48,6 +49,7 @@ class Directory:
         self.refused: set[str] = set()  # all ids to which a write was ever refused
         self.announced = announcements.Announcements(self.name, self.catch_up)
         self.unread: set[int] = set()  # numbers that announcements may have taken unseen
+        self.report = reports.Report()
         self.create()
 
     def text(self) -> str:
@@ -74,6 +76,7 @@ class Directory:
         self.unread.update(range(self.last + 1, self.last + 1 + unread))
         self.bases[self.last + 1 + unread] = dict(rows)
         self.exists = saved is not None
+        self.report = reports.Report()
         self.announced.begin_with(saved.announced if saved else [{}])
         self.rows, self.choices, self.first, self.cursor = rows, choices, 0, ""
         self.settings: Settings = saved or self.settings
@@ -131,10 +134,10 @@ class Directory:
         self.client.ask("DELETE", f"/tokens/{token['id']}", None, (204,), owner=self.name)
         self.scim("GET", "/Users", None, (401,), token=token["token"])
 
-    def create(self, customer_id: str = "") -> None:
+    def create(self, customer_id: str = "", rehearses: bool = False) -> None:
         body = {"name": self.name, "display_name": self.text(),
                 "customer_id": customer_id or self.text(), "quota_bytes": self.quota_bytes}
-        self.settings = settings.draw(self.text())
+        self.settings = settings.draw(self.text(), rehearses)
         self.client.ask("POST", "/directories", body | self.settings.json(), (201,),
                         owner=self.name)
         self.token, self.exists = self.issue("write"), True
@@ -208,7 +211,8 @@ class Directory:
                 f"{self.name}: event {sequence} follows {self.last}"
             self.history[sequence] = expected.pop(expected.index(event))
             self.first, self.last = self.first or sequence, sequence
-            if event.warning:  # It may be older than the write that has changed `live`.
+            self.report = self.report.after_event(event, sequence)
+            if event.warning or event.withdrawn:  # It may be older than a change of `live`.
                 self.live_at[sequence] = self.live_at.get(sequence - 1)
             elif event.type != "directory.deleted":
                 self.live_at[sequence] = self.settings.live
@@ -216,12 +220,13 @@ class Directory:
                 lane.expect(sequence)
         assert not expected, f"{self.name} lacks the events {expected!s:.600}"
 
-    def commit(self, changes: Changes, *further: Event, do_roles_begin: bool = False) -> None:
+    def commit(self, changes: Changes, *further: Event, do_roles_begin: bool = False,
+               withdrawn: str = "") -> None:
         """Tells the model of an acknowledged write."""
         told, self.cursor = self.follow("/events?limit=1000", self.cursor)
         if self.settings.leavers_lose_groups:
             changes = changes | settings.lost_memberships(self.rows, changes)
-        expected = [*model.apply(self.rows, changes), *further]
+        expected = [*model.apply(self.rows, changes, withdrawn), *further]
         expected += grants.update(self.rows, self.choices_in_force(), do_roles_begin)
         self.record(told, expected)
 
@@ -270,19 +275,24 @@ class Directory:
         self.settings = self.settings._replace(waiting=waiting)
 
     def configure(self, token: str = "", **patch: Any) -> None:
-        old, new = self.settings, self.settings.patched(**patch)
-        if new == old:
-            return
-        self.ask("PATCH", "", patch, token=token)
-        self.settings = new
+        new = self.settings.patched(**patch)
+        if new != self.settings:
+            self.ask("PATCH", "", patch, token=token)
+            self.commit_settings(new)
+
+    def commit_settings(self, new: Settings, withdrawn: str = "") -> None:
+        """`withdrawn` is an announced user that was withdrawn just before the change."""
+        old, self.settings = self.settings, new
         holders = [grants.DEFAULT, *self.rows, *self.rules()]
         if not old.has_been_live and not any(map(self.chosen, holders)):
             self.choices = None  # A choice that was taken back during the rehearsal does not count.
         ends_claims = new.live and not old.live and new.match == "externalId"
         leavers = settings.unclaimed(self.rows) if ends_claims else []
         events = [Event("directory.live", live=new.live)] if new.live != old.live else []
-        self.commit({user: self.rows[user] | {"active": False} for user in leavers}, *events,
-                    do_roles_begin=not old.has_been_live)
+        changes: Changes = {user: self.rows[user] | {"active": False} for user in leavers}
+        if withdrawn:
+            changes[withdrawn] = None
+        self.commit(changes, *events, do_roles_begin=not old.has_been_live, withdrawn=withdrawn)
 
     def choose(self, holder: str | grants.Rule, roles: list[str], token: str = "",
                key: str = "") -> None:
@@ -480,4 +490,5 @@ class Directory:
         self.check_waiting()
         self.check_roles()
         claims.check(self)
+        reports.check(self)
         self.commit({})

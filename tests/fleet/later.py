@@ -5,11 +5,12 @@ Each case has a directory of its own, and those days pass at its `yield`.
 from typing import Iterator
 from urllib.parse import urlencode
 
+import reports
 from directory import Directory
 from fleet import Fleet, at_once
 from journal import wait_until
 from operations.cut_off import revoke_silently
-from operations.mistakes import expect
+from operations.mistakes import dismiss, expect
 from operations.role_warnings import add_project
 from receiver import Receiver
 
@@ -40,6 +41,7 @@ def revoke_last_token(d: Directory) -> Iterator[None]:
 
 
 def rotate_token(d: Directory) -> Iterator[None]:
+    reports.confirm(d)  # A silent job is no cause of a warning while nobody leaves.
     revoke_silently(d)
     d.add_user()
     yield
@@ -72,6 +74,32 @@ def miss_two_users(d: Directory) -> Iterator[None]:
         expect(d, "keys", user == second)
 
 
+def leave_unconfirmed(d: Directory) -> Iterator[None]:
+    reports.confirm(d)
+    d.change(d.ids("user")[0], active=False)
+    expect(d, "application", False)
+    yield
+    expect(d, "application", True)
+
+
+def restart_job(d: Directory) -> Iterator[None]:
+    yield from leave_unconfirmed(d)
+    reports.send(d, reports.body_of(d.last, remaining=1))
+    expect(d, "application", True)
+    reports.confirm(d)
+    expect(d, "application", False)
+    d.await_announcements()
+
+
+def give_up_job(d: Directory) -> Iterator[None]:
+    yield from leave_unconfirmed(d)
+    dismiss(d, "application")
+    d.report = reports.Report()
+    reports.check(d)
+    expect(d, "application", False)
+    d.await_announcements()
+
+
 def check(fleet: Fleet) -> None:
     def new_directory() -> Directory:
         d = Directory(cluster.client, next(fleet.numbers), 1 << 30)
@@ -83,7 +111,8 @@ def check(fleet: Fleet) -> None:
     cluster = fleet.clusters.second
     cluster.delete_endpoint()  # Its receiver would refuse the later timestamps.
     cases = [case(new_directory()) for case in (refuse_webhooks, revoke_last_token, rotate_token,
-                                                lose_one_role, miss_two_users)]
+                                                lose_one_role, miss_two_users, restart_job,
+                                                give_up_job)]
     at_once(next, cases)
     cluster.stack.skip_days(8)
     at_once(list, cases)

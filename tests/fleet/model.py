@@ -16,6 +16,7 @@ class Event(NamedTuple):
     previous_roles: list[str] | None = None
     live: bool | None = None
     warning: Object | None = None
+    withdrawn: bool = False
 
 
 def kind_of(key: str) -> str:
@@ -61,7 +62,7 @@ def store(rows: Rows, key: str, value: Object | None) -> None:
         rows[key] = value
 
 
-def apply(rows: Rows, changes: Changes) -> list[Event]:
+def apply(rows: Rows, changes: Changes, withdrawn: str = "") -> list[Event]:
     """Changes the rows, and returns the events that this must cause, in any order."""
     removed = {key for key, value in changes.items() if value is None}
     ended = dict.fromkeys(key for key in rows if removed and removed.intersection(key.split("/")))
@@ -78,7 +79,7 @@ def apply(rows: Rows, changes: Changes) -> list[Event]:
             verb = "reactivated" if new["active"] else "deactivated"
         else:
             verb = "updated"
-        events.append(Event(f"{kind}.{verb}", key, new))
+        events.append(Event(f"{kind}.{verb}", key, new, withdrawn=key == withdrawn and new is None))
         store(rows, key, new)
     return events
 
@@ -94,6 +95,9 @@ def event_of(message: Object) -> Event:
         return Event(name, live=data["live"])
     if "warning" in data:
         return Event(name, warning=data["warning"])
+    if data.get("withdrawn"):
+        assert "@" not in str(data) and not data.get("erased"), message
+        return Event(name, key, withdrawn=True)
     if "resource" in data and not name.endswith(".deleted"):
         return Event(name, key, attributes_of(data["resource"]))
     return Event(name, key, {} if name == "group.member_added" else None)

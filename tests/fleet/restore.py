@@ -1,4 +1,5 @@
 """A restore of the whole cluster, which takes back what receivers have got. No actor runs then."""
+import reports
 from customer import Customer
 from directory import Directory
 from fleet import Actor, at_once
@@ -11,6 +12,7 @@ from operations.own_roles import delete_and_declare_role
 from operations.roles import map_group, set_default_role
 from operations.rules import replace_rules
 from operations.sources import change_people
+from operations.withdrawals import rehearse
 from operations.writes import create_group, create_user, delete_user, toggle_user
 
 LOST_CHANGES = [create_user, delete_user, toggle_user, create_group, delete_and_create,
@@ -36,6 +38,9 @@ def restore(a: Actor) -> None:
     delete_and_declare_role(a, moved)
     add_unclaimed_user(a, moved)
     moved.await_announcements()  # The other cluster must not announce this warning again.
+    application = rehearse(a, fleet.careless[0])
+    announced = application.announce()
+    at_once(reports.confirm, fleet.large)
     with a.choice(fleet.receivers).paused():  # So the backup has events that wait.
         toggle_user(a, a.choice(fleet.large))
         backup = clusters.back_up(clusters.first)
@@ -51,6 +56,7 @@ def restore(a: Actor) -> None:
         change(a, d)
     for d in fleet.claimants:
         change_domains(a, d)
+    application.withdraw_all(announced)
     gone, reused = add_directory(a), add_directory(a)
     fleet.drain()
     for cluster in clusters.both:
@@ -70,4 +76,6 @@ def restore(a: Actor) -> None:
         r.ask("PATCH", "", {"paused": False})
     clusters.first.connect()
     toggle_user(a, moved)
+    with application:
+        application.withdraw_all(announced)
     fleet.check()

@@ -33,9 +33,9 @@ class Settings(NamedTuple):
         return self._replace(**patch, has_been_live=self.has_been_live or patch.get("live", False))
 
 
-def draw(seed: str) -> Settings:
+def draw(seed: str, rehearses: bool) -> Settings:
     dice = random.Random(seed)
-    live = dice.random() < 0.6
+    live = dice.random() < 0.6 and not rehearses
     return Settings(dice.choice(["userName", "externalId"]), dice.random() < 0.5, live, live,
                     dice.choice(PROVIDERS), dice.random() < 0.5)
 

@@ -46,13 +46,13 @@ def freeze(a: Actor, d: Directory) -> None:
 
 
 @operation("provider")
-def delete_and_create(a: Actor, d: Directory) -> None:
+def delete_and_create(a: Actor, d: Directory, rehearses: bool = False) -> None:
     """Another customer gets the name, unless an endpoint of the directory is being changed."""
     bound = [r for r in a.fleet.receivers if r.owner == d.name]
     held = [r for r in bound if r.lock.acquire(blocking=False)]
     customer_id = "" if held == bound else d.ask("GET", "").json["customer_id"]
     d.remove()
-    d.create(customer_id)
+    d.create(customer_id, rehearses)
     for r in held:
         cause = r.ask("GET")["paused_by"]
         assert cause == (None if customer_id else "name_reused"), f"{r.name} is paused by {cause}"

@@ -1,5 +1,6 @@
 """What an operator does with two clusters. 0.5.0's receiver is compared after each operation."""
 import claims
+import reports
 from attention import Attention
 from clusters import Cluster, Clusters, Movable, clock
 from fleet import Actor, operation
@@ -54,11 +55,13 @@ def move(a: Actor, c: Clusters, d: Movable) -> None:
     for holder, domain in (d, free), (d, held), *((one, held) for one in residents):
         claim(a, holder, domain)
         claims.set_verified(holder, domain, True)
+    reports.confirm(d)
     old, new = begin_move(a, c, d)
     frozen_at = d.last
     d.load_into(new)
     d.check_roles()
     claims.check(d)
+    reports.check(d)
     write(a, d)
     c.check()
     newest, = old.client.ask("GET", f"{d.root}/events?order=desc&limit=1").json["events"]

@@ -1,4 +1,4 @@
-"""What begins and ends `roles_lost` and `roles_kept`, each in a new directory."""
+"""What begins and ends the warnings about roles, each in a new directory."""
 from directory import Directory
 from fleet import Actor, operation
 from grants import Rule
@@ -75,3 +75,24 @@ def demote_as_entra(a: Actor, d: Directory) -> None:
     a.choice([d.release_keys, lambda: dismiss_by_link(d, "roles_kept"), lambda: d.delete(user),
               lambda: set_attribute(d, user, "roles.value", ["editor"])])()
     expect(d, "roles_kept", False)
+
+
+@operation("careless")
+def replace_mapped_group(a: Actor, d: Directory) -> None:
+    """Only the second key causes the warning, which outlasts a load."""
+    begin(a, d)
+    name, roles = d.text(), sorted(a.some(d.catalogue(), 2))
+    group = add_mapped_group(d, {"displayName": name}, roles)
+    d.change(group, externalId=d.text())
+    expect(d, "group_replaced", False)
+    d.change(group, externalId=d.text())
+    if a.randrange(2):
+        delete_and_load(a, d)
+    wanted = {"groups": 1, "group": group, "group_name": name, "roles": roles}
+    shown = d.warnings().get("group_replaced", {})
+    assert wanted.items() <= shown.items(), f"{d.name} shows {shown} instead of {wanted}"
+    if a.randrange(2):
+        dismiss_by_link(d, "group_replaced")
+    else:
+        d.choose(group, [])
+    expect(d, "group_replaced", False)
