@@ -44,9 +44,10 @@ func TestCases(t *testing.T) {
 		t.Fatal(err)
 	}
 	var cases []struct {
-		Name   string
-		Facts  facts
-		Expect shortPlan
+		Name     string
+		Facts    facts
+		Expect   shortPlan
+		Outdated []string
 	}
 	if err := json.Unmarshal(text, &cases); err != nil {
 		t.Fatal(err)
@@ -57,6 +58,11 @@ func TestCases(t *testing.T) {
 		got := fmt.Sprintf("%q", shorten(decide(one.Facts)))
 		if want := fmt.Sprintf("%q", one.Expect); got != want {
 			t.Errorf("%s: got %s, want %s", one.Name, got, want)
+			continue
+		}
+		ids := outdated(one.Facts, decide(one.Facts))
+		if one.Outdated != nil && fmt.Sprint(ids) != fmt.Sprint(one.Outdated) {
+			t.Errorf("%s: outdated are %q, want %q", one.Name, ids, one.Outdated)
 			continue
 		}
 		passed++

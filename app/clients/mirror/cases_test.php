@@ -48,8 +48,10 @@ set_error_handler(fn (int $level, string $message) => throw new \ErrorException(
 $cases = json_decode(file_get_contents(__DIR__ . '/cases.json'), true, flags: JSON_THROW_ON_ERROR);
 $passed = 0;
 foreach ($cases as $case) {
-    $got = shorten(decide(factsFrom($case['facts'])));
-    if ($got === $case['expect']) {
+    $facts = factsFrom($case['facts']);
+    $plan = decide($facts);
+    $got = [shorten($plan), isset($case['outdated']) ? outdated($facts, $plan) : null];
+    if ($got === [$case['expect'], $case['outdated'] ?? null]) {
         $passed++;
     } else {
         printf("%s: got %s\n", $case['name'], json_encode($got));

@@ -24,9 +24,12 @@ end
 
 cases = JSON.load_file(File.join(__dir__, 'cases.json'), symbolize_names: true)
 passed = cases.count do |one|
-  got = shorten(Rollcall.decide(facts_from(**one[:facts])))
-  puts "#{one[:name]}: got #{JSON.generate(got)}" unless got == one[:expect]
-  got == one[:expect]
+  facts = facts_from(**one[:facts])
+  plan = Rollcall.decide(facts)
+  got = [shorten(plan), one[:outdated] && Rollcall.outdated(facts, plan)]
+  agrees = got == one.values_at(:expect, :outdated)
+  puts "#{one[:name]}: got #{JSON.generate(got)}" unless agrees
+  agrees
 end
 puts "#{passed} of #{cases.size} cases agree"
 exit passed == cases.size

@@ -21,6 +21,7 @@ import (
 	"net/url"
 	"sort"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -72,13 +73,13 @@ type domainsKey struct{}
 // Owns reports whether the customer has verified the email's domain. Pass it the context that
 // Create or Changed has got. It is false unless Mirror.Domains is set.
 func Owns(ctx context.Context, email string) bool {
-	domains, _ := ctx.Value(domainsKey{}).([]string)
-	return isInDomains(email, domains)
+	domains, isSet := ctx.Value(domainsKey{}).(func() []string)
+	return isSet && isInDomains(email, domains())
 }
 
 // WithDomains returns a context in which Owns accepts these lower-case domains, for tests of callbacks.
 func WithDomains(ctx context.Context, domains ...string) context.Context {
-	return context.WithValue(ctx, domainsKey{}, domains)
+	return context.WithValue(ctx, domainsKey{}, func() []string { return domains })
 }
 
 // isInDomains folds only ASCII, because Unicode would turn the Kelvin sign into a k.
@@ -110,6 +111,8 @@ func lowerASCII(letter rune) rune {
 //	waiting              the people's ids, in order
 //	announce, unmanaged  logins, in order
 //	differing            an object from login to email
+//
+// A case of rule 15 also has "outdated", the result of that function.
 
 // A link says whose a login is or was, and outlasts the membership. An empty link has three
 // empty strings. A link is open while it has a state, and is closed once its person has left.
@@ -193,6 +196,17 @@ func (f *facts) doubts(email string, person Person) int {
 	return count
 }
 
+func (f *facts) addressesOfAssigned() map[string]bool {
+	addresses := map[string]bool{}
+	for _, person := range f.People {
+		if isAssigned(&person) {
+			addresses[person.Email] = true
+			addresses[person.UserName] = true
+		}
+	}
+	return addresses
+}
+
 type action string
 
 const (
@@ -270,7 +284,7 @@ func newDecision(f facts) *decision {
 		memberKeys:        map[string]bool{},
 		servedKeys:        map[string]bool{},
 		activeEmails:      map[string]bool{},
-		assignedAddresses: map[string]bool{},
+		assignedAddresses: f.addressesOfAssigned(),
 		linkedIDs:         map[string]bool{},
 		leaverByID:        map[string]leaver{},
 		leaversWith:       map[string][]string{},
@@ -287,10 +301,6 @@ func newDecision(f facts) *decision {
 	sort.Strings(d.logins)
 	for _, person := range f.People {
 		d.activeEmails[person.Email] = true
-		if isAssigned(&person) {
-			d.assignedAddresses[person.Email] = true
-			d.assignedAddresses[person.UserName] = true
-		}
 	}
 	for _, one := range f.Leavers {
 		d.leaverByID[one.ID] = one
@@ -552,9 +562,35 @@ func (d *decision) noteUnmanaged(login string) {
 		return
 	}
 	d.unmanaged = append(d.unmanaged, login)
-	if !d.WasLive && !member.Keep && d.isUnlisted(member) {
+	if !d.WasLive && !member.Keep && d.isUnlisted(member) && !d.assignedAddresses[member.Email] {
 		d.announce = append(d.announce, login)
 	}
+}
+
+// Rule 15: outdated returns the ids of the users without a key whom the set-up page should no longer list.
+func outdated(f facts, p plan) []string {
+	if f.WasLive {
+		return nil
+	}
+	assigned := f.addressesOfAssigned()
+	losing := map[string]bool{}
+	for _, login := range p.unmanaged {
+		if member := f.Members[login]; !member.Keep && !assigned[member.Email] {
+			losing[member.Email] = true
+		}
+	}
+	// A restore can make a member's user an announcement again. Without that user, the member would be removed.
+	memberIDs := map[string]bool{}
+	for login := range f.Members {
+		memberIDs[f.Links[login].ID] = true
+	}
+	var ids []string
+	for _, person := range f.People {
+		if !isAssigned(&person) && !losing[person.Email] && !memberIDs[person.ID] {
+			ids = append(ids, person.ID)
+		}
+	}
+	return ids
 }
 
 // Part 2: the job.
@@ -569,7 +605,10 @@ type Mirror struct {
 	Timeout time.Duration // The limit for each request, 10 s by default.
 	Budget  time.Duration // After this time, 30 s by default, a run only removes members.
 	Domains bool          // Customers verify their domains, and Create and Changed can call Owns.
+	Report  bool          // Each run tells Rollcall whether leavers are out. Set it in only one application.
 }
+
+const defaultTimeout = 10 * time.Second
 
 // Options describes a customer to Connect. Only Provider is required.
 type Options struct {
@@ -630,11 +669,15 @@ func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
 
 // Disconnect keeps the customer's members, and makes later runs do nothing.
 func (m Mirror) Disconnect(ctx context.Context, org string) error {
-	return m.follow(ctx, org, "")
+	if err := m.follow(ctx, org, ""); err != nil {
+		return err
+	}
+	m.reportDisconnection(ctx, org)
+	return nil
 }
 
 // CatchUp compares one customer's directory with its members. Leavers stay while it returns an
-// error or Failing, so alert on both. Errors of single steps go to the standard logger.
+// error or Failing. With Report, Rollcall warns of that. Errors of single steps go to the standard logger.
 func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -643,14 +686,11 @@ func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
 	if known.directory == "" {
 		return Status{State: "off"}, nil
 	}
-	r := run{Mirror: m, customer: known, org: org}
+	r := run{Mirror: m, customer: known, org: org, saved: map[string]bool{}}
 	if err := r.read(ctx); err != nil {
 		return Status{}, err
 	}
-	if m.Domains {
-		ctx = WithDomains(ctx, r.VerifiedDomains...)
-	}
-	if err := r.carryOut(ctx, decide(r.facts)); err != nil {
+	if err := r.carryOut(r.withOwns(ctx), decide(r.facts)); err != nil {
 		return Status{}, err
 	}
 	return r.status, nil
@@ -665,7 +705,32 @@ type run struct {
 	status      Status
 	deadline    time.Time
 	isOvertaken bool
+	saved       map[string]bool // The logins whose links this run has committed.
+	lastReport  report
+	domainsOnce sync.Once
 }
+
+func (r *run) withOwns(ctx context.Context) context.Context {
+	if !r.Domains {
+		return ctx
+	}
+	return context.WithValue(ctx, domainsKey{}, func() []string { return r.factsWithDomains(ctx).VerifiedDomains })
+}
+
+// Rule 14: the domains are read at their first use, so that neither a leaver nor an idle run waits
+// for them. A failure does not end the run.
+func (r *run) factsWithDomains(ctx context.Context) facts {
+	r.domainsOnce.Do(func() {
+		var err error
+		if r.VerifiedDomains, err = r.readDomains(ctx, r.org); err != nil {
+			log.Print(err)
+			r.DomainsUnknown = true
+		}
+	})
+	return r.facts
+}
+
+func (r *run) hasLink(login string) bool { return has(r.Links, login) || r.saved[login] }
 
 // Rule 2: everything is read before anything changes. The people are read after the tables,
 // or somebody who joins meanwhile would look like a leaver.
@@ -674,11 +739,8 @@ func (r *run) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Rule 14: this failure does not end the run, because leavers must still go.
-	if r.VerifiedDomains, err = r.readDomains(ctx, r.org); err != nil {
-		log.Print(err)
-		r.DomainsUnknown = true
-	}
+	// Rule 16: the facts must be at least as new as the report's sequence.
+	r.lastReport = r.impatient().requestReport(ctx, "GET", r.org, nil)
 	if r.Links, err = r.readLinks(ctx, r.org); err != nil {
 		return err
 	}
@@ -743,19 +805,78 @@ func (r *run) listMembers(ctx context.Context) (map[string]Member, error) {
 func (r *run) carryOut(ctx context.Context, p plan) error {
 	r.status.Waiting = p.waiting
 	r.status.Unmanaged = p.unmanaged
-	r.status.Differing = p.differing
 	r.deadline = time.Now().Add(orDefault(r.Budget, 30*time.Second))
 
-	if err := r.removeLeavers(ctx, p.steps); err != nil {
+	remaining, err := r.removeLeavers(ctx, p.steps)
+	if err != nil {
 		return err
 	}
+	if err := r.confirm(ctx, remaining, len(p.unmanaged)); err != nil {
+		return err
+	}
+	if r.Domains && p.needsDomains() {
+		p = decide(r.factsWithDomains(ctx))
+	}
+	r.status.Differing = p.differing
 	for _, next := range p.steps {
 		// Rule 10: a long run ends early, because the next leaver waits for it.
 		if next.action != actionRemove && (r.isLate() || !r.attempt(ctx, next)) {
 			r.noteUnfinished(next)
 		}
 	}
+	// Rule 15: the next run repeats a failed withdrawal.
+	if err := r.withdrawAll(ctx, outdated(r.facts, p)); err != nil {
+		log.Print(err)
+	}
 	return r.announceAll(ctx, p.announce)
+}
+
+func (p plan) needsDomains() bool {
+	for _, next := range p.steps {
+		if next.action != actionRemove {
+			return true
+		}
+	}
+	return len(p.differing) > 0
+}
+
+// Rule 16: confirm tells Rollcall whether leavers are out, unless it knows, or another job has written.
+func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
+	newest := r.lastReport.Newest
+	if newest == nil || r.lastReport == (report{true, *newest, remaining, unmanaged, newest}) {
+		return nil
+	}
+	known, err := r.readCustomer(ctx, r.org)
+	if err != nil || known != r.customer {
+		return err
+	}
+	body := map[string]any{"connected": true, "sequence": *newest, "remaining": remaining, "unmanaged": unmanaged}
+	r.impatient().requestReport(ctx, "PUT", r.org, body)
+	// Repeat the report of a simultaneous Disconnect, because this one may have replaced it.
+	if known, err = r.readCustomer(ctx, r.org); err == nil && known.directory == "" {
+		r.reportDisconnection(ctx, r.org)
+	}
+	return err
+}
+
+// Rule 15: only Rollcall knows which users are this token's announcements.
+func (r *run) withdrawAll(ctx context.Context, ids []string) error {
+	if len(ids) == 0 || r.isOvertaken || r.isLate() {
+		return nil
+	}
+	announced, err := r.readAnnouncedIDs(ctx, r.org)
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		if !announced[id] || r.isLate() {
+			continue
+		}
+		if err := r.withdraw(ctx, r.org, id); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Rule 9: a frozen or full directory takes no users, so a later run announces the rest.
@@ -776,14 +897,15 @@ func (r *run) announceAll(ctx context.Context, logins []string) error {
 	return nil
 }
 
-func (r *run) removeLeavers(ctx context.Context, steps []step) error {
+// removeLeavers returns the number of leavers who are still members.
+func (r *run) removeLeavers(ctx context.Context, steps []step) (remaining int, err error) {
 	var finished []step
 	for _, next := range steps {
 		if next.action != actionRemove {
 			continue
 		}
 		if err := r.confirmRemoval(ctx, next); err != nil {
-			return err
+			return 0, err
 		}
 		if r.remove(ctx, next.login, next.link.leaving()) {
 			finished = append(finished, next)
@@ -791,7 +913,19 @@ func (r *run) removeLeavers(ctx context.Context, steps []step) error {
 			r.noteUnfinished(next)
 		}
 	}
-	return r.closeLinks(ctx, finished)
+	members := r.Members
+	if len(finished) > 0 {
+		if members, err = r.listMembers(ctx); err != nil {
+			return 0, err
+		}
+	}
+	r.closeLinks(ctx, finished, members)
+	for _, next := range steps {
+		if next.action == actionRemove && has(members, next.login) {
+			remaining++
+		}
+	}
+	return remaining, nil
 }
 
 // Rule 11: the mark commits first, so that it protects the login even if Changed fails.
@@ -876,7 +1010,7 @@ func (r *run) commit(ctx context.Context, s step) error {
 		return err
 	}
 	r.revision++
-	r.Links[s.login] = s.link
+	r.saved[s.login] = true
 	return nil
 }
 
@@ -886,7 +1020,7 @@ func (r *run) newLogin(ctx context.Context, tx *sql.Tx, person Person) (string, 
 	if err != nil {
 		return "", err
 	}
-	if login == "" || has(r.Links, login) || has(r.Members, login) {
+	if login == "" || r.hasLink(login) || has(r.Members, login) {
 		return "", errDeclined
 	}
 	return login, nil
@@ -901,14 +1035,7 @@ func (r *run) noteUnfinished(s step) {
 }
 
 // Rule 11: a callback can silently do nothing, so a link closes only when List agrees.
-func (r *run) closeLinks(ctx context.Context, removals []step) error {
-	if len(removals) == 0 {
-		return nil
-	}
-	members, err := r.listMembers(ctx)
-	if err != nil {
-		return err
-	}
+func (r *run) closeLinks(ctx context.Context, removals []step, members map[string]Member) {
 	for _, removal := range removals {
 		if has(members, removal.login) {
 			r.status.Failing = append(r.status.Failing, removal.login)
@@ -916,7 +1043,6 @@ func (r *run) closeLinks(ctx context.Context, removals []step) error {
 			r.attempt(ctx, step{actionLink, removal.login, removal.link, nil})
 		}
 	}
-	return nil
 }
 
 func orDefault(value, fallback time.Duration) time.Duration {
@@ -1023,7 +1149,7 @@ func (r *run) advance(ctx context.Context, tx *sql.Tx) error {
 // An upsert would overwrite another login's link if the column ignored case. This insert fails.
 func (r *run) saveLink(ctx context.Context, tx *sql.Tx, login string, l link) error {
 	query := "INSERT INTO rollcall_links (user_id, user_key, state, customer, login) VALUES (?, ?, ?, ?, ?)"
-	if has(r.Links, login) {
+	if r.hasLink(login) {
 		query = "UPDATE rollcall_links SET user_id = ?, user_key = ?, state = ? WHERE customer = ? AND login = ?"
 	}
 	_, err := tx.ExecContext(ctx, r.Dialect.Bind(query), l.ID, l.Key, l.State, r.org, login)
@@ -1126,6 +1252,68 @@ func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 		http.StatusConflict, http.StatusUnprocessableEntity)
 }
 
+// readAnnouncedIDs returns none if the cluster is older than 0.11.0.
+func (m Mirror) readAnnouncedIDs(ctx context.Context, org string) (map[string]bool, error) {
+	var answer json.RawMessage
+	err := m.request(ctx, "GET", pathOf(org)+"/announcements", nil, &answer, http.StatusNotFound)
+	if err != nil || isNotFound(answer) {
+		return nil, err
+	}
+	var users []struct{ ID json.Number }
+	if json.Unmarshal(answer, &users) != nil {
+		return nil, errIncomplete
+	}
+	ids := map[string]bool{}
+	for _, one := range users {
+		ids[one.ID.String()] = true
+	}
+	return ids, nil
+}
+
+func isNotFound(answer json.RawMessage) bool {
+	var problem struct{ Status int }
+	return json.Unmarshal(answer, &problem) == nil && problem.Status == http.StatusNotFound
+}
+
+// withdraw tolerates 404, because the provider, going live or another job may have come first.
+func (m Mirror) withdraw(ctx context.Context, org, id string) error {
+	return m.request(ctx, "DELETE", pathOf(org)+"/announcements/"+id, nil, new(any), http.StatusNotFound)
+}
+
+type report struct {
+	Connected bool
+	Sequence  int64
+	Remaining int
+	Unmanaged int
+	Newest    *int64 // The directory's sequence, or nil if it is unknown.
+}
+
+// impatient shortens the time limit for a run's report, because leavers wait for it.
+func (m Mirror) impatient() Mirror {
+	m.Timeout = orDefault(m.Timeout, defaultTimeout) / 5
+	return m
+}
+
+// Rule 16: requestReport does nothing without the option, and only logs a failure. It tolerates
+// the 403 or 404 of an older cluster, and the 409 after another job's later report.
+func (m Mirror) requestReport(ctx context.Context, method, org string, body map[string]any) report {
+	if !m.Report {
+		return report{}
+	}
+	var answer report
+	err := m.request(ctx, method, pathOf(org)+"/report", body, &answer,
+		http.StatusForbidden, http.StatusNotFound, http.StatusConflict)
+	if err != nil {
+		log.Print(err)
+		return report{}
+	}
+	return answer
+}
+
+func (m Mirror) reportDisconnection(ctx context.Context, org string) {
+	m.requestReport(ctx, "PUT", org, map[string]any{"connected": false})
+}
+
 func (m Mirror) readDirectory(ctx context.Context, org string) (directory, error) {
 	var found directory
 	err := m.request(ctx, "GET", pathOf(org), nil, &found)
@@ -1144,8 +1332,7 @@ func (m Mirror) readDomains(ctx context.Context, org string) ([]string, error) {
 	if err := m.request(ctx, "GET", pathOf(org)+"/domains", nil, &answer, http.StatusNotFound); err != nil {
 		return nil, err
 	}
-	var problem struct{ Status int }
-	if json.Unmarshal(answer, &problem) == nil && problem.Status == http.StatusNotFound {
+	if isNotFound(answer) {
 		return nil, errNoDomains
 	}
 	var claims []struct {
@@ -1183,7 +1370,12 @@ func (m Mirror) readPeople(ctx context.Context, org string) ([]Person, error) {
 }
 
 func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
-	type event struct{ Data struct{ User *user } }
+	type event struct {
+		Data struct {
+			User      *user
+			Withdrawn bool
+		}
+	}
 	events, err := readPages[event](ctx, m, pathOf(org)+"/events?type=user.deleted", "events")
 	if err != nil {
 		return nil, err
@@ -1197,8 +1389,8 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	}
 	var leavers []leaver
 	for _, one := range events {
-		// The notice that older events have expired has no user.
-		if deleted := one.Data.User; deleted != nil {
+		// A withdrawn announcement is no leaver, and the notice that older events have expired has no user.
+		if deleted := one.Data.User; deleted != nil && !one.Data.Withdrawn {
 			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID})
 		}
 	}
@@ -1303,6 +1495,9 @@ func (m Mirror) request(ctx context.Context, method, path string, body map[strin
 		}
 		return fmt.Errorf("rollcall: %s %s: status %d %s; %s", method, route, status, detail, adviceFor(status))
 	}
+	if status == http.StatusNoContent && (method == "PUT" || method == "DELETE") {
+		return nil
+	}
 	if json.Unmarshal(text, result) != nil {
 		return errIncomplete
 	}
@@ -1324,7 +1519,7 @@ func (m Mirror) send(ctx context.Context, method, path string, body map[string]a
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", "rollcall-mirror-go/"+Version)
 	client := http.Client{
-		Timeout: orDefault(m.Timeout, 10*time.Second),
+		Timeout: orDefault(m.Timeout, defaultTimeout),
 		// A redirect could carry the token elsewhere.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}

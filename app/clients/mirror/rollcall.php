@@ -247,6 +247,13 @@ final class Facts
         return $this->links[$login] ?? new Link();
     }
 
+    /** @return array<Person> */
+    public function assignedByAddress(): array
+    {
+        $assigned = array_filter($this->people, fn (Person $person): bool => $person->isAssigned());
+        return array_column($assigned, null, 'email') + array_column($assigned, null, 'userName');
+    }
+
     /** Folds only ASCII, because mb_strtolower would turn the Kelvin sign into a k. */
     public function owns(?string $email): bool
     {
@@ -305,6 +312,26 @@ final class Plan
 function decide(Facts $facts): Plan
 {
     return (new Decision($facts))->plan();
+}
+
+/**
+ * Rule 15: finds the users without a key whom the set-up page should no longer list.
+ *
+ * @return list<string> their ids
+ */
+function outdated(Facts $facts, Plan $plan): array
+{
+    if ($facts->wasLive) {
+        return [];
+    }
+    $unmanaged = array_map(fn (string $login): Member => $facts->members[$login], $plan->unmanaged);
+    $removable = array_filter($unmanaged, fn (Member $member): bool => !$member->keep);
+    $losing = array_diff_key(array_column($removable, null, 'email'), $facts->assignedByAddress());
+    $isOutdated = fn (Person $person): bool => !$person->isAssigned() && !isset($losing[$person->email]);
+    $others = array_filter($facts->people, $isOutdated);
+    // A restore can make a member's user an announcement again. Without that user, the member would be removed.
+    $memberIds = array_column(array_intersect_key($facts->links, $facts->members), 'id');
+    return array_values(array_diff(array_column($others, 'id'), $memberIds));
 }
 
 /** @internal Finds each login's person. */
@@ -440,8 +467,7 @@ final class Decision
         $this->plan = new Plan();
         $this->matching = new Matching($facts);
         $this->activeByEmail = array_column($facts->people, null, 'email');
-        $assigned = array_filter($facts->people, fn (Person $person): bool => $person->isAssigned());
-        $this->assignedByAddress = array_column($assigned, null, 'email') + array_column($assigned, null, 'userName');
+        $this->assignedByAddress = $facts->assignedByAddress();
         $this->linkById = array_column($facts->links, null, 'id');
         $this->leaverById = array_column($facts->leavers, null, 'id');
         $this->leaverByEmail = array_column($facts->leavers, null, 'email');
@@ -653,7 +679,8 @@ final class Decision
             return;
         }
         $this->plan->unmanaged[] = $login;
-        if (!$this->facts->wasLive && !$member->keep && $this->isUnlisted($member)) {
+        $isUnknown = $this->isUnlisted($member) && !isset($this->assignedByAddress[$member->email]);
+        if (!$this->facts->wasLive && !$member->keep && $isUnknown) {
             $this->plan->announce[] = $login;
         }
     }
@@ -664,7 +691,7 @@ class Mirror
 {
     private readonly Http $http;
     private readonly Database $db;
-    private readonly Closure $onError;
+    private readonly Log $log;
 
     /**
      * @param string $token its role is `support`
@@ -675,6 +702,7 @@ class Mirror
      *     unless that commits; Laravel needs `DB::transaction(...)`, because it counts transactions itself
      * @param ?Closure(Throwable): mixed $onError gets the errors of single steps, instead of error_log
      * @param bool $domains customers verify their domains, and the callbacks get `$owns`; see App
+     * @param bool $report each run tells Rollcall whether leavers are out; set it in only one application
      */
     public function __construct(
         string $url,
@@ -686,9 +714,10 @@ class Mirror
         ?Closure $transaction = null,
         ?Closure $onError = null,
         private readonly bool $domains = false,
+        private readonly bool $report = false,
     ) {
         $this->db = new Database($db, $transaction);
-        $this->onError = $onError ?? fn (Throwable $error): bool => error_log((string) $error);
+        $this->log = new Log($onError ?? fn (Throwable $error): bool => error_log((string) $error));
         $this->http = new Http(rtrim($url, '/'), new SensitiveParameterValue(trim($token)), $timeout);
     }
 
@@ -721,11 +750,12 @@ class Mirror
     public function disconnect(string $org): void
     {
         (new Store($this->db, $org))->follow('');
+        $this->reportTo(new Directory(clone $this->http, $org))?->disconnect();
     }
 
     /**
      * Compares one customer's directory with its members. Leavers stay while it throws or returns
-     * `failing`, so alert on both.
+     * `failing`. With `report`, Rollcall warns of that.
      */
     public function catchUp(string $org): Status
     {
@@ -734,8 +764,14 @@ class Mirror
             return new Status();
         }
         $directory = new Directory(clone $this->http, $org);
-        $run = new Run($org, $directory, $store, $this->db, $this->app, $this->onError, $this->domains);
+        $report = $this->reportTo($directory);
+        $run = new Run($org, $directory, $store, $report, $this->db, $this->app, $this->log, $this->domains);
         return $run->call($this->budget);
+    }
+
+    private function reportTo(Directory $directory): ?Report
+    {
+        return $this->report ? new Report($directory, $this->log) : null;
     }
 
     /**
@@ -770,11 +806,82 @@ final class Limited extends RuntimeException
 {
 }
 
+/** @internal Takes the errors that do not end a call. */
+final class Log
+{
+    public function __construct(private readonly Closure $onError)
+    {
+    }
+
+    public function error(Throwable $error): void
+    {
+        try {
+            ($this->onError)($error);
+        } catch (Throwable) {
+            error_log((string) $error); // A broken logger must not hold up the next leaver.
+        }
+    }
+}
+
+/** @internal Rule 16: tells Rollcall whether leavers are out. A failed request is only logged. */
+final class Report
+{
+    /** The share of `timeout` that a run's request gets, because leavers wait for it. */
+    private const PATIENCE = 0.2;
+
+    /** @var array<mixed> */
+    private array $stored = [];
+
+    public function __construct(private readonly Directory $directory, private readonly Log $log)
+    {
+    }
+
+    public function read(): void
+    {
+        $this->stored = $this->request('GET');
+    }
+
+    public function disconnect(): void
+    {
+        $this->request('PUT', ['connected' => false], patience: 1);
+    }
+
+    public function confirm(Store $store, int $remaining, int $unmanaged): void
+    {
+        $sequence = $this->stored['newest'] ?? null;
+        $result = ['connected' => true, 'sequence' => $sequence, 'remaining' => $remaining, 'unmanaged' => $unmanaged];
+        $isStored = array_replace($this->stored, $result) === $this->stored;
+        if (!is_int($sequence) || $isStored || $store->isOvertaken()) {
+            return;
+        }
+        $this->request('PUT', $result);
+        // Repeat the report of a simultaneous `disconnect`, because this one may have replaced it.
+        if ($store->isDisconnected()) {
+            $this->disconnect();
+        }
+    }
+
+    /**
+     * @param array<string, bool|int> $body
+     * @return array<mixed>
+     */
+    private function request(string $method, array $body = [], float $patience = self::PATIENCE): array
+    {
+        try {
+            return $this->directory->report($method, $body, $patience);
+        } catch (RuntimeException $error) {
+            $this->log->error($error);
+            return [];
+        }
+    }
+}
+
 /** @internal One call of Mirror::catchUp. */
 final class Run
 {
     private readonly Status $status;
     private readonly Facts $facts;
+    private ?Facts $factsWithDomains = null;
     private readonly float $deadlineNs;
     private bool $isOvertaken = false;
 
@@ -782,9 +889,10 @@ final class Run
         private readonly string $org,
         private readonly Directory $directory,
         private readonly Store $store,
+        private readonly ?Report $report,
         private readonly Database $db,
         private readonly App $app,
-        private readonly Closure $onError,
+        private readonly Log $log,
         private readonly bool $usesDomains,
     ) {
         $this->status = new Status();
@@ -793,6 +901,7 @@ final class Run
     public function call(float $budget): Status
     {
         $found = $this->ownDirectory();
+        $this->report?->read(); // Rule 16: the facts must be at least as new as the report's sequence.
         $this->facts = $this->readFacts($found);
         $plan = decide($this->facts);
 
@@ -800,7 +909,6 @@ final class Run
         $this->status->warnings = array_column($found['warnings'], 'message');
         $this->status->waiting = $plan->waiting;
         $this->status->unmanaged = $plan->unmanaged;
-        $this->status->differing = $plan->differing;
         $this->deadlineNs = hrtime(true) + $budget * 1e9;
         $this->carryOut($plan);
         return $this->status;
@@ -828,7 +936,6 @@ final class Run
      */
     private function readFacts(array $found): Facts
     {
-        $domains = $this->readDomains();
         $links = $this->store->readLinks();
         $members = $this->members();
         $people = $this->directory->people();
@@ -836,8 +943,13 @@ final class Run
         // The directory may have been replaced or restored between the pages.
         $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
         $restored = in_array('restored', array_column($warnings, 'kind'), true);
-        $lists = [$links, $members, $people, $leavers];
-        return new Facts($found['live'], $found['was_live'], $restored, ...$lists, ...$domains);
+        return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
+    }
+
+    /** Rule 14: the domains are read at their first use, so that neither a leaver nor an idle run waits for them. */
+    private function factsWithDomains(): Facts
+    {
+        return $this->factsWithDomains ??= new Facts(...$this->readDomains() + get_object_vars($this->facts));
     }
 
     /**
@@ -850,7 +962,7 @@ final class Run
         try {
             return $this->usesDomains ? ['domains' => $this->directory->domains()] : [];
         } catch (Throwable $error) {
-            $this->report($error);
+            $this->log->error($error);
             return ['domainsUnknown' => true];
         }
     }
@@ -883,14 +995,42 @@ final class Run
     private function carryOut(Plan $plan): void
     {
         $removals = array_filter($plan->steps, fn (Step $step): bool => $step->action === Action::Remove);
-        $this->removeLeavers($removals);
+        $remaining = $this->removeLeavers($removals);
+        $this->report?->confirm($this->store, $remaining, count($plan->unmanaged));
+        if ($this->usesDomains && ($plan->differing !== [] || count($plan->steps) > count($removals))) {
+            $plan = decide($this->factsWithDomains());
+        }
+        $this->status->differing = $plan->differing;
         foreach (array_diff_key($plan->steps, $removals) as $step) {
             // Rule 10: a long run ends early, because the next leaver waits for it.
             if ($this->isLate() || !$this->attempt($step)) {
                 $this->noteUnfinished($step);
             }
         }
+        $this->withdraw(outdated($this->facts, $plan));
         $this->announce($plan->announce);
+    }
+
+    /**
+     * Rule 15: only Rollcall knows which users are this token's announcements. The next run repeats a failure.
+     *
+     * @param list<string> $ids
+     */
+    private function withdraw(array $ids): void
+    {
+        if ($ids === [] || $this->isOvertaken || $this->isLate()) {
+            return;
+        }
+        try {
+            foreach (array_intersect($ids, $this->directory->announcedIds()) as $id) {
+                if ($this->isLate()) {
+                    break;
+                }
+                $this->directory->withdraw($id);
+            }
+        } catch (RuntimeException $error) {
+            $this->log->error($error);
+        }
     }
 
     /**
@@ -908,7 +1048,7 @@ final class Run
                 $this->directory->announce($this->facts->members[$login]);
             }
         } catch (Limited $error) {
-            $this->report($error);
+            $this->log->error($error);
         }
     }
 
@@ -917,8 +1057,11 @@ final class Run
         return hrtime(true) > $this->deadlineNs;
     }
 
-    /** @param array<Step> $steps */
-    private function removeLeavers(array $steps): void
+    /**
+     * @param array<Step> $steps
+     * @return int the number of leavers who are still members
+     */
+    private function removeLeavers(array $steps): int
     {
         $removed = [];
         foreach ($steps as $step) {
@@ -929,7 +1072,9 @@ final class Run
                 $this->noteUnfinished($step);
             }
         }
-        $this->closeLinks($removed);
+        $members = $removed === [] ? $this->facts->members : $this->members();
+        $this->closeLinks($removed, $members);
+        return count(array_filter($steps, fn (Step $step): bool => isset($members[$step->login])));
     }
 
     /** Rule 11: the mark commits first, so that it protects the login even if `changed` fails. */
@@ -966,13 +1111,13 @@ final class Run
     /** Rule 10: a failure holds up nobody else. The result is false if the step is left to the next run. */
     private function attempt(Step $step): bool
     {
-        if ($this->isOvertaken || ($step->action === Action::Create && $this->facts->domainsUnknown)) {
+        if ($this->isOvertaken || ($step->action === Action::Create && $this->factsWithDomains()->domainsUnknown)) {
             return false;
         }
         try {
             $hookError = $this->store->commit($step->link, fn (): string => $this->runCallbacks($step));
             if ($hookError !== null) {
-                $this->reportStep($step, $hookError);
+                $this->logStep($step, $hookError);
             }
             return true;
         } catch (Declined) {
@@ -982,25 +1127,16 @@ final class Run
             $this->isOvertaken = true;
             return false;
         } catch (Throwable $error) {
-            $this->reportStep($step, $error);
+            $this->logStep($step, $error);
             return false;
         }
     }
 
-    private function reportStep(Step $step, Throwable $cause): void
+    private function logStep(Step $step, Throwable $cause): void
     {
         $subject = "{$step->action->value} of login '{$step->login}', user '{$step->link->id}'";
         $message = "Rollcall: {$this->org}: $subject: {$cause->getMessage()}";
-        $this->report(new RuntimeException($message, previous: $cause));
-    }
-
-    private function report(Throwable $error): void
-    {
-        try {
-            ($this->onError)($error);
-        } catch (Throwable) {
-            error_log((string) $error); // A broken logger must not hold up the next leaver.
-        }
+        $this->log->error(new RuntimeException($message, previous: $cause));
     }
 
     private function runCallbacks(Step $step): string
@@ -1015,7 +1151,7 @@ final class Run
     /** @return list<Closure(?string): bool> */
     private function furtherArguments(): array
     {
-        return $this->usesDomains ? [$this->facts->owns(...)] : [];
+        return $this->usesDomains ? [fn (?string $email): bool => $this->factsWithDomains()->owns($email)] : [];
     }
 
     /** Rule 8: `create` may find a login by its email. If that is or was a member, it is somebody else's. */
@@ -1041,13 +1177,10 @@ final class Run
      * Rule 11: a callback can silently do nothing, so a link closes only when `list` agrees.
      *
      * @param list<Step> $removals
+     * @param array<Member> $members by login
      */
-    private function closeLinks(array $removals): void
+    private function closeLinks(array $removals, array $members): void
     {
-        if ($removals === []) {
-            return;
-        }
-        $members = $this->members();
         foreach ($removals as $step) {
             if (isset($members[$step->login])) {
                 $this->status->failing[] = $step->login;
@@ -1084,6 +1217,16 @@ final class Store
             $this->links[$login] = new Link($id, $key, $state);
         }
         return $this->links;
+    }
+
+    public function isOvertaken(): bool
+    {
+        return (new self($this->db, $this->org))->revision !== $this->revision;
+    }
+
+    public function isDisconnected(): bool
+    {
+        return (new self($this->db, $this->org))->directory === '';
     }
 
     public function hasLink(string $login): bool
@@ -1320,6 +1463,34 @@ final class Directory
         $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422]);
     }
 
+    /** @return list<string> none if the cluster is older than 0.11.0 */
+    public function announcedIds(): array
+    {
+        $users = $this->http->request('GET', "{$this->path}/announcements", tolerated: [404]);
+        if (($users['status'] ?? null) === 404) {
+            return [];
+        }
+        self::expect(array_is_list($users));
+        return array_map(strval(...), array_column($users, 'id'));
+    }
+
+    /** Tolerates 404, because the provider, going live or another job may have come first. */
+    public function withdraw(string $id): void
+    {
+        $this->http->request('DELETE', "{$this->path}/announcements/$id", tolerated: [404]);
+    }
+
+    /**
+     * Tolerates the 403 or 404 of an older cluster, and the 409 after another job's later report.
+     *
+     * @param array<string, bool|int> $body
+     * @return array<mixed>
+     */
+    public function report(string $method, array $body, float $patience): array
+    {
+        return $this->http->request($method, "{$this->path}/report", $body, [403, 404, 409], $patience);
+    }
+
     /** @return array<string, mixed> */
     public function read(): array
     {
@@ -1351,8 +1522,9 @@ final class Directory
     /** @return list<Leaver> */
     public function leavers(): array
     {
-        // The notice that older events have expired has no user.
-        $userOf = fn (array $event): ?array => $event['data']['user'] ?? null;
+        // A withdrawn announcement is no leaver, and the notice that older events have expired has no user.
+        $userOf = fn (array $event): ?array =>
+            empty($event['data']['withdrawn']) ? $event['data']['user'] ?? null : null;
         $deleted = array_filter($this->readPages("{$this->path}/events?type=user.deleted", 'events', $userOf));
         $inactive = $this->http->request('GET', "{$this->path}/users?active=false");
         self::expect(array_is_list($inactive));
@@ -1449,13 +1621,12 @@ final class Http
     public function __construct(
         private readonly string $url,
         private readonly SensitiveParameterValue $token,
-        float $timeout,
+        private readonly float $timeout,
     ) {
         $this->curl = curl_init();
         curl_setopt_array($this->curl, [
             CURLOPT_HTTPHEADER => ['Authorization: Bearer ' . $token->getValue(), 'Content-Type: application/json'],
             CURLOPT_RETURNTRANSFER => true,
-            CURLOPT_TIMEOUT_MS => (int) ceil($timeout * 1000),
             CURLOPT_USERAGENT => 'rollcall-mirror-php/' . VERSION,
         ]);
         // libcurl ignores OpenSSL's variables, which name a private certificate authority. php.ini comes first.
@@ -1474,18 +1645,27 @@ final class Http
     }
 
     /**
-     * @param 'GET'|'POST' $method
+     * @param 'GET'|'POST'|'PUT'|'DELETE' $method
      * @param array<string, mixed> $body
      * @param list<int> $tolerated
+     * @param float $patience the share of the time limit that this request gets
      * @return array<mixed> a successful answer, or one with a tolerated status
      */
-    public function request(string $method, string $path, array $body = [], array $tolerated = []): array
-    {
-        $options = match ($method) {
-            'GET' => [CURLOPT_HTTPGET => true],
-            'POST' => [CURLOPT_POSTFIELDS => json_encode($body, JSON_THROW_ON_ERROR | JSON_INVALID_UTF8_SUBSTITUTE)],
-        };
-        curl_setopt_array($this->curl, [CURLOPT_URL => $this->url . $path] + $options);
+    public function request(
+        string $method,
+        string $path,
+        array $body = [],
+        array $tolerated = [],
+        float $patience = 1,
+    ): array {
+        $content = $body === []
+            ? [CURLOPT_HTTPGET => true]
+            : [CURLOPT_POSTFIELDS => json_encode($body, JSON_THROW_ON_ERROR | JSON_INVALID_UTF8_SUBSTITUTE)];
+        curl_setopt_array($this->curl, $content + [
+            CURLOPT_CUSTOMREQUEST => $method,
+            CURLOPT_TIMEOUT_MS => (int) ceil($this->timeout * $patience * 1000),
+            CURLOPT_URL => $this->url . $path,
+        ]);
         $text = curl_exec($this->curl);
         if ($text === false) {
             throw $this->failure($method, $path, curl_error($this->curl));
@@ -1494,6 +1674,9 @@ final class Http
         $answer = json_decode($text, true);
         if (intdiv($status, 100) !== 2 && !in_array($status, $tolerated, true)) {
             throw $this->failure($method, $path, "status $status " . ($answer['detail'] ?? ''), $status);
+        }
+        if ($status === 204 && in_array($method, ['PUT', 'DELETE'], true)) {
+            return [];
         }
         return is_array($answer) ? $answer : throw new RuntimeException(INCOMPLETE);
     }

@@ -18,7 +18,14 @@ final class Shop implements App
     /** Returns the mirror on which the application calls connect, catchUp and disconnect. */
     public static function mirror(PDO $db): Mirror
     {
-        return new Mirror(getenv('ROLLCALL_URL'), getenv('ROLLCALL_TOKEN'), $db, new self(), domains: true);
+        return new Mirror(
+            url: getenv('ROLLCALL_URL'),
+            token: getenv('ROLLCALL_TOKEN'),
+            db: $db,
+            app: new self(),
+            domains: true,
+            report: true,
+        );
     }
 
     public function list(PDO $db, string $org): array
