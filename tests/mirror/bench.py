@@ -3,11 +3,15 @@
 
 It needs `make` and `deploy/packages mirror`. Each job's process is already running, and has made
 one run. Rollcall's time is that of nginx, the workers, the node and Redis.
+
+With --customers, it instead times a run for all of them, side by side with the mirror of 0.10.0,
+which tests/upgrade/build unpacks.
 """
 import argparse
 import os
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from pathlib import Path
@@ -34,7 +38,6 @@ def fill(c, people):
     with ThreadPoolExecutor(4) as threads:
         list(threads.map(c.join, [f"person{number}" for number in range(people)]))
     assert len(c.run(budget=3600)) == people
-    c.shop.sql("VACUUM ANALYZE")
 
 
 def measure(c, job, folder, rounds):
@@ -58,31 +61,62 @@ def measure(c, job, folder, rounds):
     return [f"{median(ms):.0f} ({min(ms):.0f} to {max(ms):.0f})" for ms in zip(*costs)]
 
 
+def time_beside_release(customers: list, jobs: list[Job], rounds: int) -> list[str]:
+    """Returns a row of the table. The two jobs take turns, so that both meet the same load."""
+    from server import last_index
+
+    def one_round() -> list[float]:
+        seconds = [0.0, 0.0]
+        for number, c in enumerate(customers):
+            for side in number % 2, 1 - number % 2:
+                start = time.perf_counter()
+                jobs[side].call("catch_up", c.org)
+                seconds[side] += time.perf_counter() - start
+        return [*seconds, seconds[1] / seconds[0]]
+
+    one_round()
+    entries = last_index()
+    results = [one_round() for _ in range(rounds)]
+    figures = [f"{median(one):.2f} ({min(one):.2f} to {max(one):.2f})" for one in zip(*results)]
+    return [*figures, str(last_index() - entries)]
+
+
 def compare(folder, options):
     # The tests' modules read the cluster's folder and port when they are imported.
     os.environ.update(D=str(folder), P=str(options.port))
     sys.path.append(str(ROOT / "tests/e2e"))
-    from customer import application, by_the_guide
+    from customer import application, by_the_guide, released_job
 
     with application(by_the_guide("go"), "postgresql") as new_customer:
-        c = new_customer()
-        fill(c, options.people)
+        customers = [new_customer() for _ in range(options.customers or 1)]
+        for c in customers:
+            fill(c, options.people)
+        c.shop.sql("VACUUM ANALYZE")
         print(f"{options.people:,} people, {os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")
-        print("| processor time, ms | the job | PostgreSQL | Rollcall |")
+        print("| seconds | 0.10.0 | now | ratio | log entries |" if options.customers
+              else "| processor time, ms | the job | PostgreSQL | Rollcall |")
         first = c.jobs[0]
         for language in "Go", "Ruby", "PHP":
             command = build(language.lower(), folder)
             job = Job(command, first.log, first.defaults["url"], first.defaults["token"])
             with closing(job):
-                print("|", " | ".join([language, *measure(c, job, folder, options.rounds)]), "|")
+                if options.customers:
+                    with closing(released_job(language.lower())) as old:
+                        cells = time_beside_release(customers, [old, job], options.rounds)
+                else:
+                    cells = measure(c, job, folder, options.rounds)
+            print("|", " | ".join([language, *cells]), "|")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    for name, default in {"--people": 10000, "--rounds": 7, "--port": 18600}.items():
+    defaults = {"--people": 10000, "--customers": 0, "--rounds": 7, "--port": 18600}
+    for name, default in defaults.items():
         parser.add_argument(name, type=int, default=default, help="default: %(default)s")
     options = parser.parse_args()
     os.environ.setdefault("ROLLCALL_ALLOW_ROOT", "yes")
+    # Name a closed port as the resolver, so that the claimed domains are looked up nowhere.
+    os.environ["ROLLCALL_DNS_SERVERS"] = f"127.0.0.1:{options.port}"
     with TemporaryDirectory(prefix="rollcall-mirror-", dir="/tmp") as folder:
         def local(*words):
             subprocess.run([ROOT / "deploy/local", *words, "--dir", folder], check=True,

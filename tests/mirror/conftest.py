@@ -1,10 +1,12 @@
 """A file of tests sets the parameters `language` and `database`, with the scope of its module."""
 from collections.abc import Callable, Iterator
+from contextlib import closing
 
 import pytest
 
 import local_stack
-from customer import Customer, Install, application, by_the_guide
+from customer import Customer, Install, application, by_the_guide, released_job
+from job import Job
 
 pytest.register_assert_rewrite("everyday", "faults", "life", "takeovers", "verification")
 
@@ -23,6 +25,12 @@ def new_customer(request: pytest.FixtureRequest, install: Install,
     with local_stack.running(**(mark.kwargs if mark else {})):
         with application(install, database) as create:
             yield create
+
+
+@pytest.fixture(scope="module")
+def old_job(new_customer: Callable[[], Customer], language: str) -> Iterator[Job]:
+    with closing(released_job(language)) as job:
+        yield job
 
 
 @pytest.fixture

@@ -4,11 +4,13 @@ A name stands for an email in the customer's verified domain. One that begins wi
 another domain, so the guide's `create` declines it.
 """
 import itertools
+import os
 import sys
 from collections.abc import Callable
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import NamedTuple
+from unittest.mock import patch
 
 from harness import STACK
 from job import ROOT, Job, build, tree
@@ -48,6 +50,13 @@ def application(install, database):
         settings = install(shop, STACK), STACK / "job.log", url_of(FRONT), new_token("support")
         jobs = [cleanup.enter_context(closing(Job(*settings))) for _ in range(3)]
         yield lambda: Customer(shop, jobs)
+
+
+def released_job(language: str) -> Job:
+    """Returns a job with the mirror and callbacks of 0.10.0, which need `Shop.add_domain`."""
+    with patch.dict(os.environ, RELEASE="0.10.0"):
+        command = build(language, STACK / "released")
+    return Job(command, STACK / "job.log", url_of(FRONT), new_token("support"))
 
 
 class Customer:
@@ -135,6 +144,14 @@ class Customer:
         """Returns those whom the set-up page lists as losing access."""
         users = api("GET", f"{self.root}/users?claimed=false")
         return sorted(user["email"].partition("@")[0] for user in users)
+
+    def report(self) -> dict:
+        return api("GET", f"{self.root}/report")
+
+    def is_confirmed(self) -> bool:
+        """Returns true if the set-up page says that the removals are applied."""
+        report = self.report()
+        return bool(report["connected"] and not report["unconfirmed_since"])
 
     def run(self, **options):
         """Runs the job, and returns the members."""

@@ -29,6 +29,7 @@ def test_going_live_removes_only_those_whom_the_rehearsal_lists(c):
     c.invite("fay")
     c.run()
     c.reports(unmanaged=["fay", "gil", "owner", "unverified"])
+    same([c.is_confirmed(), c.report()["unmanaged"]], [True, 4])
 
 
 def test_a_login_follows_its_person(c):

@@ -1,4 +1,5 @@
 """All three mirrors treat proxies, authorities, connections and refused announcements alike."""
+import json
 import re
 import select
 import socket
@@ -60,8 +61,9 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.server.agents.append(self.headers["User-Agent"])
         path = urlsplit(self.path)._replace(scheme="", netloc="").geturl()
+        body = self.rfile.read(int(self.headers["Content-Length"] or 0))
         bearer = {"Authorization": self.headers["Authorization"]}
-        answer = request("GET", path, headers=bearer | CLOSE)
+        answer = request(self.command, path, json.loads(body or "null"), headers=bearer | CLOSE)
         self.send_response(answer.status)
         self.send_header("Content-Length", str(len(answer.body)))
         self.end_headers()
@@ -70,6 +72,8 @@ class Handler(BaseHTTPRequestHandler):
             # Close only when the next request arrives, so that the client cannot notice it earlier.
             self.rfile.readline()
             self.close_connection = True
+
+    do_PUT = do_GET
 
     def do_CONNECT(self) -> None:
         self.close_connection = True

@@ -1,5 +1,6 @@
 """What an operator does to the test's cluster, and what a faulty proxy does to its answers."""
 import json
+import re
 import threading
 import uuid
 from collections.abc import Callable, Iterator
@@ -9,7 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from harness import shell, up
 from scim import FRONT, request
 from waiting import wait_until
-from web import CLOSE, connections
+from web import CLOSE, Answer, connections
 
 CTL = '"$ROLLCALL_BIN"/rollcallctl'
 
@@ -54,20 +55,25 @@ def response(body, status=200):
 
 
 @contextmanager
-def _proxy(respond: Callable[[str, dict[str, str]], bytes]) -> Iterator[str]:
-    """Yields a URL. `respond` gets the path of each GET, and the headers to forward."""
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self):
-            headers = dict(self.headers) | CLOSE | {"Accept-Encoding": "identity"}
-            answer = respond(self.path, headers)
-            with suppress(ConnectionError):
-                self.wfile.write(answer)
+def _proxy(respond: Callable[[str, str, Callable[[str], Answer]], bytes | None]) -> Iterator[str]:
+    """Yields a URL. `respond` gets each method and path, and a function that forwards to a path.
 
-        def do_POST(self) -> None:
-            body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+    If it returns None, the request is forwarded as it is.
+    """
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            def forward(path: str) -> Answer:
+                return request(self.command, path, json.loads(body or "null"), headers=headers)
+
+            body = self.rfile.read(int(self.headers["Content-Length"] or 0))
             headers = CLOSE | {"Authorization": self.headers["Authorization"]}
-            answer = request("POST", self.path, body, headers=headers)
-            self.wfile.write(response(answer.body, answer.status))
+            if not (text := respond(self.command, self.path, forward)):
+                answer = forward(self.path)
+                text = response(answer.body, answer.status)
+            with suppress(ConnectionError):
+                self.wfile.write(text)
+
+        do_POST = do_PUT = do_DELETE = do_GET
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as proxy:
         threading.Thread(target=proxy.serve_forever, args=[0.01]).start()
@@ -79,24 +85,39 @@ def _proxy(respond: Callable[[str, dict[str, str]], bytes]) -> Iterator[str]:
 
 def failing_requests(fails: Callable[[], bool]) -> AbstractContextManager[str]:
     """Yields the URL of a proxy that answers 503 whenever `fails` returns true."""
-    def respond(path: str, headers: dict[str, str]) -> bytes:
-        if fails():
-            return response({}, 503)
-        answer = request("GET", path, headers=headers)
-        return response(answer.body, answer.status)
-
-    return _proxy(respond)
+    return _proxy(lambda *_: response({}, 503) if fails() else None)
 
 
-def answering_domains(replace: Callable[[], bytes]) -> AbstractContextManager[str]:
-    """Yields the URL of a proxy whose response for the list of domains comes from `replace`."""
-    def respond(path: str, headers: dict[str, str]) -> bytes:
-        if path.endswith("/domains"):
-            return replace()
-        answer = request("GET", path, headers=headers)
-        return response(answer.body, answer.status)
+@contextmanager
+def before(pattern: str, act: Callable[[], object]) -> Iterator[str]:
+    """Yields the URL of a proxy that calls `act` before each request whose "METHOD path" matches.
 
-    return _proxy(respond)
+    If `act` returns bytes, they are the response. If it fails, so does the test.
+    """
+    errors = []
+
+    def respond(method: str, path: str, _forward: object) -> bytes | None:
+        try:
+            result = re.search(pattern, f"{method} {path}") and act()
+        except Exception as error:
+            errors.append(error)
+            return None
+        return result if isinstance(result, bytes) else None
+
+    with _proxy(respond) as url:
+        yield url
+    if errors:
+        raise errors[0]
+
+
+def answering_domains(replace: Callable[[], bytes | None]) -> AbstractContextManager[str]:
+    return before("/domains$", replace)
+
+
+def last_index() -> int:
+    """Returns the number of the log's last entry."""
+    page = request("GET", "/metrics").body.decode()
+    return int(re.search(r"^rollcall_raft_last_index (\d+)", page, re.M)[1])
 
 
 @contextmanager
@@ -107,12 +128,12 @@ def short_pages(edit=lambda number, page: None):
     """
     pages = []
 
-    def respond(path: str, headers: dict[str, str]) -> bytes:
+    def respond(_method: str, path: str, forward: Callable[[str], Answer]) -> bytes:
         route, _, query = path.partition("?")
         if route.endswith(("/access-list", "/events")):
             kept = [one for one in query.split("&") if one and not one.startswith("limit=")]
             query = "&".join([*kept, "limit=2"])
-        answer = request("GET", f"{route}?{query}", headers=headers)
+        answer = forward(f"{route}?{query}")
         edited = None
         if route.endswith("/access-list"):
             pages.append(answer.json)

@@ -12,6 +12,7 @@ whose a login is from invitations and from `changed`.
    was removed for having a leaver's email counts as that leaver.
 3. No run removes the login that it has given to a person who is still assigned.
 4. After a run without faults, each assigned person is a member or `waiting`.
+5. No confirmation covers a matched leaver who is still a member, and the story ends confirmed.
 """
 import itertools
 import os
@@ -107,6 +108,7 @@ class Story:
         if not person.active:
             self.departures.add((person.key, person.email))
         self.log.append(f"{name} {person.key} {person.email.partition('@')[0]}")
+        self.check_report()
 
     def change_provider(self):
         """People arrive in any order and with new keys. Those who never arrive have left."""
@@ -141,7 +143,7 @@ class Story:
     def run(self, fault=None, job=0):
         lists, requests = itertools.count(1), itertools.count(1)
         overlapped_list = self.random.choice([1, 2, 2])
-        failing_request = self.random.randint(1, 10)
+        failing_request = self.random.randint(1, 12)
 
         def watch(callback, login, key):
             if callback != "list":
@@ -166,8 +168,15 @@ class Story:
             else:
                 self.check_result({field: one or [] for field, one in status.items()}, fault)
         assert staying <= self.members().keys(), f"rule 3: {staying - self.members().keys()}"
+        self.check_report()
         if not fault:
             self.linked.update(before)
+
+    def check_report(self) -> None:
+        matched = self.members().keys() - (self.invited - self.stuck)
+        if leavers := [login for login in matched if not self.owners[login].active]:
+            assert not self.c.is_confirmed(), f"rule 5: {leavers}"
+            self.seen["unconfirmed leavers"] += 1
 
     def changed(self, login, key, fault):
         """Returns the verdict for a call of `changed`."""
@@ -245,6 +254,7 @@ class Story:
             self.run(self.random.choice(FAULTS))
         self.protected.clear()
         self.run()
+        assert self.c.is_confirmed(), "rule 5"
 
 
 @pytest.mark.group("mirror/stories_in_{language}")

@@ -24,9 +24,9 @@ var input = json.NewDecoder(os.Stdin)
 var newMirror = shop.NewMirror
 
 type request struct {
-	Call, Org, URL, Token, Provider string
-	Timeout, Budget                 float64
-	Watch                           bool
+	Call, Org, URL, Token, Provider, Without, Owned string
+	Timeout, Budget                                 float64
+	Watch                                           bool
 }
 
 func must(err error) {
@@ -58,7 +58,10 @@ func watch[T any](callback, login, key string, call func() (T, error)) (T, error
 }
 
 // watched asks the test for a verdict before each callback.
-type watched struct{ app rollcall.App }
+type watched struct {
+	app   rollcall.App
+	owned string
+}
 
 func (w watched) List(ctx context.Context, db *sql.DB, org string) (map[string]rollcall.Member, error) {
 	return watch("list", "", "", func() (map[string]rollcall.Member, error) { return w.app.List(ctx, db, org) })
@@ -69,6 +72,9 @@ func (w watched) Create(ctx context.Context, tx *sql.Tx, org string, person roll
 }
 
 func (w watched) Changed(ctx context.Context, tx *sql.Tx, org, login string, person *rollcall.Person) error {
+	if w.owned != "" && !rollcall.Owns(ctx, w.owned) {
+		return errors.New("the email is not owned")
+	}
 	key := ""
 	if person != nil {
 		key = person.Key
@@ -82,8 +88,14 @@ func perform(mirror rollcall.Mirror, r request) (any, error) {
 	mirror.Token = r.Token
 	mirror.Timeout = time.Duration(r.Timeout * float64(time.Second))
 	mirror.Budget = time.Duration(r.Budget * float64(time.Second))
+	switch r.Without {
+	case "domains":
+		mirror.Domains = false
+	case "report":
+		mirror.Report = false
+	}
 	if r.Watch {
-		mirror.App = watched{mirror.App}
+		mirror.App = watched{mirror.App, r.Owned}
 	}
 	ctx := context.Background()
 	switch r.Call {

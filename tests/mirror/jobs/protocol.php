@@ -11,7 +11,7 @@ use PDO;
 /** Asks the test for a verdict before each callback. */
 final class WatchedShop implements App
 {
-    public function __construct(private readonly App $shop)
+    public function __construct(private readonly App $shop, private readonly ?string $owned)
     {
     }
 
@@ -25,9 +25,13 @@ final class WatchedShop implements App
         return $this->watch('create', '', $person, func_get_args());
     }
 
-    public function changed(PDO $db, string $org, string $login, ?Person $person): void
+    public function changed(PDO $db, string $org, string $login, ?Person $person, ?\Closure $owns = null): void
     {
-        $this->watch('changed', $login, $person, func_get_args());
+        $owns ??= fn (): bool => false;
+        if ($this->owned !== null && !$owns($this->owned)) {
+            throw new \RuntimeException('the email is not owned');
+        }
+        $this->watch('changed', $login, $person, [$db, $org, $login, $person, $owns]);
     }
 
     private function watch(string $callback, string $login, ?Person $person, array $arguments): mixed
@@ -45,12 +49,14 @@ final class WatchedShop implements App
 
 function perform(object $request, App $shop, mixed ...$wiring): mixed
 {
+    $features = ['domains' => true, 'report' => true];
+    unset($features[$request->without ?? '']);
     $mirror = new Mirror(
         ...$wiring,
+        ...$features,
         url: $request->url,
         token: $request->token,
-        app: $request->watch ? new WatchedShop($shop) : $shop,
-        domains: true,
+        app: $request->watch ? new WatchedShop($shop, $request->owned ?? null) : $shop,
         timeout: $request->timeout,
         budget: $request->budget,
     );
