@@ -13,6 +13,7 @@ whose a login is from invitations and from `changed`.
 3. No run removes the login that it has given to a person who is still assigned.
 4. After a run without faults, each assigned person is a member or `waiting`.
 5. No confirmation covers a matched leaver who is still a member, and the story ends confirmed.
+   A leaver who is invited later counts from the next complete run, because no other reports.
 """
 import itertools
 import os
@@ -40,6 +41,7 @@ class Story:
         self.people = {}  # by key
         self.owners = {}  # the person of each login
         self.invited = set()  # logins for which `changed` has not run since their invitation
+        self.unreported = set()  # logins that were invited after the last complete run
         self.linked = set()
         self.protected = set()
         self.stuck = set()  # logins whose removal was tried in vain
@@ -70,6 +72,7 @@ class Story:
             self.c.shop.invite(self.c.org, login, self.random.choice(["member", "owner", "guest"]))
             self.owners.setdefault(login, person)
             self.invited.add(login)
+            self.unreported.add(login)
             self.stuck.discard(login)
             if self.random.random() < 0.4:
                 self.protected.add(login)
@@ -166,6 +169,7 @@ class Story:
                     raise
                 self.seen["interrupted runs"] += 1
             else:
+                self.unreported.clear()
                 self.check_result({field: one or [] for field, one in status.items()}, fault)
         assert staying <= self.members().keys(), f"rule 3: {staying - self.members().keys()}"
         self.check_report()
@@ -173,7 +177,7 @@ class Story:
             self.linked.update(before)
 
     def check_report(self) -> None:
-        matched = self.members().keys() - (self.invited - self.stuck)
+        matched = self.members().keys() - (self.invited - (self.stuck - self.unreported))
         if leavers := [login for login in matched if not self.owners[login].active]:
             assert not self.c.is_confirmed(), f"rule 5: {leavers}"
             self.seen["unconfirmed leavers"] += 1
