@@ -26,7 +26,5 @@ bool announced_may_exist(const struct state_view *view, uint64_t directory);
 bool announced_is_current(const struct state_view *view, const struct user_row *user);
 /* Makes the user an ordinary one, if it is an announcement. Its version stays. */
 void announced_end(struct applying *entry, uint64_t id);
-/* Carries out a USERS_WITHDRAW. */
-struct users_answer announced_withdraw(struct applying *entry);
 
 #endif

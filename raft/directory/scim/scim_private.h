@@ -11,6 +11,7 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
 /* Builds the answer to a successful PATCH of user `id`. */
 struct users_answer users_answer_patch(const struct applying *entry, uint64_t id);
 struct users_answer users_delete(struct applying *entry);
+struct users_answer users_withdraw(struct applying *entry);
 struct users_answer users_erase(struct applying *entry);
 /* Reads the row of a user or a group, and checks the command's conditions. Like users_check_quota,
  * it returns false if the command is refused, and `ret_answer` then says why. */

@@ -261,6 +261,19 @@ struct users_answer users_delete(struct applying *entry)
     return ANSWER(USERS_DONE, done, id);
 }
 
+struct users_answer users_withdraw(struct applying *entry)
+{
+    uint64_t id = entry->command->withdraw.id;
+    struct row row = ROW(TABLE_USERS, user, entry->directory.number, .id = id);
+    struct users_answer refusal;
+    if (!search_is_announced(entry->view, entry->directory.number, id, announced_sender(entry)))
+        return ANSWER(USERS_NOT_FOUND, not_found, id);
+    if (!users_find(entry, id, &row, &refusal))
+        return refusal;
+    members_delete(entry, ref_of(ITEM_USER, id));
+    return ANSWER(USERS_DONE, done, id);
+}
+
 /* A user that was deleted before can be erased too, and erasing it again does no harm. */
 struct users_answer users_erase(struct applying *entry)
 {
