@@ -92,7 +92,8 @@ static void pack_groups(struct customer *c, struct writer *out)
                 pack_row(c, out, link);
         }
         if (c->loaded_roles.len > 0 && CHANCE(3))
-            pack_row(c, out, (struct row){TABLE_MAPPINGS, .mapping = {0, id, c->loaded_roles}});
+            pack_row(c, out,
+                     (struct row){TABLE_MAPPINGS, .mapping = {0, id, .roles = c->loaded_roles}});
     }
 }
 
