@@ -26,6 +26,9 @@ const VERBS = {
   'group.member_removed': 'left',
 };
 
+/** @param {Event} event */
+const isRemoval = ({type}) => type === 'user.deactivated' || type === 'user.deleted';
+
 /** Returns the newest events of these types, or null after a failure. @param {string} directory @param {string[]} types */
 async function askEvents(directory, types) {
   /** @type {Event[]} */
@@ -42,7 +45,7 @@ async function askEvents(directory, types) {
 async function askLeavers(directory) {
   const events = await askEvents(directory, ['user.deactivated', 'user.deleted', 'user.reactivated']);
   const isLast = (/** @type {Event} */ event) => event === events?.find(({data}) => data.user?.id === event.data.user?.id);
-  return events && events.filter(event => isLast(event) && event.type !== 'user.reactivated');
+  return events && events.filter(event => isLast(event) && isRemoval(event));
 }
 
 /** @param {Event} event @param {Role[]} catalogue */
@@ -96,8 +99,9 @@ function eventList(parent, noun, catalogue) {
 /**
  * Keeps both lists up to date while `parent` is shown. Returns a function that reads them at once if its argument is new.
  * @param {HTMLElement} parent @param {import('./mappings.js').Host} host @param {() => Role[]} catalogue
+ * @param {(lastRemoval: number) => void} onRead gets the sequence of the newest removal in the lists, or 0.
  */
-export function recentIn(parent, {directory, signal}, catalogue) {
+export function recentIn(parent, {directory, signal}, catalogue, onRead) {
   const showLeavers = eventList(parent, 'leavers', catalogue), showChanges = eventList(parent, 'changes', catalogue);
   const reload = keepLoaded(signal, async () => {
     if (parent.hidden)
@@ -107,6 +111,8 @@ export function recentIn(parent, {directory, signal}, catalogue) {
     const {ok, body} = await ask(`/directories/${directory}/delivery`);
     showLeavers(ok ? leavers : null, body.oldest_waiting);
     showChanges(ok ? changes : null, body.oldest_waiting);
+    const removals = [...leavers ?? [], ...changes ?? []].filter(isRemoval);
+    onRead(Math.max(0, ...removals.map(({sequence}) => sequence)));
   }, POLL_MS);
   let known = '';
   return (/** @type {string} */ version) => {
