@@ -26,16 +26,19 @@ const VERBS = {
   'group.member_removed': 'left',
 };
 
-/** @param {Event} event */
-const isRemoval = ({type}) => type === 'user.deactivated' || type === 'user.deleted';
+/** A withdrawn announcement is deleted too, but nobody has left. @param {Event} event */
+const isRemoval = ({type, data}) => type === 'user.deactivated' || type === 'user.deleted' && !data.withdrawn;
 
-/** Returns the newest events of these types, or null after a failure. @param {string} directory @param {string[]} types */
-async function askEvents(directory, types) {
+/**
+ * Returns the newest events of these types, or null after a failure.
+ * @param {string} directory @param {string[]} types @param {(event: Event) => boolean} [isWanted]
+ */
+async function askEvents(directory, types, isWanted = () => true) {
   /** @type {Event[]} */
   const events = [];
   let pages = 0;
   const {ok} = await askPages(`/directories/${directory}/events?order=desc&limit=${EVENTS_MAX}&type=${types}`, page => {
-    events.push(...page.events);
+    events.push(...page.events.filter(isWanted));
     return events.length < EVENTS_MAX && ++pages < PAGES_MAX;
   });
   return ok ? events.filter(({type}) => types.includes(type)) : null;
@@ -43,13 +46,15 @@ async function askEvents(directory, types) {
 
 /** Returns the last event of each person who has left and has not returned. @param {string} directory */
 async function askLeavers(directory) {
-  const events = await askEvents(directory, ['user.deactivated', 'user.deleted', 'user.reactivated']);
+  const events = await askEvents(directory, ['user.deactivated', 'user.deleted', 'user.reactivated'], ({data}) => !data.withdrawn);
   const isLast = (/** @type {Event} */ event) => event === events?.find(({data}) => data.user?.id === event.data.user?.id);
   return events && events.filter(event => isLast(event) && isRemoval(event));
 }
 
 /** @param {Event} event @param {Role[]} catalogue */
-function verbOf({type, data: {roles, previous_roles}}, catalogue) {
+function verbOf({type, data: {roles, previous_roles, withdrawn}}, catalogue) {
+  if (withdrawn)
+    return 'was taken off the list of accounts to deactivate';
   if (type !== 'user.roles_changed' || !roles?.length)
     return VERBS[type];
   const verb = roles.every(role => previous_roles?.includes(role)) ? 'was left with' : 'was given';
@@ -60,10 +65,11 @@ function verbOf({type, data: {roles, previous_roles}}, catalogue) {
 
 /** @param {Event} event @param {string | null} waitingSince @param {Role[]} catalogue */
 function eventItem(event, waitingSince, catalogue) {
-  const {timestamp, data: {user, member, group}} = event;
+  const {timestamp, data: {user, member, group, withdrawn}} = event;
   const subject = user ?? member ?? group;
-  const name = subject?.name || subject?.displayName || subject?.userName || 'An erased person';
-  const login = user?.email || user?.userName;
+  const isNameless = withdrawn && (!user?.name || user.name === user.userName);   // A withdrawal drops a name that is an email.
+  const name = isNameless ? 'An account' : subject?.name || subject?.displayName || subject?.userName || 'An erased person';
+  const login = !withdrawn && (user?.email || user?.userName);
   return make('li', null,
     make('div', null, !user && 'The group ', named(name), ` ${verbOf(event, catalogue)} `, group !== subject && named(group?.displayName ?? '')),
     make('small', null, when(timestamp), ...login && login !== name ? [' · ', named(login)] : []),

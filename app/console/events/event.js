@@ -17,7 +17,7 @@ import {kindOf} from '../warnings.js';
  * @property {number} index
  * @property {string | null} actor
  * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object, erased?: boolean, live?: boolean,
- *   roles?: string[], previous_roles?: string[] | null, warning?: import('../warnings.js').Warning}} data
+ *   withdrawn?: boolean, roles?: string[], previous_roles?: string[] | null, warning?: import('../warnings.js').Warning}} data
  */
 
 const LINES_MAX = 20, LETTERS_MAX = 200;
@@ -63,6 +63,8 @@ export function sentence({type, directory, data}, open) {
     return [`The warning “${kindOf(warning.kind).mark}” ${type === 'directory.warning' ? 'began' : 'ended'}`];
   if (live !== undefined && type === 'directory.live')
     return [`The directory was taken ${live ? 'live' : 'back to a rehearsal'}`];
+  if (user && data.withdrawn)
+    return user.id === open ? ['The announcement was withdrawn'] : ['The announcement of ', partyLink(directory, user, open), ' was withdrawn'];
   const subject = user ?? member ?? group;
   const verb = erased ? 'erased' : roles && type === 'user.roles_changed' ? rolesVerb(roles, previous_roles ?? [])
     : TYPES[type]?.[1] ?? type.split('.')[1];
@@ -105,12 +107,13 @@ export const moment = time => make('time', {datetime: time}, new Date(time).toLo
 
 /** Returns an event as an item of a list. @param {Event} event @param {import('../page.js').View} view */
 export function eventRow(event, {directory, id}) {
-  const {user, previous_roles: before} = event.data;
-  const known = event.type === 'user.deleted' && !id && [...new Set([user?.userName, user?.email, user?.externalId])].filter(Boolean);
+  const {user, withdrawn, previous_roles: before} = event.data;
+  const known = event.type === 'user.deleted' && !id && !withdrawn && [...new Set([user?.userName, user?.email, user?.externalId])].filter(Boolean);
   return make('li', null, moment(event.timestamp), make('div', null,
     make('span', null, ...sentence(event, id), ...event.actor ? [' by ', named(event.actor)] : []),
     make('small', null, event.directory !== directory && `${event.directory}, `, `event ${event.sequence}`),
     event.type === 'directory.warning' && make('p', null, event.data.warning?.message),
+    withdrawn && make('p', null, 'The application corrected its list of existing members. Nobody lost access.'),
     before && make('p', null, `before: ${before.join(', ') || 'no role'}`),
     ...differences(event), known && make('p', null, ...known.flatMap((text, i) => [i > 0 && ' · ', named(`${text}`)]))));
 }

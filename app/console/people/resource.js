@@ -61,8 +61,8 @@ export function resourcePage(view, type, {action, section, show}) {
       button('Delete', () => remove(directory, type, resource), {class: 'warns'})],
     type === 'Users' && button('Erase', () => erase(directory, resource, isDeleted), {class: 'warns'})];
 
-  /** @param {any} resource is missing if the user was erased. @param {boolean} isDeleted */
-  function showResource(resource, isDeleted) {
+  /** @param {any} resource is missing if the user was erased. @param {boolean} isDeleted @param {boolean} [isWithdrawn] */
+  function showResource(resource, isDeleted, isWithdrawn) {
     const focused = [...head.querySelectorAll('h1, button')].findIndex(e => e.matches(':focus'));
     fill(head, heading(resource ? nameOf(resource) : title, [], ...resource && mayWrite() ? actions(resource, isDeleted) : []));
     /** @type {HTMLElement | undefined} */ (head.querySelectorAll('h1, button')[focused])?.focus();
@@ -72,7 +72,7 @@ export function resourcePage(view, type, {action, section, show}) {
     if (!isDeleted)
       return show(resource);
     section.remove();
-    head.querySelector('h1')?.append(badge(resource ? 'deleted' : 'erased'));
+    head.querySelector('h1')?.append(badge(!resource ? 'erased' : isWithdrawn ? 'withdrawn' : 'deleted'));
   }
 
   const reload = keepLoaded(signal, async () => {
@@ -93,6 +93,6 @@ export function resourcePage(view, type, {action, section, show}) {
     wasPresent ||= !isDeleted;
     raw.textContent = shown = json;
     showCurl(footer, curl(answer.path));
-    showResource(isDeleted ? last.data.resource : resourceOf(answer), isDeleted);
+    showResource(isDeleted ? last.data.resource : resourceOf(answer), isDeleted, last?.data.withdrawn);
   });
 }
