@@ -12,7 +12,8 @@ import {badge, button, count, counted, fill, make, named, setText, toast, update
  * @typedef {import('./api.js').Answer} Answer
  * @typedef {import('./catalogue.js').Role} Role
  * @typedef {import('./attributes.js').Rule} Rule
- * @typedef {{id: string, displayName: string, externalId?: string | null, members: number, users: number, groups: number, roles: string[]}} Group
+ * @typedef {{id: string, displayName: string, externalId?: string | null, members: number, users: number, groups: number, roles: string[],
+ *   replaced?: boolean}} Group
  * @typedef {{roles: Role[], mapped: Group[], rules: Rule[], rulesTag: string, defaultRole: string | null,
  *   info: any}} Choices `rulesTag` is the ETag of the rules, or empty if the cluster is too old for them.
  * @typedef {{group: string, displayName: string, externalId: string, roles: string[], expires: string}} Waiting
@@ -148,6 +149,7 @@ function groupList(title, open, reload) {
   /** @param {Group} group @param {Role[]} roles */
   const item = (group, roles, verb = group.roles.length > 0 ? 'Change roles' : 'Choose roles') => make('li', null,
     make('div', null, make('b', null, named(group.displayName)), ...group.roles.map(name => badge(titleOf(roles, name), 'role')),
+      group.replaced && badge('replaced'),
       make('small', {id: `about-${group.id}`}, sizeOf(group), group.externalId && ` · ${keyOf(group)}`)),
     open && button(verb, () => open(group), {class: 'small', 'data-group': group.id, 'aria-label': `${verb} of ${group.displayName}`,
       'aria-describedby': `about-${group.id}`}));
@@ -235,7 +237,8 @@ export function mappingEditor(host, onLoad) {
     const all = new Map(choices.mapped.filter(group => group.displayName.toLowerCase().includes(lower)).concat(groups).map(group => [group.id, group]));
     const rank = (/** @type {Group} */ group) => Number(group.displayName.toLowerCase() !== lower);
     const found = [...all.values()].sort((a, b) => rank(a) - rank(b)), focused = document.activeElement?.getAttribute('data-group');
-    mapped.show(found.filter(({roles}) => roles.length > 0), choices.roles);
+    const replaced = new Set(choices.mapped.filter(group => group.replaced).map(({id}) => id));
+    mapped.show(found.filter(({roles}) => roles.length > 0).map(group => ({...group, replaced: replaced.has(group.id)})), choices.roles);
     others.show(found.filter(({roles}) => roles.length === 0), choices.roles);
     if (deleted?.ok)
       update(waiting, [deleted.body, choices.roles], () => waitingList(host, deleted.body, choices.roles, reload));
