@@ -5,6 +5,8 @@
 // Pictures of it stay in build/console. What a story waits for it waits for with a deadline (browser.js).
 
 import * as administration from './administration.js';
+import {corrections} from './announcements.js';
+import * as application from './application.js';
 import {audit} from './audit.js';
 import {run} from './browser.js';
 import * as connection from './connection.js';
@@ -27,6 +29,7 @@ import {sources} from './sources.js';
 import * as warnings from './warnings.js';
 import * as webhooks from './webhooks.js';
 
-await run({audit, manyDirectories, rules, sources, ...administration, ...connection, ...customers, ...domains, ...faults, ...guide,
+await run({audit, corrections, manyDirectories, rules, sources, ...administration, ...application,
+  ...connection, ...customers, ...domains, ...faults, ...guide,
   ...history, ...keys, ...knowledge, ...outcome, ...people, ...proxy, ...rehearsal, ...reports, ...roles,
   ...warnings, ...webhooks}[process.argv[2]]);

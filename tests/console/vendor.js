@@ -5,21 +5,30 @@ import {createServer} from 'node:http';
 import {createRequire} from 'node:module';
 import {buffer} from 'node:stream/consumers';
 import {SAML} from '@node-saml/node-saml';
-import {fromSaml, Rollcall, sqlite} from '../../deploy/examples/app/dist/rollcall-client/index.js';
+import {fromSaml, Members, Rollcall, sqlite} from '../../deploy/examples/app/dist/rollcall-client/index.js';
 import {at, send} from './stack.js';
 
 const {Database} = createRequire(new URL('../../deploy/examples/app/', import.meta.url))('node-sqlite3-wasm');
 
 /** Returns the library's object. New accounts get the ids `new-1`, `new-2` and so on. */
-export async function startVendor() {
+export const startVendor = () => start(Rollcall, {tickets: true});
+
+/** Returns `Members` for one customer. @param {Map<string, object>} table has its members by id. */
+export const startMembers = table => start(Members, {
+  report: true,
+  list: () => [...table].map(([id, member]) => ({id, ...member})),
+  changed: (_database, {id, open, email}) => open ? table.set(id, {email, ...table.get(id)}) : table.delete(id),
+});
+
+async function start(Library, settings) {
   const server = createServer().listen(0, '127.0.0.1').unref();
   await once(server, 'listening');
   const {token} = await send('POST', '/tokens', {name: 'app', role: 'support'});
   const hook = {url: `http://127.0.0.1:${server.address().port}`, sync: true, paused: true};
   const {id, secret} = await send('POST', '/webhooks', hook);
   let created = 0;
-  const rollcall = new Rollcall({
-    url: at, token, secret, timeoutMs: 60_000, database: sqlite(new Database()), tickets: true,
+  const rollcall = new Library({
+    url: at, token, secret, timeoutMs: 60_000, database: sqlite(new Database()), ...settings,
     create: () => `new-${++created}`,
     // The library soon gives a report up, which would lose it on a busy machine.
     fetch: (url, options) => fetch(url, {...options, signal: null}),

@@ -107,6 +107,42 @@ export async function rolesLost() {
     await has(audit, text);
 }
 
+export async function groupReplaced() {
+  const scim = await zeta();
+  await send('PATCH', ZETA, {match: 'externalId', checks_sign_ins: false});
+  for (const [displayName, name, display_name] of [['<b>IT</b>', 'admin', 'Administrator'], ['Writers', 'editor', 'Editor']]) {
+    await send('POST', '/roles', {name, display_name});
+    const {id} = await scim('POST', '/Groups', {displayName, externalId: `00g-${name}`, members: [{value: '1'}]});
+    await send('PUT', `${ZETA}/mappings/${id}`, {roles: [name]});
+  }
+  const newLink = async may_map => openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'zeta', may_map})).url);
+  await scim('PATCH', '/Groups/g1', replace('externalId', '00g-paris'));
+  const plain = await newLink(false);
+  await has(plain, 'Connected, but a group with roles was replaced');
+  assert.equal(await button(plain, 'Dismiss').count(), 0);
+  await isForCustomers(plain, 'replaced-plain-link');
+  await plain.close();
+
+  const page = await newLink(true), support = await openAs('support');
+  await has(rows(support), 'group replaced');
+  await link(support, 'Zeta Works').click();
+  for (const it of [page, support])
+    await has(it.locator('.warning'), /the group “.<b>IT<.b>.”. It gives the role “.Administrator.”/);
+  await lacks(page, 'You are done');
+  await isAccessible(support, 'replaced-console');
+  await support.close();
+
+  await scim('PATCH', '/Groups/g2', replace('externalId', '00g-berlin'));
+  await has(page, /and of 1 other group. They give the roles “.Administrator.”, “.Editor.”/);
+  await openStep(page, 'Give roles');
+  await has(page.locator('#roles li'), /Writers.*replaced/);
+  await isForCustomers(page, 'replaced-two');
+  await button(page, 'Dismiss').click();
+  await button(page, 'Dismiss the notice').click();
+  await lacks(page, 'replaced');
+  assert.deepEqual((await get(ZETA)).warnings, []);
+}
+
 export async function restored() {
   await zeta();
   shell('"$ROLLCALL_BIN/rollcallctl" backup $D/zeta.backup --directory zeta --socket $D/node-1/raft.sock');

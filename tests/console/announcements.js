@@ -1,0 +1,74 @@
+// A customer corrects the list of who loses access, as the set-up page advises. The application uses `Members`.
+
+import assert from 'node:assert/strict';
+import {button, dialog, has, isAccessible, lacks, link, open, openLink, provider} from './browser.js';
+import {isForCustomers} from './connection.js';
+import {askToGoLive, openStep} from './steps.js';
+import {startMembers} from './vendor.js';
+
+const JOB_MS = 500, WAIT = 'wait until the name has gone from the list';
+const NAMES = {ann: 'Ann Lee', liz: 'Liz Moss', bob: 'Bob Ray', gus: 'Gus Diaz', max: null, old: 'Old Timer'};
+const emailOf = id => `${id}@acme.example`;
+const person = (id, key = id) => ({userName: emailOf(id), externalId: `00u-${key}`, emails: [{value: emailOf(id)}]});
+
+/** Repeats the reconciliation job until the promise is fulfilled. */
+async function runJobUntil(members, promise) {
+  const ended = promise.then(() => true);
+  do
+    await members.catchUp();
+  while (!await Promise.race([ended, new Promise(resolve => { setTimeout(resolve, JOB_MS); })]));
+}
+
+async function staffSeeWithdrawals() {
+  const page = await open({hash: 'directories/acme/history?type=user.deleted'});
+  await has(page, 'The announcement of Gus Diaz was withdrawn by app');
+  assert.doesNotMatch(await page.locator('#view').innerText(), /was deleted|erased/i);
+  await isAccessible(page, 'withdrawal-events');
+  await link(page, 'Liz Moss').click();
+  await has(page.locator('h1'), 'withdrawn');
+  await has(page, 'The announcement was withdrawn');
+  await isAccessible(page, 'withdrawal-user');
+}
+
+export async function corrections() {
+  const table = new Map(Object.entries(NAMES).map(([id, name]) => [id, {name, email: emailOf(id)}]));
+  const members = await startMembers(table), url = await members.connect('acme', {provider: 'okta'});
+  const scim = await provider('acme'), liz = await scim('POST', '/Users', person('elizabeth'));
+  await scim('POST', '/Users', person('robert'));
+  const page = await openLink(url), list = page.locator('#unclaimed');
+  await openStep(page, 'Go live');
+  for (const text of ['6 existing accounts', 'Assign the people who should stay', 'correct it in your provider or in the application', WAIT])
+    await has(list, text);
+
+  // Liz's announcement gives up its userName, and stays listed until the job runs.
+  await scim('PUT', `/Users/${liz.id}`, person('liz', 'elizabeth'));
+  await scim('POST', '/Users', person('ann'));
+  await has(list, '5 in all');
+  await has(list, 'Liz Moss liz@acme.example');
+  await isForCustomers(page, 'withdrawal-list');
+
+  table.get('bob').email = emailOf('robert');
+  table.get('gus').keep = true;
+  table.delete('max');
+  await runJobUntil(members, has(list, '1 in all'));
+  await askToGoLive(page);
+  await has(dialog(page), WAIT);
+  await isForCustomers(page, 'withdrawal-dialog');
+  await dialog(page).getByLabel('Deactivate 1 account').check();
+  await button(dialog(page), 'Go live').click();
+  await runJobUntil(members, has(page, 'It has 1 member whom your provider does not manage'));
+  assert.deepEqual([...table.keys()], ['ann', 'liz', 'bob', 'gus']);
+
+  const leavers = page.getByRole('list', {name: 'Recent leavers'});
+  await has(leavers, 'Old Timer was deactivated');
+  assert.equal(await leavers.locator('li').count(), 1);
+  await lacks(page, WAIT);
+  await button(page, 'Show more changes').click();
+  for (const name of ['Gus Diaz', 'An account'])
+    await has(page, `${name} was taken off the list of accounts to deactivate`);
+  await isForCustomers(page, 'withdrawal-live');
+  await members.disconnect('acme');
+  await has(page, 'Switched off in the application');
+  await page.close();
+  await staffSeeWithdrawals();
+}
