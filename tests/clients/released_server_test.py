@@ -13,7 +13,7 @@ FEATURES = {
     "0.8.0": ["tickets_test.py"],
     "0.9.0": ["members_status_test.py"],
     "0.10.0": ["members_status_test.py", "members_timer_test.py", "without_domains.py",
-               "without_reports.py"],
+               "without_reports.py", "without_withdrawals.py"],
 }
 
 
