@@ -202,6 +202,7 @@ def _expire_events(company: Company) -> None:
 
 
 def _reconnect(company: Company) -> None:
+    company.assign("outsider")  # Otherwise the keys look released, and nobody is looked up.
     company.call("disconnect")
     company.connect()
 
