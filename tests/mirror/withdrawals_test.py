@@ -163,6 +163,7 @@ def test_users_whose_keys_are_released_stay(c: Customer) -> None:
 def test_a_matched_user_that_a_restore_has_made_an_announcement_stays(c: Customer) -> None:
     server.back_up()
     c.join("liz")
+    c.run()
     c.rename("liz", "beth")
     c.run()
     server.restore()
