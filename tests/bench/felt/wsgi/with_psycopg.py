@@ -69,6 +69,7 @@ members = Members(
     environ["ROLLCALL_TOKEN"],
     secret=environ["WEBHOOK_SECRET"],
     domains=True,
+    report=True,
     list=list_members,
     create=create,
     changed=changed,
