@@ -59,10 +59,19 @@ def test_python_survives_a_careless_application(script: Script) -> None:
 @pytest.mark.group("clients/the_express_guide_keeps_the_right_members")
 @pytest.mark.needs("clients")
 def test_the_express_guide_keeps_the_right_members(script: Script) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED)
+    script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "plain", "upsets")
 
 
 @pytest.mark.group("clients/the_django_guide_keeps_the_right_members")
 @pytest.mark.needs("clients")
 def test_the_django_guide_keeps_the_right_members(script: Script) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED, "--library", "python")
+    script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "plain", "upsets",
+           "--library", "python")
+
+
+@pytest.mark.group("clients/a_rehearsal_in_{library}_keeps_the_right_members")
+@pytest.mark.needs("clients", "0.10.0")
+@pytest.mark.parametrize("library", ["python", "typescript"])
+def test_a_rehearsal_keeps_the_right_members(script: Script, library: str) -> None:
+    script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "rehearsal", "--runs", "3",
+           "--library", library)

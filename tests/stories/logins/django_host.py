@@ -1,5 +1,7 @@
 """Runs the guide's members.py. express_host.js is the same in JavaScript."""
+import json
 import logging
+import sys
 from dataclasses import asdict
 from functools import partial
 from queue import SimpleQueue
@@ -14,7 +16,7 @@ from rollcall_client import ApiError, HttpTransport, Members
 
 
 class SlowTimer(HttpTransport):
-    """A timer that stops before it gets each answer of Rollcall, until the story advances it."""
+    """A timer that stops before each deletion and each answer, until the story advances it."""
 
     def __init__(self, catch_up: Callable[[], None]) -> None:
         super().__init__()
@@ -22,15 +24,20 @@ class SlowTimer(HttpTransport):
         self.thread: Thread | None = None
         self.stops, self.proceed = SimpleQueue(), Semaphore(0)
 
-    def send(self, *request: Any) -> Any:
-        response = super().send(*request)
-        if current_thread() is self.thread:
-            self.stops.put(True)
-            self.proceed.acquire()
+    def send(self, method: str, *request: Any) -> Any:
+        if method == "DELETE":
+            self._stop_before("deletion")
+        response = super().send(method, *request)
+        self._stop_before("answer")
         return response
 
-    def advance(self) -> bool:
-        """Starts or continues the timer. Returns False once it has ended."""
+    def _stop_before(self, what: str) -> None:
+        if current_thread() is self.thread:
+            self.stops.put(what)
+            self.proceed.acquire()
+
+    def advance(self) -> str | None:
+        """Starts or continues the timer. Returns its next stop, or None once it has ended."""
         if self.thread:
             self.proceed.release()
         else:
@@ -49,7 +56,7 @@ class SlowTimer(HttpTransport):
             logging.getLogger("rollcall_client").exception("The timer has raised an error.")
         connection.close()
         self.thread = None
-        self.stops.put(False)
+        self.stops.put(None)
 
 
 class DjangoHost(logging.Handler):
@@ -96,3 +103,18 @@ class DjangoHost(logging.Handler):
         except (ApiError, ValueError) as error:
             return str(error)
         return None
+
+
+def main() -> None:
+    """Serves in a process of its own, because a process can import only one release."""
+    host = DjangoHost(sys.argv[1])
+    for number, *command in map(json.loads, sys.stdin):
+        try:
+            answer = host(*command)
+        except Exception as error:
+            answer = None, [repr(error)]
+        print(json.dumps([number, answer]), flush=True)
+
+
+if __name__ == "__main__":
+    main()

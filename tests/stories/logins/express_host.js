@@ -1,4 +1,5 @@
 // Runs the guide's members.js, whose text is the argument. django_host.py is the same in Python.
+// A second argument is the folder of another library.
 // A line of the input has a number and a command. Its answer has the value and the logged errors.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { createInterface } from 'node:readline';
@@ -8,29 +9,33 @@ import { plainFetch } from '../thrift.js';
 const errors = [];
 console.error = (...parts) => errors.push(format(...parts));
 
-// A slow timer stops before it gets each answer of Rollcall, until the story advances it.
+// A slow timer stops before each deletion and each answer, until the story advances it.
 const slowTimer = new AsyncLocalStorage();
 let reportStop = null;
 let proceed = null;
 
-globalThis.fetch = async (...request) => {
-    const response = await plainFetch(...request);
-    if (slowTimer.getStore()) {
-        await new Promise(resolve => {
-            proceed = resolve;
-            reportStop(true);
-        });
-    }
+async function stopBefore(what) {
+    if (!slowTimer.getStore()) return;
+    await new Promise(resolve => {
+        proceed = resolve;
+        reportStop(what);
+    });
+}
+
+globalThis.fetch = async (url, init) => {
+    if (init.method === 'DELETE') await stopBefore('deletion');
+    const response = await plainFetch(url, init);
+    await stopBefore('answer');
     return response;
 };
 
 async function runTimer() {
     await members.catchUp().catch(console.error);
     proceed = null;
-    reportStop(false);
+    reportStop(null);
 }
 
-/** Starts or continues the slow timer. Resolves to false once it has ended. */
+/** Starts or continues the slow timer. Resolves to its next stop, or to null once it has ended. */
 function advanceTimer() {
     return new Promise(resolve => {
         reportStop = resolve;
@@ -47,7 +52,7 @@ const copy = process.env.LIBRARIES;
 const library = copy ? `${copy}/typescript/dist` : '../../../deploy/examples/app/dist/rollcall-client';
 const locate = path => JSON.stringify(new URL(path, import.meta.url));
 const source = process.argv[2]
-    .replace("'rollcall-client'", locate(`${library}/index.js`))
+    .replace("'rollcall-client'", locate(`${process.argv[3] ?? library}/index.js`))
     .replace("'./db.js'", locate('db.js'));
 const { members } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
 

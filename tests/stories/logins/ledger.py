@@ -61,6 +61,7 @@ class Ledger:
         self.unassigned: set[int] = set()  # Going live may remove these members.
         self.listed: set[int] = set()  # Of those, it must remove these.
         self.overdue: set[int] = set()  # These may be closed until a return is delivered.
+        self.late: set[int] = set()  # Since the timer, late webhooks have added these leavers.
         self.removed: set[int] = set()  # The application has removed these, which ends a match.
         self.ignored: set[int] = set()  # `changed` may have ignored these members' roles or emails.
 
@@ -83,6 +84,11 @@ class Ledger:
     def outside(self) -> list[Human]:
         inside = set(map(self.holder, self.members))
         return [one for one in self.active() if one not in inside]
+
+    def remaining(self) -> set[int]:
+        """Returns the matched leavers who are still members, and whom a report could know."""
+        matched = self.keyed & self.members.keys() - self.late
+        return {login for login in matched if self.holder(login) in self.gone()}
 
     def is_shared(self, email: str) -> bool:
         return sum(email in one.emails for one in self.people.values()) > 1
@@ -193,6 +199,8 @@ class Ledger:
         assert human.active or human in self.told.active, f"the leaver {human} is back as {login}"
         assert not human.shut_out, f"a late webhook has readmitted {human}"
         assert not human.withheld, f"{human} is back after a removal"
+        if not human.active:
+            self.late.add(login)
         self.removed.discard(login)
         self.keyed.add(login)
 

@@ -19,3 +19,11 @@ class Membership(models.Model):
 
     class Meta:
         db_table = "memberships"
+
+
+class Domain(models.Model):
+    domain = models.TextField(primary_key=True)
+    org = models.SlugField()
+
+    class Meta:
+        db_table = "domains"

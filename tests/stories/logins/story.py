@@ -32,6 +32,7 @@ class Story(Plot):
                 self.app("catch_up")
                 for customer in self.customers:
                     customer.model.declined.clear()
+                    self.check_confirmed(customer.org)
                 self.audit(self.customers)
         for customer in self.customers:
             customer.disconnect()
