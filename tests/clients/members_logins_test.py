@@ -234,6 +234,19 @@ def test_a_removed_member_stays_out_until_invited_or_reactivated(app, company):
     same([company.catch_up(), company.login("bob"), company.waiting()], [["ann", "bob"], login, []])
 
 
+def test_a_removed_leaver_cannot_enter_with_another_login_ahead_of_the_webhook(app, company):
+    [ann] = company.begin("ann")
+    company.expel("ann")
+    company.rename(ann, "anna")
+    company.deliver()
+    company.delete(ann)
+    company.run_timer()
+    company.invite("anna")
+    same([company.run_timer(), company.deliver()], [[], []])
+    company.assign("ann")
+    same(company.deliver(), ["anna"])
+
+
 def test_a_person_whose_login_was_deleted_returns_as_a_joiner(app, company):
     [ron] = company.begin("ron")
     for leave, is_compared in itertools.product([company.deactivate, company.delete],

@@ -47,7 +47,8 @@ export function restore(draft: Draft, step: Listed): Verdict {
 export function match(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isInvitation(account) || account.stamp) return;
-  const holders = holdersOfEmail(draft, step).filter(({ user }) => hasNameOf(account, user));
+  const copied = holdersOfEmail(draft, step).filter(({ user }) => hasNameOf(account, user));
+  const holders = step.keep ? copied : copied.map((one) => withEarlyDeparture(draft, one));
   const waiting = holders.find((person) => isWaiting(draft, person));
   const haveAllLeft = holders.length > 0 && holders.every(({ user }) => !user.active);
   if (waiting && draft.customer.live) {
@@ -71,6 +72,15 @@ export function spare(draft: Draft, step: Listed): void {
   account.stamp = 0;
   account.roles = null;
   if (hasMoved(account, step.email)) account.former_ids = [];
+}
+
+/** A removed member's record may close ahead of its webhook, while the copy is still active. */
+function withEarlyDeparture(draft: Draft, person: Found): Found {
+  const bound = draft.boundTo(person.user);
+  if (bound?.removed && bound.leaver && bound.stamp > person.sequence) {
+    return { ...person, user: { ...person.user, active: false }, sequence: bound.stamp };
+  }
+  return person;
 }
 
 /**
