@@ -197,6 +197,10 @@ def _expire_events(company: Company) -> None:
     for number in range(60):
         company.patch(user, ("replace", "title", f"{number:030000}"))
     wait_until(lambda: not events(company.root, type="user.deleted")[0])
+
+
+def _sync_after_expiry(company: Company) -> None:
+    _expire_events(company)
     same(company.run_timer(), ["ann"])
     _sync(company)
 
@@ -222,12 +226,25 @@ def _lose_withdrawal(company: Company) -> None:
     same(company.listed(), [])
 
 
-@pytest.mark.parametrize("then", [_sync, _show_gap, _expire_events, _reconnect, _repeat_webhook])
+@pytest.mark.parametrize("then",
+                         [_sync, _show_gap, _sync_after_expiry, _reconnect, _repeat_webhook])
 def test_a_restore_of_the_application_removes_nobody(company, then):
     _lose_withdrawal(company)
     then(company)
     same(company.run_timer(), ["ann"])
     company.assert_going_live_removes("ann")
+
+
+@pytest.mark.parametrize("then", [_sync, _expire_events])
+def test_a_missed_leaver_whose_external_id_is_an_email_is_not_taken_for_withdrawn(company, then):
+    company.rehearse("ann", "bob")
+    user = company.assign("bob", externalId=claims("bob")["email"])
+    company.deliver()
+    with undone():
+        company.delete(user)
+        company.deliver()
+    then(company)
+    same(company.run_timer(), ["ann"])
 
 
 def test_going_live_after_a_restore_removes_no_unlisted_member(company):

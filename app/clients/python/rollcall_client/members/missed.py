@@ -12,6 +12,7 @@ from ..customers.connect import sequence_of
 from ..engine.engine import Engine
 from ..engine.writer import Writer
 from ..http.api import path_of
+from ..provisioning.copy import copied_users
 from ..rules import Account
 from ..rules.identity import fold
 from ..rules.logins import is_known_only_by_email
@@ -168,8 +169,17 @@ def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | N
         return None
     if isinstance(answer, Found):
         return Found(replace(answer.user, id=user_id), sequence)
-    # Leave the member to the sync if an expired event may have been its user's withdrawal.
-    if not account.user_key and not answer.live and _has_expired(engine, account.stamp + 1):
-        return None
+    if not answer.live and _may_be_withdrawn(engine, account, user_id):
+        return None  # The sync unbinds this member.
     user = User(user_id, external_id=account.user_key, name=account.name, email=account.email)
     return Found(user, sequence)
+
+
+def _may_be_withdrawn(engine: Engine, account: Account, user_id: str) -> bool:
+    """Returns True if an expired event may have been the withdrawal of the account's user."""
+    if account.user_key:
+        return False
+    with engine.store.sql.committing():
+        copied = copied_users(engine.store).get(user_id)
+    was_assigned = copied and copied.person.user.external_id
+    return not was_assigned and _has_expired(engine, account.stamp + 1)

@@ -5,6 +5,7 @@ import { reconcile, refreshTeams, withoutAccount } from '../engine/reconcile.js'
 import type { Writer } from '../engine/writer.js';
 import type { Copy } from '../provisioning/copy.js';
 import type { Message } from '../records.js';
+import { keyOf } from '../rules/binding.js';
 import { isOutdated } from '../rules/events.js';
 import type { User } from '../rules/messages.js';
 import { noteGaps, type Gap } from '../storage/gaps.js';
@@ -67,6 +68,7 @@ async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
   for (const message of messages) {
     if (isOutdated(writer.customer, message)) continue;
     const first = writer.customer.sequence + 1;
+    if (copy) await closeUnsynced(writer, copy, message);
     await copy?.apply(message);
     for (const part of split(message)) await writer.take({ ...part, do: 'message' });
     if (copy) await followUp(writer, copy, message);
@@ -88,6 +90,20 @@ async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Prom
   await store.preload(users.flatMap(matchesOf));
   await copy?.users.load(users.map((user) => user.id));
   await copy?.load(users.filter((user) => user.active).map((user) => user.id));
+}
+
+/**
+ * Closes the people whom a rehearsal's sync has missed, and whose external IDs are their names.
+ * Only the copy stores such an ID, so the rules would take them for withdrawn announcements.
+ */
+async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Message): Promise<void> {
+  if (!writer.app.listMembers || message.type !== 'sync.finished' || message.data.live) return;
+  const { from } = message.data;
+  for (const { user, sequence } of await copy.users.all()) {
+    if (sequence >= from || !user.externalId || keyOf(user)) continue;
+    const person = { user: { ...user, active: false }, sequence: from };
+    await writer.take({ do: 'leave', person, missed: true });
+  }
 }
 
 async function followUp<C>(writer: Writer<C>, copy: Copy<C>, { type }: Message): Promise<void> {

@@ -12,6 +12,7 @@ import { fold } from '../rules/identity.js';
 import { isKnownOnlyByEmail } from '../rules/logins.js';
 import type { Found } from '../rules/messages.js';
 import { noteMended, readGaps, type Gap } from '../storage/gaps.js';
+import { Items } from '../storage/items.js';
 import { unbindWithdrawn } from './announcements.js';
 import { findPerson, hasLeft, listPeople, readEvents, type EventPage } from './directory.js';
 import { endpointsOf, requestSync, type Endpoint } from './endpoints.js';
@@ -140,7 +141,7 @@ async function closeUnlisted<C>(engine: Engine<C>, name: string, newest: number)
   let hasFound = false;
   for (const account of await engine.read(name, (store) => store.allAccounts())) {
     if (!account.open || !account.user_id || people.has(account.user_id)) continue;
-    const person = await confirmLeaver(engine.api, account, account.user_id);
+    const person = await confirmLeaver(engine, account, account.user_id);
     if (!person) continue;
     await engine.write(
       name,
@@ -166,14 +167,29 @@ async function deactivateCopies<C>(
 }
 
 /** Asks again, because the person may have joined or returned since the listing. */
-async function confirmLeaver(api: Api, account: Account, id: string): Promise<Found | null> {
+async function confirmLeaver<C>(
+  engine: Engine<C>,
+  account: Account,
+  id: string,
+): Promise<Found | null> {
+  const { api } = engine;
   const { customer, user_key: externalId, name, email } = account;
   const sequence = await sequenceOf(api, customer);
   const answer = await findPerson(api, customer, id, externalId);
   if (!sequence || !hasLeft(answer)) return null;
-  // Leave the member to the sync if an expired event may have been its user's withdrawal.
-  const mayBeWithdrawn = !externalId && !answer.user && !answer.live;
-  if (mayBeWithdrawn && (await hasExpired(api, customer, account.stamp + 1))) return null;
+  // Leave such a member to the sync, which unbinds it.
+  if (!answer.user && !answer.live && (await mayBeWithdrawn(engine, account, id))) return null;
   const user = answer.user ?? { externalId, name, email };
   return { user: { ...user, id, active: false }, sequence };
+}
+
+/** Returns true if an expired event may have been the withdrawal of the account's user. */
+async function mayBeWithdrawn<C>(
+  engine: Engine<C>,
+  { customer, user_key, stamp }: Account,
+  id: string,
+): Promise<boolean> {
+  if (user_key) return false;
+  const copied = await engine.read(customer, (store) => new Items<C, Found>(store, 'user').get(id));
+  return !copied?.user.externalId && hasExpired(engine.api, customer, stamp + 1);
 }
