@@ -118,6 +118,18 @@ def test_a_leaver_who_is_invited_again_remains_until_the_removal_works(app, comp
     company.assert_confirmed()
 
 
+def test_a_leaver_whom_the_comparison_finds_is_reported_out_of_turn(app, company):
+    company.deactivate(*_begin(company, "ann"))
+    company.deliver()
+    company.run_timer()
+    sql("INSERT INTO rollcall_customers SELECT '0-' || n, '{}' FROM generate_series(1, 110) n")
+    company.invite("ann")
+    with failing("changed", open=False):
+        app.call("catch_up")
+    assert app.call("failures")
+    _assert_remaining(company)
+
+
 def test_a_callback_that_removes_nobody_is_not_believed(app, company):
     company.deactivate(*_begin(company, "ann"))
     undo = "INSERT INTO members SELECT account ->> 'customer', (account ->> 'id')::INT, 'member'"

@@ -55,6 +55,11 @@ export class Reports<C> {
     this.#tallies.set(name, tallyOf(members));
   }
 
+  /** Returns the customers whose comparison has found a leaver who is still a member. */
+  withLeavers(): string[] {
+    return [...this.#tallies].filter(([, tally]) => tally.remaining > 0).map(([name]) => name);
+  }
+
   /** Inserts the turn at a random place, so that a slow customer cannot starve the others. */
   noteTurn(turn: Turn): void {
     this.#turns.splice(Math.floor(Math.random() * (this.#turns.length + 1)), 0, turn);

@@ -39,6 +39,7 @@ export class Timer<C> {
   readonly #uncompared = new Set<string>();
   /** The stored domains of each customer whose directory has answered in this call. */
   readonly #domains = new Map<string, Domains>();
+  readonly #asked = new Set<string>();
   #unansweredReports = 0;
   #wasRefused = false;
 
@@ -61,6 +62,7 @@ export class Timer<C> {
       }
       await this.#attempt('', () => noteRun(engine));
       await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
+      await this.#askOutOfTurn();
       await this.#refreshDomains();
       await this.#sendReports();
     });
@@ -98,9 +100,18 @@ export class Timer<C> {
   }
 
   async #ask(name: string): Promise<number> {
+    this.#asked.add(name);
     const began = performance.now();
     await this.#attempt(name, () => this.#followDirectory(name));
     return Math.max(1 / ASKED_CUSTOMERS_PER_CALL, (performance.now() - began) / ASKING_MS_PER_CALL);
+  }
+
+  /** Asks about customers with remaining leavers, because their turn may not count again. */
+  async #askOutOfTurn(): Promise<void> {
+    let spent = 0;
+    for (const name of this.reports?.withLeavers() ?? []) {
+      if (spent < 1 && !this.#asked.has(name)) spent += await this.#ask(name);
+    }
   }
 
   async #followDirectory(name: string): Promise<void> {
