@@ -2,6 +2,7 @@
 
 DRIVERS names the packages to try. tests/frameworks adds `psycopg`, `asyncpg` and new versions.
 """
+import json
 import os
 from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
@@ -32,7 +33,7 @@ numbers = count()
 class _Application:
     """It has one live customer, and its `create` ends by calling `fault` for Bob."""
 
-    def __init__(self, kind: Kind) -> None:
+    def __init__(self, kind: Kind, report: bool = False) -> None:
         self.kind = kind
         self.name = f"customer-{next(numbers)}"
         self.fake = FakeServer()
@@ -40,7 +41,7 @@ class _Application:
         self.fault: Callable[[Any], object] | None = None
         self.members = (AsyncMembers if kind.is_async else Members)(
             **self.fake.options, list=self._list, create=self._create, changed=self._changed,
-            failed=lambda error, _: self.failures.append(error))
+            failed=lambda error, _: self.failures.append(error), report=report)
         query("DELETE FROM members")
         self.call("migrate")
         self.call("connect", self.name, provider="okta")
@@ -120,6 +121,15 @@ def _fails_only_for_bob(app: _Application, fault: Callable[[Any], object]) -> No
     app.deliver()
     assert app.failures
     _recovers(app, "eve")
+
+
+def test_the_job_confirms_a_removal(app: _Application) -> None:
+    app = _Application(app.kind, report=True)
+    app.ann.leave()
+    app.call("catch_up", app.name)
+    _has()
+    report = json.loads(app.fake.send("GET", f"/directories/{app.name}/report", {}, None, 1)[2])
+    same([report["sequence"], report["remaining"], app.failures], [report["newest"], 0, []])
 
 
 def test_a_callback_raises(app: _Application) -> None:
