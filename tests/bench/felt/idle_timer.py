@@ -100,8 +100,10 @@ def measure(stack: MembersStack, options: argparse.Namespace) -> None:
     with ThreadPoolExecutor(4) as threads:
         add = partial(add_customer, stack, options.people)
         customers = list(threads.map(add, range(options.customers)))
-    await_rows(stack, "memberships", options.customers * options.people)
     stack.await_webhooks()
+    # Run the timer, because on a busy machine the webhooks leave joiners to it.
+    stack.app.ask("POST", "/catchUp", [None])
+    await_rows(stack, "memberships", options.customers * options.people)
     stack.query("VACUUM ANALYZE")
 
     apps = {side: start_warm(stack, side) for side in SIDES}
