@@ -3,6 +3,9 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 
 INSTRUCTIONS_REQUESTS=1000 # of each kind
+INSTRUCTIONS_REPORT='{"connected":true,"sequence":1,"remaining":0,"unmanaged":0}'
+INSTRUCTIONS_LEAVE='{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],'
+INSTRUCTIONS_LEAVE+='"Operations":[{"op":"replace","path":"active","value":false}]}'
 
 # instructions_programs FOLDER: puts these programs and nginx into $profiles, all but rollcallctl under callgrind
 instructions_programs() {
@@ -25,21 +28,29 @@ instructions_nginx() {
     wait_until 30 curl -sf "$url/livez" || { fail "instructions: nginx: $(tail -n 1 "$dir/log/nginx.err")"; return 1; }
 }
 
-# instructions_requests plain|scim|access FIRST LAST: prints requests in the form of curl's --config.
-# The names are in no order, and `access` asks for those of `scim`.
+# instructions_requests KIND FIRST LAST: prints requests in the form of curl's --config.
+# The names are in no order, and `access` asks for those of `scim`, which `leavers` deactivates.
+# `directory`, `joiner` and `report` prepare a directory for each `leaver`, whose deactivation schedules a warning.
 instructions_requests() {
-    local i name user
+    local i name user directory id
     user=$(scim_user_template | jq -R .)
     for ((i = $2; i <= $3; i++)); do
         printf -v name '%08x' $((i * 2654435761 % 2 ** 32))
+        directory=acme id=$i
+        [[ $1 != @(joiner|leaver) ]] || directory=$name id=1
         [ "$i" -eq "$2" ] || echo next
         printf '%s\n' 'output = /dev/null' 'max-time = 60' 'write-out = "%{http_code}\n"'
-        [ "$1" = plain ] || echo "header = \"Authorization: Bearer $scim_token\""
+        [[ $1 =~ plain|directory|report ]] || echo "header = \"Authorization: Bearer $scim_token\""
         case $1 in
         plain) printf '%s\n' "url = $url/users" 'header = Content-Type:application/json' "data = {\"name\":\"$name\"}" ;;
         access) echo "url = $url/directories/acme/access?userName=s$name@example.org" ;;
-        scim)
-            printf '%s\n' "url = $url/directories/acme/scim/v2/Users" 'header = Content-Type:application/scim+json'
+        directory) printf '%s\n' "url = $url/directories" "json = {\"name\":\"$name\"}" ;;
+        report) printf '%s\n' "url = $url/directories/$name/report" 'request = PUT' "json = $INSTRUCTIONS_REPORT" ;;
+        leaver | leavers)
+            printf '%s\n' "url = $url/directories/$directory/scim/v2/Users/$id" 'request = PATCH' "json = $INSTRUCTIONS_LEAVE"
+            ;;
+        scim | joiner)
+            printf '%s\n' "url = $url/directories/$directory/scim/v2/Users" 'header = Content-Type:application/scim+json'
             echo "data = ${user//'{n}'/$name}"
             ;;
         esac
@@ -50,7 +61,7 @@ instructions_requests() {
 instructions_send() {
     local good
     good=$(instructions_requests "$@" |
-        curl --no-progress-meter --parallel --parallel-immediate --parallel-max 64 --config - | grep -c '^20[01]$')
+        curl --no-progress-meter --parallel --parallel-immediate --parallel-max 64 --config - | grep -c '^20[014]$')
     [ "$good" -eq $(($3 - $2 + 1)) ] || { fail "instructions: only $good requests of kind $1 succeeded"; return 1; }
     curl -sf -o /dev/null "${three_url[$follower]}/users/1" || fail 'instructions: the follower does not answer'
 }
@@ -64,10 +75,22 @@ instructions_tell() {
     done
 }
 
+# instructions_prepare SIDE KIND: only this tree gets reports, so that their cost shows
+instructions_prepare() {
+    local last=$((200 + INSTRUCTIONS_REQUESTS))
+    case $2 in
+    leavers) [ "$1" != tree ] || curl -sSf -X PUT "$url/directories/acme/report" --json "$INSTRUCTIONS_REPORT" ;;
+    leaver)
+        instructions_send directory 1 $last && instructions_send joiner 1 $last || return
+        [ "$1" != tree ] || instructions_send report 1 $last
+        ;;
+    esac
+}
+
 # instructions_count SIDE KIND: the first 200 requests open connections and fill buffers, and do not count
 instructions_count() {
     local process
-    instructions_send "$2" 1 200 && instructions_tell zero &&
+    instructions_prepare "$1" "$2" && instructions_send "$2" 1 200 && instructions_tell zero &&
         instructions_send "$2" 201 $((200 + INSTRUCTIONS_REQUESTS)) && instructions_tell dump || return
     for process in "${!counted[@]}"; do
         mv "$profiles/${counted[$process]}".* "$profiles/$2.$process"
@@ -90,21 +113,21 @@ instructions_side() {
     counted=([nginx]=$(< "$dir/nginx.pid") [worker]=$(< "$dir/app.pid")
         [leader]=$(< "$dir/raft.pid") [follower]=$(< "$three/$follower/raft.pid"))
     instructions_tell instrumentation on &&
-        for kind in plain scim access; do instructions_count "$1" $kind || break; done
+        for kind in plain scim access leavers leaver; do instructions_count "$1" $kind || break; done
     leader_found
     [ "$term" = "$began" ] || fail 'instructions: an election has mixed up the counts'
     stop_own
     three_down
 }
 
-# instructions_rows KIND TITLE
+# instructions_rows KIND TITLE [LIMIT]
 instructions_rows() {
     local key=instructions.$1 process
     row head "$2" 'this tree' "$RELEASED_VERSION"
     for process in nginx worker leader follower all; do
         row row "  $process" "$key.tree.$process" "$key.released.$process"
     done
-    row ratio "$2, instructions / $RELEASED_VERSION" "$key.tree.all" "$key.released.all" '<=' 1.03
+    row ratio "$2, instructions / $RELEASED_VERSION" "$key.tree.all" "$key.released.all" '<=' "${3:-1.03}"
 }
 
 part_instructions() {
@@ -116,4 +139,6 @@ part_instructions() {
     instructions_rows plain 'POST /users'
     instructions_rows scim 'SCIM create'
     instructions_rows access 'GET /access'
+    instructions_rows leavers 'further deactivation' 1.02
+    instructions_rows leaver 'first deactivation' 1.02
 }
