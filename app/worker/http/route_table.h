@@ -36,6 +36,7 @@ struct routes_method {
 struct routes_area {
     bool has_prefix;                       /* Its paths are served under /directories/{name} too. */
     bool in_directory, is_global, guarded; /* as in struct route */
+    bool guards_writes;                    /* All methods but GET, HEAD and OPTIONS are guarded. */
     bool scim, oauth;
     /* If the path or method does not exist, a client needs these rights to get the 404 or 405.
      * `reads` applies to GET, HEAD and OPTIONS. */

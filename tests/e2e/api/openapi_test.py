@@ -368,7 +368,9 @@ def refused(status):
             return 204 if operation.method == "OPTIONS" else 400
         if operation.path.startswith(("/directories", "/tokens", "/webhooks", "/roles", "/rules",
                                       "/mappings", "/audit", "/warnings", "/source", "/release",
-                                      "/report", "/domains")):
+                                      "/domains")):
+            return 401
+        if (operation.method, operation.path) == ("PUT", "/report"):
             return 401
         return status if operation.role else 204 if operation.method == "OPTIONS" else 200
     return status_of

@@ -61,7 +61,7 @@ static const struct row rows[] = {
     {"/directories/acme/attribute-values", "RRWWWWRWW", "hhxxxxoxx"},
     {"/delivery", "rrwwwwrww", "hhxxxxoxx"},
     {"/directories/acme/delivery", "RRWWWWRWW", "hhxxxxoxx"},
-    {"/report", "RRWPWWRWW", "hhxhxxoxx"},
+    {"/report", "rrWPWWrWW", "hhxhxxoxx"},
     {"/directories/acme/report", "RRWPWWRWW", "hhxhxxoxx"},
     {"/sign-ins", "rrwwwwrww", "hhxxxxoxx"},
     {"/directories/acme/access", "RRWWWWRWW", "hhxxxxoxx"},
