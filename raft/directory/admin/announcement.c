@@ -74,7 +74,8 @@ static unsigned due_event(const struct state_view *view, const struct profile_ro
                           unsigned kind, uint64_t now_ms)
 {
     struct warning_state state = warning_states_get(profile->warning_states, kind);
-    if (!WARNING_STANDS(*profile, kind, now_ms))
+    bool is_unset = kind >= WARNING_KEYS && state.since_ms == 0; /* This saves a second decoding. */
+    if (is_unset || !WARNING_STANDS(*profile, kind, now_ms))
         return state.announced != 0 ? EVENT_WARNING_ENDED : 0;
     if (is_loss(view, kind) && is_within(LOSS_PAUSE_MS, profile->lost_since_ms, now_ms))
         return 0;
