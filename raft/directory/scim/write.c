@@ -262,7 +262,7 @@ static bool check_quota(struct writing *w, const struct user_row *old, uint64_t 
 {
     struct user_row *user = &w->row.user;
     uint64_t used = w->entry->directory.bytes, quota = w->entry->directory.quota_bytes;
-    if (!is_spared(w, old) && !users_check_quota(w->entry, user, old_bytes, &w->refusal))
+    if (!users_check_quota(w->entry, user, old_bytes, &w->refusal) && !is_spared(w, old))
         return false;
     bool is_over = quota > 0 && used - old_bytes + change_user_bytes(user) > quota;
     if (!is_over || !has_bounds(w)) {
