@@ -142,7 +142,8 @@ class Stack:
     def _serve(self, part: str, command: list[Any], port: int, **options: Any) -> None:
         """Starts a server. "{port}" in the command's last word stands for its port."""
         command = [*command[:-1], command[-1].format(port=port)]
-        process = subprocess.Popen(command, env=self.environment, **options)
+        options |= {"env": self.environment, "stdin": subprocess.DEVNULL}
+        process = subprocess.Popen(command, **options)
         self.cleanup.enter_context(process)
         stop = signal.SIGQUIT if part == "database" else signal.SIGTERM
         self.cleanup.callback(process.send_signal, stop)
