@@ -61,6 +61,7 @@ class Ledger:
         self.unassigned: set[int] = set()  # Going live may remove these members.
         self.listed: set[int] = set()  # Of those, it must remove these.
         self.overdue: set[int] = set()  # These may be closed until a return is delivered.
+        self.unkeyed: set[int] = set()  # A release took these leavers' keys before their removal.
         self.late: set[int] = set()  # Since the timer, late webhooks have added these leavers.
         self.removed: set[int] = set()  # The application has removed these, which ends a match.
         self.ignored: set[int] = set()  # `changed` may have ignored these members' roles or emails.
@@ -132,6 +133,7 @@ class Ledger:
     def release_keys(self) -> None:
         self.live, self.was_released = False, True
         self.keyed.clear()
+        self.unkeyed |= self.overdue & self.members.keys()
         self.anonymous |= self.members.keys()
         for human in self.people.values():
             human.assigned = False
@@ -188,10 +190,11 @@ class Ledger:
     def _check_removal(self, login: int, known: list[Webhook]) -> None:
         human = self.holder(login)
         has_left = human in self.gone() or any(human in one.gone for one in known)
-        is_due = login in self.unassigned | self.overdue
+        is_due = login in self.unassigned | self.overdue | self.unkeyed
         assert has_left or is_due, f"{human} has lost {login} without a reason"
         human.shut_out = len(known) == 1 and not human.active and human in self.told.active
         self.unassigned.discard(login)
+        self.unkeyed.discard(login)
         self.listed.discard(login)
 
     def _check_addition(self, login: int) -> None:
@@ -218,7 +221,7 @@ class Ledger:
             human.was_withheld = False
         self.overdue = {login for login in self.overdue & self.members.keys()
                         if not self.holder(login).active}
-        for login in self.members.keys() - self.uncompared - self.unassigned:
+        for login in self.members.keys() - self.uncompared - self.unassigned - self.unkeyed:
             if self.holder(login).active:
                 self.keyed.add(login)
                 self.anonymous.discard(login)
@@ -244,6 +247,7 @@ class Ledger:
         for login in self.members:
             self._check_settled_member(login)
         self.unassigned.clear()
+        self.unkeyed.clear()
         self.listed.clear()
         for human in self.outside():
             login = self.tables.login_with(human.email)
