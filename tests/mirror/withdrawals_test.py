@@ -172,3 +172,17 @@ def test_a_matched_user_that_a_restore_has_made_an_announcement_stays(c: Custome
     logins = sorted(c.members().values())
     run_both(c)
     same([sorted(c.members().values()), len(logins)], [logins, 3])
+
+
+def test_an_inactive_users_email_is_announced_only_after_the_deletion(c: Customer) -> None:
+    c.join("rob")
+    c.leave("rob")
+    for _ in range(2):  # Rule 6 removes the member once.
+        c.invite("rob")
+        c.run()
+    posts = []
+    with before("POST .*/users", lambda: posts.append("rob")) as url:
+        c.ends_with("ann", "liz", "rob", "tom", url=url)
+    same([posts, c.unassigned()], [[], ["liz", "tom"]])
+    c.delete("rob")
+    lists(c, "liz", "rob", "tom")

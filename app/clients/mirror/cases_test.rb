@@ -9,7 +9,7 @@ def facts_from(links:, members:, people:, leavers:, **flags)
     links: links.to_h { |login, link| [login.to_s, Rollcall::Link.new(*link.values_at(:id, :key, :state))] },
     members: members.to_h { |login, member| [login.to_s, Rollcall::Member.new(**member)] },
     people: people.map { |person| Rollcall::Person.new(**person) },
-    leavers: leavers.map { |leaver| Rollcall::Leaver.new(leaver[:id], leaver[:email], leaver[:key]) },
+    leavers: leavers.map { |leaver| Rollcall::Leaver.new(*leaver.values_at(:id, :email, :key, :inactive)) },
     **flags
   )
 end

@@ -163,6 +163,8 @@ type leaver struct {
 	ID    string `json:"id"`
 	Email string `json:"email"`
 	Key   string `json:"key"`
+	// An inactive user still exists, so Rollcall refuses another with its email.
+	Inactive bool `json:"inactive"`
 }
 
 // facts is all that a run has read. Addresses are in lower case, and a missing string is "".
@@ -562,6 +564,11 @@ func (d *decision) noteUnmanaged(login string) {
 		return
 	}
 	d.unmanaged = append(d.unmanaged, login)
+	for _, id := range d.leaversWith[member.Email] {
+		if d.leaverByID[id].Inactive {
+			return
+		}
+	}
 	if !d.WasLive && !member.Keep && d.isUnlisted(member) && !d.assignedAddresses[member.Email] {
 		d.announce = append(d.announce, login)
 	}
@@ -1391,11 +1398,11 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	for _, one := range events {
 		// A withdrawn announcement is no leaver, and the notice that older events have expired has no user.
 		if deleted := one.Data.User; deleted != nil && !one.Data.Withdrawn {
-			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID})
+			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID, false})
 		}
 	}
 	for _, one := range inactive {
-		leavers = append(leavers, leaver{one.ID.String(), lower(one.Email), ""})
+		leavers = append(leavers, leaver{one.ID.String(), lower(one.Email), "", true})
 	}
 	return leavers, nil
 }

@@ -206,6 +206,8 @@ final class Leaver
         public readonly string $id,
         public readonly string $email,
         public readonly string $key = '',
+        /** An inactive user still exists, so Rollcall refuses another with its email. */
+        public readonly bool $inactive = false,
     ) {
     }
 }
@@ -457,6 +459,8 @@ final class Decision
     private readonly array $leaverById;
     /** @var array<Leaver> */
     private readonly array $leaverByEmail;
+    /** @var array<Leaver> */
+    private readonly array $inactiveByEmail;
     /** @var array<int> */
     private readonly array $leaverCountByEmail;
     /** @var array<Person> those who need no new login, by key */
@@ -471,6 +475,8 @@ final class Decision
         $this->linkById = array_column($facts->links, null, 'id');
         $this->leaverById = array_column($facts->leavers, null, 'id');
         $this->leaverByEmail = array_column($facts->leavers, null, 'email');
+        $inactive = array_filter($facts->leavers, fn (Leaver $leaver): bool => $leaver->inactive);
+        $this->inactiveByEmail = array_column($inactive, null, 'email');
         $this->leaverCountByEmail = array_count_values(array_column($facts->leavers, 'email'));
     }
 
@@ -679,8 +685,8 @@ final class Decision
             return;
         }
         $this->plan->unmanaged[] = $login;
-        $isUnknown = $this->isUnlisted($member) && !isset($this->assignedByAddress[$member->email]);
-        if (!$this->facts->wasLive && !$member->keep && $isUnknown) {
+        $isTaken = isset($this->assignedByAddress[$member->email]) || isset($this->inactiveByEmail[$member->email]);
+        if (!$this->facts->wasLive && !$member->keep && $this->isUnlisted($member) && !$isTaken) {
             $this->plan->announce[] = $login;
         }
     }
@@ -980,7 +986,8 @@ final class Run
         $byId = array_column($keyless, null, 'id');
         foreach ($leavers as $index => $leaver) {
             if ($leaver->key === '' && isset($byId[$leaver->id])) {
-                $leavers[$index] = new Leaver($leaver->id, $leaver->email, $this->directory->keyOf($leaver->id));
+                $key = $this->directory->keyOf($leaver->id);
+                $leavers[$index] = new Leaver($leaver->id, $leaver->email, $key, $leaver->inactive);
             }
         }
         return $leavers;
@@ -1528,11 +1535,13 @@ final class Directory
         $deleted = array_filter($this->readPages("{$this->path}/events?type=user.deleted", 'events', $userOf));
         $inactive = $this->http->request('GET', "{$this->path}/users?active=false");
         self::expect(array_is_list($inactive));
+        $inactiveIds = array_column($inactive, 'id', 'id');
         return array_map(
             fn (array $user): Leaver => new Leaver(
                 (string) $user['id'],
                 mb_strtolower($user['email'] ?? ''),
                 $user['externalId'] ?? '',
+                isset($inactiveIds[$user['id']]),
             ),
             [...$deleted, ...$inactive],
         );
