@@ -247,6 +247,19 @@ def test_a_removed_leaver_cannot_enter_with_another_login_ahead_of_the_webhook(a
     same(company.deliver(), ["anna"])
 
 
+def test_a_new_login_leaves_if_a_look_ahead_hides_the_old_ones_removal(app, company):
+    ann, bob = company.begin("ann", "bob")
+    company.rename(ann, "anna")
+    company.deliver()
+    company.group(bob)
+    earlier = company.webhook()
+    company.expel("ann")
+    company.invite("anna")
+    company.delete(ann)
+    app.call("receive", *earlier)
+    same([company.deliver(), company.run_timer()], [["bob"], ["bob"]])
+
+
 def test_a_person_whose_login_was_deleted_returns_as_a_joiner(app, company):
     [ron] = company.begin("ron")
     for leave, is_compared in itertools.product([company.deactivate, company.delete],

@@ -51,7 +51,9 @@ export class Comparison<C> {
     const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
     const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
     for (const id of secondLoginsOf(accounts)) ids.add(id);
-    const served = new Set(accounts.filter((one) => !one.removed).map((one) => one.user_id));
+    // Skip accounts that closed ahead of the webhook, because that hides an earlier removal.
+    const current = accounts.filter((one) => one.open || one.stamp <= this.customer.sequence);
+    const served = new Set(current.filter((one) => !one.removed).map((one) => one.user_id));
     // A person without a member may have accepted an invitation, under an id that is not known yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
     // Once the deletion has emptied the table, nothing shows whom the application had removed.
