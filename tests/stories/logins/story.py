@@ -32,6 +32,9 @@ class Story(Plot):
                 self.app("catch_up")
                 for customer in self.customers:
                     customer.model.declined.clear()
+                    # Run again, because a first report must also cover its own run's announcements.
+                    if step == STEPS_PER_TIMER and not customer.model.live:
+                        self.app("catch_up", customer.org)
                     self.check_confirmed(customer.org)
                 self.audit(self.customers)
         for customer in self.customers:
