@@ -26,7 +26,7 @@ import (
 )
 
 // Version is the release of Rollcall that this file belongs to.
-const Version = "0.10.0"
+const Version = "0.11.0"
 
 // App is the application's side. An org is a customer's id, and a login is an account's id.
 type App interface {
