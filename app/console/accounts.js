@@ -2,7 +2,7 @@
 
 import {ask, askAll, nextQuery} from './api.js';
 import {keepLoaded} from './feed.js';
-import {button, count, download, make, named, setText, toast, update} from './page.js';
+import {button, count, counted, download, make, named, setText, toast, update} from './page.js';
 import {csvOf} from './spreadsheet.js';
 
 /**
@@ -50,7 +50,7 @@ export function accountPages(host, selection, total) {
     update(names, users, () => [accountList(users, selection)]);
     more.hidden = !isCut || most === SHOWN_MAX;
     setText(note, !answer.ok ? 'The names cannot be read at the moment.'
-      : !isCut ? `${count(users.length)} in all` : all ? `${count(users.length)} of ${count(all)}` : `The first ${count(users.length)}`);
+      : !isCut ? counted(users.length, 'account') : all ? `${count(users.length)} of ${count(all)}` : `The first ${count(users.length)}`);
   }, POLL_MS);
   return {element, reload};
 }

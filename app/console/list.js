@@ -2,7 +2,7 @@
 
 import {ask, askAll, curl, explain, mayRetry} from './api.js';
 import {keepLoaded} from './feed.js';
-import {button, count, curlFooter, fill, make, setText, showCurl, update} from './page.js';
+import {button, count, counted, curlFooter, fill, make, setText, showCurl, update} from './page.js';
 
 /**
  * @typedef {import('./api.js').Answer} Answer
@@ -75,11 +75,11 @@ function showRows(body, columns, items) {
 
 /**
  * @param {import('./page.js').View} view
- * @param {{name: string, search?: string, columns: Column[], find: Find, empty: Child[], notFound?: (text: string) => Child[],
+ * @param {{name: string, one: string, search?: string, columns: Column[], find: Find, empty: Child[], notFound?: (text: string) => Child[],
  *   everyMs?: number, filter?: HTMLSelectElement}} options `search` is the label of the search field, if there is one. `everyMs` is
- *   that of keepLoaded. `filter` stands beside the search, and is `show` in the URL; `find` reads it.
+ *   that of keepLoaded. `filter` stands beside the search, and is `show` in the URL; `find` reads it. `one` is the singular of `name`.
  */
-export function list({query, signal}, {name, search, columns, find, empty, notFound = () => ['Nothing is found.'], everyMs, filter}) {
+export function list({query, signal}, {name, one, search, columns, find, empty, notFound = () => ['Nothing is found.'], everyMs, filter}) {
   let page = Math.max(1, Math.floor(Number(query.get('page'))) || 1), pages = 1, typing = 0;
   const input = make('input', {type: 'search', 'aria-label': search, placeholder: search, maxlength: 64, value: query.get('q')});
   const rows = make('tbody'), note = make('span', {role: 'status'}, 'Loading …'), none = make('p', {class: 'empty', hidden: true});
@@ -117,7 +117,7 @@ export function list({query, signal}, {name, search, columns, find, empty, notFo
     buttons.forEach((step, i) => { step.ariaDisabled = `${page === (i < 2 ? 1 : pages)}`; });
     buttons[3].hidden = hasMore;
     setText(note, total === 0 ? '' : (pages > 1 ? `${count(skip + 1)} to ${count(skip + items.length)} of ` : '') +
-      `${hasMore ? 'at least ' : ''}${count(total)} ${text || shown ? 'found' : 'in all'}`);
+      (hasMore ? 'at least ' : '') + (text || shown ? `${count(total)} found` : counted(total, one, name.toLowerCase())));
   }
 
   input.oninput = () => {

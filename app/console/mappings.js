@@ -51,7 +51,7 @@ const sizeOf = ({users, groups}) =>
   [(users || !groups) && counted(users, 'person', 'people'), groups && `everybody in ${counted(groups, 'subgroup')}`].filter(Boolean).join(', and ');
 
 /** Groups of one name differ in the provider's ID. @param {Group} group */
-const keyOf = ({externalId}) => externalId && `Provider’s ID: \u2068${externalId}\u2069`;
+const keyOf = ({externalId}) => externalId && `External ID: \u2068${externalId}\u2069`;
 
 /**
  * Returns what should be known before a group or a rule gets these roles.
@@ -180,7 +180,7 @@ function waitingList({directory, explain, isForCustomer, isReadOnly}, mappings, 
   const item = (/** @type {Waiting} */ it) => make('li', null,
     make('div', null, make('b', null, named(it.displayName)),
       ...it.roles.map(name => badge(titleOf(roles, name), 'role')),
-      make('small', null, 'Until ', when(it.expires), ' · Provider’s ID: ', named(it.externalId))),
+      make('small', null, 'Until ', when(it.expires), ' · External ID: ', named(it.externalId))),
     !isReadOnly && button('Forget roles', () => drop(it),
       {class: 'small', 'aria-label': `Forget roles of ${it.displayName}`}));
   return mappings.length === 0 ? [] : [make('h3', null, 'Deleted groups'),

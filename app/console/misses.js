@@ -116,6 +116,6 @@ export function wrongKeyInWords(misses) {
   const miss = misses.find(({reason}) => !reason), sent = miss?.person?.externalId;
   if (!sent || sent === miss.key)
     return false;
-  return make('p', null, make('b', null, nameOf(miss)), ' signed in with the ID “', named(miss.key),
+  return make('p', null, make('b', null, nameOf(miss)), ' signed in with the external ID “', named(miss.key),
     '”, but the provider has sent “', named(sent), '”. The two must be equal.');
 }

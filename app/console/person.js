@@ -41,7 +41,7 @@ function rolesInWords(access, choices) {
 function arrivalOf(info, hasArrived) {
   const state = hasArrived ? 'has arrived' : 'has an account';
   if (lacksEvidence(info))
-    return `${state}, but ${asksForSignIn(info) ? 'no sign-in has shown that the IDs are right' : 'the IDs look wrong'}.`;
+    return `${state}, but ${asksForSignIn(info) ? 'no sign-in has shown that the external IDs are right' : 'the external IDs look wrong'}.`;
   return `${state}.`;
 }
 
@@ -57,7 +57,7 @@ function verdict(access, choices, {hasArrived, delivery, domains}) {
   return [make('p', {class: !enters && 'marked'}, make('b', null, named(user.name || `${user.userName}`)), ` ${text}`),
     enters && domains && !verifiedNames(domains).includes(domainOf(user.email)) &&
       make('p', {class: 'marked'}, 'This person’s email is in no verified domain, so no new login is created.'),
-    facts([['User name', user.userName], ['Provider’s ID', user.externalId],
+    facts([['User name', user.userName], ['External ID', user.externalId],
       ['Groups', enters && (groups.length > GROUPS_SHOWN ? `${names} and ${more_groups ? 'over ' : ''}${count(groups.length - GROUPS_SHOWN)} more` : names || 'none')],
       ['Roles', enters && rolesInWords(access, choices)]])];
 }

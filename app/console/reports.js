@@ -9,7 +9,7 @@ const RETRY = 'Then sign in once more. Your token and the people who have arrive
 /** @type {Record<string, Reason>} */
 const REASONS = {
   no_claim: {
-    cause: 'lacked the claim or SAML attribute with the person’s ID',
+    cause: 'lacked the claim or SAML attribute with the person’s external ID',
     steps: remediesFor('no_claim'),
     advice: `If your provider already sends the ID, ask support which claim the application reads. ${RETRY}`,
     forSource: 'For Active Directory or LDAP, send objectGUID, entryUUID, ipaUniqueID or nsUniqueId in a SAML attribute or claim ' +

@@ -12,7 +12,7 @@ export async function empty() {
   await titled(page, 'Users');
   const pages = {
     Users: 'The directory default has no users yet.', Groups: 'no groups yet.', History: 'There are no events yet.',
-    Directories: '1 in all', Tokens: 'console-session', Webhooks: 'There are no endpoints yet.', Cluster: 'leader',
+    Directories: '1 directory', Tokens: 'console-session', Webhooks: 'There are no endpoints yet.', Cluster: 'leader',
   };
   for (const [name, text] of Object.entries(pages)) {
     await go(page, name);
@@ -116,7 +116,7 @@ export async function connect() {
   await field(page, 'Type its name to confirm').fill('acme');
   await page.keyboard.press('Enter');
   await titled(page, 'Directories');
-  await has(page, '1 in all');
+  await has(page, '1 directory');
   assert.deepEqual((await get('/directories')).map(({name}) => name), ['default']);
   shell('"$ROLLCALL_BIN/rollcallctl" directory load acme $D/acme.backup --socket $D/node-1/raft.sock');
   await link(page, 'acme').click();

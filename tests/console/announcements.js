@@ -43,14 +43,14 @@ export async function corrections() {
   // Liz's announcement gives up its userName, and stays listed until the job runs.
   await scim('PUT', `/Users/${liz.id}`, person('liz', 'elizabeth'));
   await scim('POST', '/Users', person('ann'));
-  await has(list, '5 in all');
+  await has(list, /^5 accounts$/);
   await has(list, 'Liz Moss liz@acme.example');
   await isForCustomers(page, 'withdrawal-list');
 
   table.get('bob').email = emailOf('robert');
   table.get('gus').keep = true;
   table.delete('max');
-  await runJobUntil(members, has(list, '1 in all'));
+  await runJobUntil(members, has(list, /^1 account$/));
   await askToGoLive(page);
   await has(dialog(page), WAIT);
   await isForCustomers(page, 'withdrawal-dialog');

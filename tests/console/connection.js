@@ -51,7 +51,7 @@ export async function setupLink() {
   for (const [name, ...texts] of [['Entra ID', 'for users, map objectId to externalId', 'AssertiveAppRoleAssignmentsComplex', 'cleared title'],
     ['authentik', 'all users', 'Group filters', 'hashed id as externalId'], ['Other', 'Map externalId', 'SBS'],
     ['JumpCloud', 'an email that nobody has'], ['OneLogin', '{$user.id}'], ['PingOne', 'User ID to externalId'],
-    ['Pocket ID', 'may skip them', 'release the keys'], ['Okta', 'support', 'getInternalProperty', 'in Okta sends nothing']]) {
+    ['Pocket ID', 'may skip them', 'release the external IDs'], ['Okta', 'support', 'getInternalProperty', 'in Okta sends nothing']]) {
     await choose(page, name);
     const steps = (await page.locator('#steps, #provisioning').allTextContents()).join();
     for (const text of texts)
@@ -220,7 +220,7 @@ export async function annIsMissing() {
   await refused(409, `${url}/Users`, {userName: 'A.Lee@acme.example', displayName: 'Ann Lee', externalId: '00u2'}, token);
   await refused(400, `${url}/Users`, {displayName: 'Ann Berg', externalId: '00u3'}, token);
   await refused(400, `${url}/Users`, {userName: 'bob@acme.example', active: 'perhaps'}, token);
-  await has(page, '3 in all');
+  await has(page, '3 failed requests');
   await lacks(row('write in acme').getByRole('cell').nth(2), 'never');
   await isAccessible(page, 'refusals');
 
@@ -236,7 +236,7 @@ export async function annIsMissing() {
 
   await titled(page, 'Users');
   await search(page, 'Ann Berg');
-  await link(page, 'Search the refusals').click();
+  await link(page, 'Search the failed requests').click();
   await has(page, /Ann Berg.” could not be added: userName is missing/);
   await has(page, '1 found');
   await has(page, 'write in acme');

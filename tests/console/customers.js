@@ -55,7 +55,7 @@ export async function tabs() {
 
   await opensReleasedLinks(page);
   await go(page, 'Directories');
-  await link(page, 'History of all').click();
+  await link(page, 'All events').click();
   await titled(page, 'History');
   assert.ok(await page.locator('#directory').isHidden());
 }
@@ -67,7 +67,7 @@ export async function byUserName() {
   await has(page, '0 users');
   assert.ok(await notice.isHidden());
   const {token} = await newToken('okta', 'write');
-  await notice.getByText('How to move to keys').click();
+  await notice.getByText('How to move to external IDs').click();
   await send('POST', `${BIRCH}/scim/v2/Users`, {userName: 'ann', externalId: '00u1'}, token);
   await has(page.locator('.health'), 'Connected');
   await isAccessible(page, 'by-user-name');
@@ -85,8 +85,8 @@ export async function byUserName() {
   await page.getByLabel('Match people by externalId').check();
   await button(page, 'Save').click();
   await notice.waitFor({state: 'hidden'});
-  await has(page.locator('.identity'), 'How to move to keys');
-  await button(page, 'Release keys').waitFor();
+  await has(page.locator('.identity'), 'How to move to external IDs');
+  await button(page, 'Release external IDs').waitFor();
 }
 
 export async function leakedLink() {

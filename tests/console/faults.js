@@ -10,7 +10,7 @@ export async function unanswered() {
   for (const name of ['Ann', 'Bob'])
     await add({name});
   const page = await open({isDeaf: true});
-  await has(page, '2 in all');
+  await has(page, '2 users');
 
   // The answer to an earlier search is never shown.
   let release;
@@ -55,7 +55,7 @@ export async function leader() {
   assert.notEqual(await page.locator('.leads').textContent(), `${first}`);
   assert.equal(await page.locator('tr.bad .number').first().textContent(), '–');
   await isAccessible(page, 'cluster');
-  const pages = {Directories: '1 in all', Groups: 'no groups yet', Tokens: 'console-session', History: 'Ann was created', Users: 'Ann'};
+  const pages = {Directories: '1 directory', Groups: 'no groups yet', Tokens: 'console-session', History: 'Ann was created', Users: 'Ann'};
   for (const [name, text] of Object.entries(pages)) {
     await (['Groups', 'History'].includes(name) ? goInto(page, 'default', name) : go(page, name));
     await has(page, text);

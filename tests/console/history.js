@@ -129,11 +129,11 @@ export async function past() {
   await lists(60, 12);
   await lacks(page, 'Nothing is kept');
   await page.route('**/events?*', route => route.abort());
-  await button(page, 'Stop updates').click();
+  await button(page, 'Pause auto-refresh').click();
   for (let i = 0; i < 200; i++)
     await scim('PATCH', '/Users/61', replace('urn:x:notes:text', `${i}`.padEnd(10000, 'x')));
   await page.unroute('**/events?*');
-  await button(page, 'Stop updates').click();
+  await button(page, 'Pause auto-refresh').click();
   await has(page, /Events [\d,]+ to [\d,]+ of default expired before this page could show them/);
   await isAccessible(page, 'history-lost');
   await page.getByLabel('Type of event').selectOption('Users created');

@@ -43,11 +43,11 @@ export async function wrongKeys() {
   assert.equal((await signIn('ann')).reason, 'no_user');
   await lacks(page.locator('#person'), 'has arrived.');
   await openStep(page, 'Sign in once');
-  await has(page, `signed in with the ID “${objectId('ann')}”, but the provider has sent “ann”`);
+  await has(page, `signed in with the external ID “${objectId('ann')}”, but the provider has sent “ann”`);
   await has(page.locator('#warnings'), 'in place of mailNickname');
   await isDone(page, 'Give roles');
   await openStep(page, 'Go live');
-  await has(page, 'wrong IDs would lock everybody out');
+  await has(page, 'wrong external IDs would lock everybody out');
   assert.deepEqual(await ticks(page), ['Choose your provider', 'Connect', 'Provision people', 'Give roles']);
   await isForCustomers(page, 'keys-wrong');
   await askToGoLive(page);
@@ -106,7 +106,7 @@ export async function uncheckedSignIns() {
   await openStep(page, 'People and roles');
   await field(page, 'User name or email').fill('ann@acme.example');
   await button(page, 'Check').click();
-  await has(page.locator('#person'), 'has arrived, but the IDs look wrong');
+  await has(page.locator('#person'), 'has arrived, but the external IDs look wrong');
   await openStep(page, 'Go live');
   assert.deepEqual(await highlighted(page), ['Check the mapping']);
   await isForCustomers(page, 'keys-unchecked');
@@ -119,7 +119,7 @@ export async function uncheckedSignIns() {
   await link(admin, 'Acme Mills').click();
   await button(admin, 'Go live').click();
   await button(dialog(admin), 'Go live').click();
-  await has(dialog(admin), 'Correct the IDs first');
+  await has(dialog(admin), 'Correct the external IDs first');
   await asksForNoSignIn(dialog(admin));
   await asksForNoSignIn(admin.locator('.warning:visible'));
   await lacks(admin, 'Sign-in found');
@@ -164,9 +164,9 @@ export async function importedKeys() {
   await has(support, 'old-0');
   await support.goBack();
   await showMoreActions(support);
-  await button(support, 'Release keys').waitFor();
+  await button(support, 'Release external IDs').waitFor();
   assert.equal((await get(ACME)).sign_ins.last_found, null);
-  await act(support, 'Release keys', {}, 'Release the keys');
+  await act(support, 'Release external IDs', {}, 'Release external IDs');
   await has(support, 'The warning “keys” ended');
   await lacks(support, 'Missed sign-ins');
   assert.equal((await get(ACME)).unclaimed_users, 3);

@@ -94,7 +94,7 @@ export async function pausedEndpoint() {
 
   const staff = await open({hash: 'directories/acme'});
   await has(staff.locator('.health.warn'), 'changes are held up');
-  assert.doesNotMatch(await staff.locator('#view').innerText(), /Matching|Rehearse|Release keys|Freeze|reactivate|about \d/);
+  assert.doesNotMatch(await staff.locator('#view').innerText(), /Matching|Rehearse|Release external IDs|Freeze|reactivate|about \d/);
   await isAccessible(staff, 'knowledge-overview');
   await showMoreActions(staff);
   await isAccessible(staff, 'knowledge-more-actions');
@@ -122,7 +122,7 @@ export async function pausedEndpoint() {
 export async function missOfAnother() {
   const {page} = await newCustomer({live: false});
   await lookUp('acme', {externalId: 'wrong', hint: 'bob@acme.example'});
-  await has(page, 'Bob signed in with the ID “wrong”');
+  await has(page, 'Bob signed in with the external ID “wrong”');
   await openStep(page, 'Go live');
   await lookUp('acme', {externalId: '00u-Ann', hint: 'ann@acme.example'});
   await has(page, 'has provisioned all that are known here');

@@ -31,7 +31,7 @@ export async function mendedSignIn() {
   await has(page, 'Connected: 1 user,');
   await has(page, 'Until you go live, the application may let you in');
   await signIn('Ann', 'wrong');
-  await has(page, 'signed in with the ID “wrong”');
+  await has(page, 'signed in with the external ID “wrong”');
   assert.deepEqual(await highlighted(page), ['Sign in again']);
   assert.equal(await link(page, 'Sign in again').getAttribute('href'), 'https://app.example/');
   await isForCustomers(page, 'outcome-wrong-id');
@@ -87,7 +87,7 @@ export async function lockedOut() {
   await page.unroute('**/sign-ins');
   await has(page, 'A recent sign-in failed');
   await openStep(page, 'Sign in once');
-  await has(page, 'Bob signed in with the ID “wrong”');
+  await has(page, 'Bob signed in with the external ID “wrong”');
   await isForCustomers(page, 'outcome-locked-out');
 
   await openStep(page, 'People and roles');

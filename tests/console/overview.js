@@ -41,7 +41,7 @@ async function checkApi() {
 // Uses both lists, and returns the names and marks of the first page.
 async function browse(page) {
   await go(page, 'Directories');
-  await has(page, '1 to 25 of 60 in all');
+  await has(page, '1 to 25 of 60 directories');
   await has(rows(page), 'no token');
   const first = await rows(page).locator('.two, .state').allTextContents(), filter = page.getByLabel('Which directories');
   assert.deepEqual(await rows(page).getByRole('row').first().locator('.badge').allTextContents(),

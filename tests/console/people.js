@@ -102,7 +102,7 @@ export async function users() {
   await dialog(page).waitFor({state: 'detached'});
   assert.equal((await get('/users/2')).id, 2);
   await act(page, 'Delete', {}, 'Delete the user');
-  await has(page, '3 in all');
+  await has(page, '3 users');
   await lacks(rows(other), 'Zola');
 }
 
@@ -144,7 +144,7 @@ export async function groups() {
   await link(page, 'Inner').click();
   await act(page, 'Delete', {}, 'Delete the group');
   await titled(page, 'Groups');
-  await has(page, '1 in all');
+  await has(page, '1 group');
 }
 
 // USERS may ask for more than 20,000, in a multiple of 1,000.
@@ -158,7 +158,7 @@ export async function many() {
   const page = await open();
   async function pages(name) {
     const began = Date.now();
-    await has(page, `1 to 25 of ${shown} in all`);
+    await has(page, `1 to 25 of ${shown} ${name}`);
     console.log(`${name}: the first page after ${Date.now() - began} ms`);
     await button(page, 'Last').click();
     await has(page, `to ${shown} of ${shown}`);

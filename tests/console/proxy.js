@@ -77,7 +77,7 @@ async function useConsole(base, hasScim) {
   await lacks(page.locator('h1'), 'deactivated');
   assert.deepEqual(await get('/users/27'), {id: 27, name: 'Ann'});
   await act(page, 'Delete', {}, 'Delete the user');
-  await has(page, 'of 26 in all');
+  await has(page, 'of 26 users');
   await go(page, 'History');
   await link(page, 'Ann').click();
   await has(page, /ann@example.org.* → none/);

@@ -114,7 +114,7 @@ export async function path() {
   await assert.rejects(scim('POST', '/Users', {userName: 'eve'}));
   await assert.rejects(scim('PATCH', '/Users/1', replace('externalId', 'other')));
   await has(page, /eve.” could not be added: externalId is missing/);
-  await has(page, 'could not be changed: the provider’s ID does not fit');
+  await has(page, 'could not be changed: the external ID does not fit');
   await assert.rejects(scim('PATCH', '/Users/4', replace('externalId', 'dee')));
   await has(page, 'If it is the same person, ask support to reactivate the account');
 }
@@ -278,7 +278,7 @@ export async function olderFormat() {
       --cluster 1=127.0.0.1:$((P + 101)),2=127.0.0.1:$((P + 102)) &&
     curl -sf --retry 60 --retry-delay 1 --retry-all-errors 127.0.0.1:$((P + 1))/readyz`);
   const page = await open({base: `http://127.0.0.1:${Number(process.env.P) + 1}`, hash: 'directories'});
-  await has(page, '1 in all');
+  await has(page, '1 directory');
   await button(page, 'Create directory').click();
   await has(dialog(page), 'Until all nodes are upgraded');
   await field(page, 'Name').fill('acme');

@@ -41,7 +41,7 @@ export async function roles() {
   await act(support, 'Edit admin', {Description: 'Manages billing, settings and <all> projects.'}, 'Save');
   await act(support, 'Create role', {Name: 'member', 'Display name': 'Member', Description: 'Reads and writes notes.'}, 'Create the role');
   await act(support, 'Create role', {Name: 'notes:read'}, 'Create the role');
-  await has(support, '3 in all');
+  await has(support, '3 roles');
   await isAccessible(support, 'roles');
   await go(support, 'Directories');
   await link(support, 'Acme Mills').click();
@@ -77,7 +77,7 @@ export async function roles() {
   await isAccessible(support, 'mappings');
   await go(support, 'Shared roles');
   await act(support, 'Delete notes:read', {}, 'Delete the role');
-  await has(support, '2 in all');
+  await has(support, '2 roles');
   await act(support, 'Delete admin', {}, 'Delete the role');
   await has(dialog(support), 'Not done');
   await button(support, 'Cancel').click();

@@ -128,7 +128,7 @@ export async function rules() {
   await populate();
   const support = await open({hash: 'directories/acme/roles'});
   await act(support, 'Create role', {Name: '_auditor'}, 'Create the role');
-  await has(support, '256 in all');
+  await has(support, '256 roles');
   const {url} = await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'acme', may_map: true});
   const page = await openLink(url);
   await addRule(page);

@@ -30,7 +30,7 @@ async function users() {
   const page = await open({hash: 'directories/alder-mills/users'});
   await page.setViewportSize({width: 1100, height: 580});
   await has(page, 'Alder Mills');
-  await has(page, 'of 180 in all');
+  await has(page, 'of 180 users');
   await has(page, 'Serving. One host may fail.');
   await save(page, 'console');
 }

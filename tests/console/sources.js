@@ -40,7 +40,7 @@ async function google() {
   await has(page, '“staff” is not an email address.');
   await field(page, 'Groups’ emails (optional)').fill('staff@acme.example\n');
   await button(page, 'Save').click();
-  await has(page, 'Waiting for your proof');
+  await has(page, 'Waiting for verification');
   assert.equal(await copy(page, 'Client ID'), shell('jq -j .client_id "$ROLLCALL_GOOGLE_KEY_FILE"'));
   await isForCustomers(page, 'setup-google');
   await mock('configure', [], {scopes: (await copy(page, 'OAuth scopes')).split(',')});
@@ -146,12 +146,12 @@ async function ldap({fields, password}) {
   await has(admin, 'A run is waiting to begin');
 
   await showMoreActions(admin);
-  await button(admin, 'Release keys').click();
-  await button(admin, 'Release the keys').click();
+  await button(admin, 'Release external IDs').click();
+  await button(dialog(admin), 'Release external IDs').click();
   await has(dialog(admin), 'Choose what happens to the source');
   await admin.getByLabel('Disconnect the source').check();
   await isAccessible(admin, 'dialog-release-source');
-  await button(admin, 'Release the keys').click();
+  await button(dialog(admin), 'Release external IDs').click();
   await admin.locator('#source').waitFor({state: 'hidden'});
   assert.equal((await get('/directories/corp')).unclaimed_users, 2);
 }

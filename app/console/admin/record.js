@@ -33,10 +33,10 @@ const IN_SUBJECT = ['id', 'name', 'group', 'displayName', 'directory', 'warnings
 /** What follows "was", for an action or its second part, if that part does not say it. @type {Record<string, string>} */
 const VERBS = {
   updated: 'changed', loaded: 'loaded from a backup', restored: 'restored from a backup', reclaimed: 'reclaimed for this cluster',
-  keys_released: 'cleared of its provider’s keys',
+  keys_released: 'cleared of its external IDs',
   rotated: 'given a new secret', seeked: 'moved to another event', synced: 'told to sync', 'token.deleted': 'revoked',
   'mapping.created': 'given roles', 'mapping.updated': 'given other roles', 'mapping.deleted': 'left without roles',
-  'source.created': 'connected', 'source.deleted': 'disconnected', proved: 'proved to be the customer’s', 'source.resumed': 'resumed after a restore',
+  'source.created': 'connected', 'source.deleted': 'disconnected', proved: 'verified as the customer’s', 'source.resumed': 'resumed after a restore',
 };
 
 /** The sentences for a flag that is set, and for one that is cleared. @type {Record<string, [string, string]>} */
@@ -56,7 +56,7 @@ const TRUE_BY_DEFAULT = ['live', 'checks_sign_ins'];
 const NOUNS = {
   match: 'attribute that matches people', quota_bytes: 'quota', history_days: 'history’s length in days', token_days: 'lifetime of its tokens in days',
   expires: 'expiry', url: 'URL', return_url: 'return URL', batch: 'batch size', paused_by: 'cause of the pause', sequence: 'next event',
-  externalId: 'provider’s ID', roles: 'list of roles', types: 'list of types', headers: 'list of headers',
+  externalId: 'external ID', roles: 'list of roles', types: 'list of types', headers: 'list of headers',
   admin: 'administrator', groups: 'list of groups', dns: 'result of the DNS lookup',
 };
 

@@ -29,7 +29,7 @@ function refusalCell(directory, refusal) {
 
 /** @param {import('../page.js').View} view */
 export const refusalList = view => list(view, {
-  name: 'Refusals', search: 'Any part of a name or reason', everyMs: 2000, empty: ['No request has failed.'],
+  name: 'Failed requests', one: 'failed request', search: 'Any part of a name or reason', everyMs: 2000, empty: ['No request has failed.'],
   notFound: () => ['No failed request has this name. It may not be provisioned: check that it is assigned in the provider.'],
   async find(text, skip, limit) {
     const answer = await ask(`${pathOf(view.directory)}/refusals`);
@@ -57,4 +57,4 @@ export const missList = (directory, all, provider) => [make('h2', null, 'Missed 
 
 /** Returns what a search that found no user or group shows. @param {string} directory */
 export const searchRefusals = directory => (/** @type {string} */ text) =>
-  ['Nothing is found. ', link(`${href(directory)}?${new URLSearchParams({q: text})}`, 'Search the refusals')];
+  ['Nothing is found. ', link(`${href(directory)}?${new URLSearchParams({q: text})}`, 'Search the failed requests')];

@@ -77,7 +77,7 @@ function roleList(view, path, empty, onChange) {
   const act = (verb, action, role) =>
     button(verb, () => action(path, role, reload), {class: 'small', 'aria-label': `${verb} ${role.name}`});
   const roles = list(view, {
-    name: 'Roles', search: 'Any part of a role’s name or description', empty: [empty], everyMs: 5000,
+    name: 'Roles', one: 'role', search: 'Any part of a role’s name or description', empty: [empty], everyMs: 5000,
     find: findInAll(path, role => [role.name, role.display_name, role.description].join(' ')),
     columns: [
       {title: 'Role', cell: ({name, display_name, description}) => make('div', {class: 'described'},

@@ -45,7 +45,7 @@ function offerTokensOf({id, name, directory = '', may_map}, reload) {
   const root = make('div'), closed = new AbortController();
   const isNewer = (/** @type {Token} */ token) => token.directory === directory && token.role === 'write' && token.id > id;
   const tokens = list({root, directory, id: '', query: new URLSearchParams(), signal: closed.signal}, {
-    name: 'Newer write tokens', empty: ['No token is left that the link may have created.'],
+    name: 'Newer write tokens', one: 'newer write token', empty: ['No token is left that the link may have created.'],
     find: findInAll(`/tokens?directory=${directory}`, token => token.name, isNewer),
     columns: [
       {title: 'Tokens that it may have created', cell: token => make('div', {class: 'two'}, make('div', null, token.name),
@@ -155,7 +155,7 @@ export function tokenList(view, directory) {
   const act = (verb, action, token) => tokenButton(verb, token, () => action(token, tokens.reload));
   // On a directory's page, the search in the URL is that of the refusals.
   const tokens = list(directory ? {...view, query: new URLSearchParams()} : view, {
-    name: 'Tokens', search: directory ? undefined : 'Any part of a name or directory', find, empty: ['There are no tokens yet.'],
+    name: 'Tokens', one: 'token', search: directory ? undefined : 'Any part of a name or directory', find, empty: ['There are no tokens yet.'],
     everyMs: 5000,
     columns: [
       {title: 'Name', cell: token => make('div', {class: 'two'},

@@ -34,11 +34,11 @@ export function groupsPage(view) {
     heading('Groups', [], button('Export', () => exportDialog(directory)),
       mayWrite() && button('Add group', () => edit(directory, 'Groups'), {class: 'primary'})),
     list(view, {
-      name: 'Groups', search: 'Any part of a name', find: findResources(directory, 'Groups'),
+      name: 'Groups', one: 'group', search: 'Any part of a name', find: findResources(directory, 'Groups'),
       empty: [`The directory ${directory} has no groups yet.`], notFound: searchRefusals(directory),
       columns: [
         {title: 'Name', cell: group => link(href(directory, 'groups', group.id), group.displayName)},
-        {title: 'External id', cell: group => group.externalId, kind: 'wide'},
+        {title: 'External ID', cell: group => group.externalId, kind: 'wide'},
         {title: 'Users', cell: members, kind: 'number'},
         {title: 'Id', cell: group => group.id, kind: 'number'},
       ],
@@ -106,7 +106,7 @@ async function showNested(view, place, reload) {
 export function groupPage(view) {
   const {directory, id} = view, nested = make('div');
   const members = list(view, {
-    name: 'Members', search: userSearch(), find: findMembers(directory, id), empty: ['No user is a member.'],
+    name: 'Members', one: 'member', search: userSearch(), find: findMembers(directory, id), empty: ['No user is a member.'],
     columns: [
       {title: 'Name', cell: user => userCell(directory, user)},
       {title: 'Id', cell: user => user.id, kind: 'number'},

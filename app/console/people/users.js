@@ -38,7 +38,7 @@ export function usersPage(view) {
       button('Export', () => exportDialog(directory)),
       mayWrite() && button('Add user', () => edit(directory, 'Users'), {class: 'primary'})),
     list(view, {
-      name: 'Users', search: userSearch(), filter, notFound: searchRefusals(directory),
+      name: 'Users', one: 'user', search: userSearch(), filter, notFound: searchRefusals(directory),
       find: holders?.find ?? ((...page) => findUsers(directory, filter.value)(...page)),
       empty: [`The directory ${directory} has no users yet. `, maySupport() && link(href(directory), 'Connect a provider')],
       columns: [
