@@ -77,6 +77,21 @@ export async function leader() {
   assert.deepEqual(await names(), ['Ann', 'Bob', 'cid']);
 }
 
+// A single host with backups is green. It is amber only while the doctor reports a problem.
+export async function singleHost() {
+  const backUp = () => shell('ROLLCALL_DIR=$D/node-1/wal ROLLCALL_SOCKET=$D/node-1/raft.sock "$ROOT/deploy/backup" --if-due');
+  const page = await open({hash: 'cluster'});
+  const shows = mood => page.locator(`#sentence.${mood}`, {hasText: 'Serving, on one host alone.'}).waitFor();
+  await shows('good');
+  backUp();
+  shell('touch -d "-25 hours" $D/node-1/wal/backed-up');
+  await shows('warn');
+  await has(page, 'The last backup succeeded');
+  backUp();
+  await shows('good');
+  assert.equal(await page.locator('#reasons li, .warn:visible').count(), 0);
+}
+
 // A page that slept hears of all that it missed, in order.
 export async function sleep() {
   const page = await open({hash: 'history'});
