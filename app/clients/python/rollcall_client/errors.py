@@ -56,4 +56,4 @@ class ApiError(Exception):
 
 
 class BadSignature(Exception):
-    """Rollcall has not signed this webhook in the last five minutes."""
+    """The webhook's signature is wrong, or older than five minutes."""

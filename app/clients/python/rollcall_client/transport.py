@@ -19,7 +19,8 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from typing import Any, Protocol
 from urllib.parse import SplitResult, unquote, urlsplit
 
-# Firewalls forget idle connections silently, and a request on such a connection would hang.
+# A connection is dropped after this idle time, because a firewall may have forgotten it, and a
+# request would then hang.
 MAX_IDLE_S = 30
 # A burst of threads leaves about this many connections open.
 MAX_IDLE_CONNECTIONS = 32
@@ -57,8 +58,8 @@ class HttpTransport:
     def __init__(
         self, *, ssl_context: ssl.SSLContext | None = None, proxy: str | bool | None = None
     ) -> None:
-        # A fork copies a lock that another thread holds, and nobody releases the copy. So the
-        # pool uses only a deque's atomic operations, and each process has its own context lock.
+        # Give each process its own lock, and use only a deque's atomic operations for the pool. A
+        # fork may copy a held lock, and nobody would release the copy.
         self._idle: dict[tuple[str, str], deque[_IdleConnection]] = {}
         self._context_locks: dict[int, threading.Lock] = {}
         self._given_context = ssl_context
@@ -88,7 +89,7 @@ class HttpTransport:
                 with connection.getresponse() as response:
                     result = response.status, dict(response.getheaders()), response.read()
             except BaseException:
-                # The response may still arrive, and the next request must not receive it.
+                # Close the connection, so that the next request does not receive a late response.
                 connection.close()
                 raise
             _keep(idle, connection)
@@ -96,8 +97,8 @@ class HttpTransport:
 
         try:
             if kept := _take(idle):
-                # The server may close a kept connection while the request is on its way. Sending
-                # it again is safe, because each write is a DELETE or has an Idempotency-Key.
+                # Retry on a new connection, because the server may close a kept one at any time.
+                # That is safe, because each write is a DELETE or has an Idempotency-Key.
                 with suppress(ConnectionError, ssl.SSLError):
                     return exchange(kept)
             return exchange(self._open(server, proxy, deadline))
@@ -116,7 +117,7 @@ class HttpTransport:
             self.close()
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """A copy, such as a process pool makes, gets the settings without the connections."""
+        """Pickles the settings without the connections, as a process pool needs."""
         return partial(type(self), ssl_context=self._given_context, proxy=self._proxy), ()
 
     def _proxy_for(self, server: SplitResult) -> SplitResult | None:
@@ -138,7 +139,7 @@ class HttpTransport:
         # The caller's thread makes the handshake. A thread that has used OpenSSL takes one of its
         # locks when it ends, and a child that is forked at that moment would wait for it forever.
         try:
-            # If the handshake stalls, half of the time remains for another attempt.
+            # Allow half of the time, so that another attempt can follow a stalled handshake.
             connection.sock.settimeout(_time_left(deadline) / 2)
             connection.sock = self._ssl_context().wrap_socket(
                 connection.sock, server_hostname=server.hostname
@@ -174,12 +175,13 @@ class _IdleConnection:
     since: float
 
     def is_usable(self) -> bool:
-        # A parent and its child that shared a socket would read each other's responses.
+        # Use no connection from before a fork, because parent and child would read each other's
+        # responses.
         if self.process_id != os.getpid():
             return False
         if time.monotonic() - self.since > MAX_IDLE_S:
             return False
-        # An idle socket becomes readable when the server closes it.
+        # Check whether the server has closed the socket, which makes it readable.
         with selectors.DefaultSelector() as selector:
             selector.register(self.connection.sock, selectors.EVENT_READ)
             return not selector.select(0)
@@ -237,7 +239,7 @@ def _connect(connection: HTTPConnection, deadline: float) -> HTTPConnection:
         except Exception as error:
             connected.set_exception(error)
 
-    # If the name's first address is dead, half of the time remains for the next one.
+    # Allow half of the time, so that the host's next address can be tried if the first is dead.
     connection.timeout = _time_left(deadline) / 2
     _limit_responses(connection, deadline)
     threading.Thread(target=connect, name="rollcall-connect", daemon=True).start()
@@ -249,7 +251,10 @@ def _connect(connection: HTTPConnection, deadline: float) -> HTTPConnection:
 
 
 def _limit_responses(connection: HTTPConnection, deadline: float) -> None:
-    """A socket's timeout restarts at each read, so it never stops a response that trickles in."""
+    """Applies the deadline to the whole response.
+
+    A socket's timeout restarts at each read, so it never stops a response that trickles in.
+    """
 
     def new_response(sock: socket.socket, *args: Any, **kwargs: Any) -> HTTPResponse:
         response = HTTPResponse(sock, *args, **kwargs)

@@ -11,7 +11,10 @@ def is_unknown(customer: Customer) -> bool:
 
 
 def forget(engine: Engine, transaction: Transaction) -> bool:
-    """The rows go first, because the webhook of a deleted directory would close their accounts."""
+    """Deletes the customer's rows, and then its directory.
+
+    The rows go first, because the webhook of a deleted directory would deactivate their accounts.
+    """
     path = f"{path_of(engine.customer)}?confirm={engine.customer}"
     with transaction(), engine.write() as writer:
         if writer.copy:

@@ -28,7 +28,8 @@ def _create(api: Api, path: str, role: Json) -> None:
     try:
         api.request("POST", path, role)
     except ApiError as error:
-        # A 409 means that a limit is reached, or that another process has just created the role.
+        # Try an update after a 409, because another process may just have created the role. If the
+        # role is still missing, a limit was reached.
         if error.status != 409 or not api.found("PATCH", f"{path}/{role['name']}", role):
             raise
 

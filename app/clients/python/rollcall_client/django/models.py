@@ -11,12 +11,18 @@ _Deleted = tuple[int, dict[str, int]]
 
 class _Rows(models.QuerySet):
     def using(self, alias: str | None) -> Any:
-        """`dumpdata` and the test runner also read databases, such as MySQL, that get no tables."""
+        """Returns no rows from an unsupported database.
+
+        `dumpdata` and the test runner also read databases, such as MySQL, that get no tables.
+        """
         rows = super().using(alias)
         return rows.none() if alias and connections[alias].vendor not in VENDORS else rows
 
     def delete(self) -> _Deleted:
-        """If a signal has receivers, Django would delete by `pk`, and so at other customers too."""
+        """Deletes exactly the selected rows, and sends no signals.
+
+        If a signal has receivers, Django would delete by `pk`, and so at other customers too.
+        """
         self._for_write = True
         count = self._raw_delete(self.db)
         return count, {self.model._meta.label: count}
@@ -42,7 +48,7 @@ class _CompositeRow(models.Model):
         return self._find_in(_Rows(type(self), using=using)).delete()
 
     def _do_update(self, base_qs: Any, *arguments: Any, **options: Any) -> Any:
-        """`loaddata` bypasses `save`, but both update the row through this method."""
+        """Filters the update by all key columns. Both `save` and `loaddata` call this method."""
         return super()._do_update(self._find_in(base_qs), *arguments, **options)
 
     def _find_in(self, rows: _Rows) -> _Rows:
@@ -50,7 +56,8 @@ class _CompositeRow(models.Model):
         return found
 
 
-# Django's shell imports every model by its name, so these names must not hide the application's.
+# The names have a prefix, because Django's shell imports every model by its name, and these must
+# not hide the application's.
 class RollcallCustomer(models.Model):
     name = models.TextField(primary_key=True)
     data = models.TextField()

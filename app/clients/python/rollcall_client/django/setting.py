@@ -26,7 +26,10 @@ def load_members() -> Members:
 
 
 def check_setting(**_: object) -> list[checks.CheckMessage]:
-    """Builds and tests run without Rollcall's variables, so a missing one is only a warning."""
+    """Checks ROLLCALL_MEMBERS for Django's system check.
+
+    Builds and tests run without Rollcall's variables, so a missing one is only a warning.
+    """
     if not getattr(settings, "ROLLCALL_MEMBERS", None):
         return [checks.Warning(_UNSET, id="rollcall_client.W001")]
     try:
@@ -43,7 +46,10 @@ def check_setting(**_: object) -> list[checks.CheckMessage]:
 
 
 def check_tenants(**_: object) -> list[checks.CheckMessage]:
-    """With django-tenants, a tenant's own tables would hide its customer from view and command."""
+    """Warns if django-tenants gives each tenant its own copy of the library's tables.
+
+    The view and the command would not see the customers in those tables.
+    """
     if not _lists_app("SHARED_APPS") or not _lists_app("TENANT_APPS"):
         return []
     message = "A customer that connects in a tenant's schema keeps its leavers."

@@ -15,7 +15,7 @@ def webhook_view(members: Members) -> Any:
     def view(request: Any) -> Any:
         body = request.body
         try:
-            # The choice reads the databases, which an unsigned request must not cause.
+            # Verify the signature first, so that an unsigned request causes no query.
             verify(members._secret, body, request.headers)
             db = connections[choose_database()]
         except BadSignature:
@@ -25,9 +25,10 @@ def webhook_view(members: Members) -> Any:
             return HttpResponse(status=503)
         return HttpResponse(status=members.webhook(db, body, request.headers))
 
-    # The signature replaces the login and the CSRF token.
+    # Exempt the view from login and CSRF checks, because the signature authenticates it.
     vars(view).update(csrf_exempt=True, login_required=False)
-    # The library commits by itself, and its database is not known before the request.
+    # Turn off ATOMIC_REQUESTS, because the library commits by itself. Do so for every database,
+    # since the library's is chosen only at the request.
     for alias in connections:
         view = transaction.non_atomic_requests(alias)(view)
     return view

@@ -33,7 +33,7 @@ class Callbacks:
         #: The number of errors that have gone to `failed`.
         self.failures = 0
         self._sql = store.sql
-        #: A batch reports no error, because its repetition does.
+        #: A batch does not call `failed`, because a failed batch is repeated and reports then.
         self._failed = None if origin == "call" or store.is_batch else app.failed
 
     def attempt(

@@ -23,8 +23,8 @@ from .survey import survey_of
 from .writer import Writer
 
 REPEATED_PER_TRANSACTION = 100
-#: After a long transaction comes a pause, in which a waiting webhook gets the lock. A call that
-#: had to wait pauses longer, or overlapping calls would pass the lock among themselves.
+#: Pause after a long transaction, so that a waiting webhook gets the lock. A call that had to wait
+#: pauses longer, or overlapping calls would pass the lock among themselves.
 _LONG_TRANSACTION_S = 1
 _PAUSE_S = 0.15
 
@@ -38,7 +38,10 @@ class _Arrears(NamedTuple):
 
 
 def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = True) -> None:
-    """With nothing to do, this takes no lock in PostgreSQL, and reads one row."""
+    """Does the work that webhooks have left for one customer.
+
+    With nothing to do, this takes no lock in PostgreSQL, and reads one row.
+    """
     with transaction():
         expect_writes(engine.store.sql)
         pending = _find_pending(engine.store, engine.options)
@@ -46,7 +49,8 @@ def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = Tru
         return
     if "survey" in pending:
         _survey(engine, transaction)
-    # Another call may be emptying the queue, and would never end if this one filled it again.
+    # Queue the declined users only if the queue is empty. Otherwise another call that is emptying
+    # it might never end.
     if asks_declined and "declined" in pending and "unprovided" not in pending:
         _in_portions(engine, transaction, _requeue_declined)
     if engine.options.keeps_copy:
@@ -54,7 +58,10 @@ def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = Tru
 
 
 def catch_up_all(engines: list[Engine], transaction: Transaction) -> None:
-    """One customer's error must not hold up the others, so the first one is raised at the end."""
+    """Runs `catch_up` for each customer.
+
+    One customer's error must not hold up the others, so the first one is raised at the end.
+    """
     errors = []
     for engine in engines:
         try:
@@ -66,7 +73,7 @@ def catch_up_all(engines: list[Engine], transaction: Transaction) -> None:
 
 
 def finish_postponed(engine: Engine, transaction: Transaction) -> None:
-    """A new directory reuses ids, so the application must first hear the last of the old one."""
+    """Runs the postponed callbacks before connecting, because a new directory reuses ids."""
     with transaction():
         expect_writes(engine.store.sql)
         pending = pending_backlogs(engine.store, ["postponed"])
@@ -101,7 +108,7 @@ def _find_pending(store: Store, options: Options) -> list[str]:
     pending = pending_backlogs(store, kinds)
     customer = store.customer()
     if options.features.members and not customer.connected:
-        return pending  # A pause removes no member, so failed callbacks wait for `connect`.
+        return pending  # Leave failed callbacks to `connect`, because a pause removes no member.
     survey = survey_of(customer)
     return [*pending, "survey"] if survey["requested"] > survey["done"] else pending
 
@@ -116,7 +123,8 @@ def _in_portions(
         nonlocal waited_s
         waited_s = time.monotonic() - began
         assert writer.copy
-        writer.copy.allowance.began = began  # So overlapping calls share the time.
+        # Count the wait for the lock too, so that overlapping calls share the time.
+        writer.copy.allowance.began = began
         return work(writer, writer.copy)
 
     while True:
@@ -137,7 +145,7 @@ def _survey(engine: Engine, transaction: Transaction) -> None:
     """Repeats the callbacks that have failed, and lists the users without an account."""
     with transaction():
         request = engine.write_batch(lambda writer: writer.survey.begin(writer.customer))
-    # All of the customer's records are read here, so this takes no lock in PostgreSQL.
+    # Search without the lock in PostgreSQL, because this reads all of the customer's records.
     with transaction():
         expect_writes(engine.store.sql)
         arrears = _find_arrears(engine.store, engine.options.keeps_copy)
@@ -167,7 +175,8 @@ def _find_arrears(store: Store, has_copy: bool) -> _Arrears:
     groups = copied_groups(store).all() if has_copy else []
     users = copied_users(store).all() if has_copy else []
     users = [one for one in users if one.obstacle != "declined"]  # These have their own backlog.
-    # `reconcile` calls back for these accounts, and `failed` must not hear of them twice.
+    # Skip postponed accounts, because `reconcile` runs their callbacks, and `failed` must not get
+    # an error twice.
     postponed = set(waiting_ids(store, "postponed") if has_copy else [])
     return _Arrears(
         groups=[item.group.id for item in groups if item.is_owed],

@@ -27,7 +27,8 @@ class _Declined(Exception):
 
 def create(callbacks: Callbacks, store: Store, account: Account) -> Created | None:
     """Calls `create`. Returns None if it has declined, or has failed and was reported."""
-    # A batch expects no decline, and is repeated after one. With `Members`, declines are ordinary.
+    # Skip the savepoint in a batch, because a decline just repeats the batch. `Members` keeps the
+    # savepoint, since its declines are frequent.
     if store.is_batch and not callbacks.app.list_members:
         return _call_create(callbacks.app, store, account)
     try:
@@ -48,7 +49,8 @@ def _call_create(app: Options, store: Store, account: Account) -> Created:
     if not account_id:
         raise TypeError("`create` must return the id of the new account, or None.")
 
-    # A `create` that finds accounts by email would give a leaver's account to a new person.
+    # Check whether the id is taken, because a `create` that finds accounts by email would give a
+    # leaver's account to a new person.
     if app.list_members:
         store.preload([("id", one) for one in _block_of(account_id)])
     occupant = store.occupant(account_id)
@@ -63,7 +65,10 @@ def _call_create(app: Options, store: Store, account: Account) -> Created:
 
 
 def _block_of(account_id: str) -> list[str]:
-    """New logins mostly get consecutive numbers, so one read also checks the next joiners' ids."""
+    """Returns the block of consecutive ids that contains this one.
+
+    New logins mostly get consecutive numbers, so one read also checks the next joiners' ids.
+    """
     if not re.fullmatch("[1-9][0-9]{0,14}", account_id):
         return [account_id]
     first = int(account_id) - int(account_id) % _IDS_PER_BLOCK
@@ -75,9 +80,12 @@ def vacated_id() -> str:
 
 
 def vacate(store: Store, removed: Account) -> None:
-    """Frees the id of a removed account. A record that still knows its person gets another id."""
+    """Frees the id of a removed account.
+
+    If the record still identifies its person, it is kept under another id.
+    """
     store.delete(removed.id)
-    # A subject alone is dropped, because no erasure could ever reach that record.
+    # Keep no record that has only a subject, because no erasure could find it.
     clues = [removed.user_id, removed.user_key, removed.entered_key]
     if any(clues) or removed.former_ids:
         renamed = copy(removed)

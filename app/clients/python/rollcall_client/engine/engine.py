@@ -39,7 +39,7 @@ class Engine:
         return writing(self.options, self.store)
 
     def write_batch(self, work: Callable[[Writer], _T]) -> _T:
-        """Locks the customer, and runs a portion of `catch_up`, perhaps twice."""
+        """Locks the customer, and runs a portion of `catch_up`. A failed batch runs again."""
         return write_batch(self.options, self.store, "catch_up", work)
 
     def take(self, step: Step) -> Outcome:
@@ -67,7 +67,8 @@ class Engine:
         if not needs_lock and not self._must_write(accounts, preview):
             return account_of(preview)
 
-        # A check without the lock may run in autocommit mode, and must not fail at its rare write.
+        # Begin a transaction if needed, because a check without the lock may run in autocommit
+        # mode.
         transaction = nullcontext() if needs_lock else self.store.sql.transaction()
         with transaction, self.write() as writer:
             outcome = self._answer(writer.customer, step, answers, partial(writer.take, step))
@@ -100,7 +101,10 @@ class Engine:
 
 
 def _changes_only_stamps(before: list[Account], outcome: Outcome) -> bool:
-    """Any event in the directory raises an answer's sequence number, which is not worth a write."""
+    """Returns True if the outcome changes nothing but sequence numbers.
+
+    Any event in the directory raises an answer's sequence number, which is not worth a write.
+    """
 
     def unstamped(accounts: list[Account]) -> list[Account]:
         return [replace(account, stamp=0) for account in accounts]

@@ -1,6 +1,6 @@
-"""An act on a large group gives each member an event, and a deactivation queues up behind them.
+"""Looks ahead for leavers whose webhooks wait behind many other events.
 
-So a webhook that may be part of such a queue looks ahead for leavers.
+A change of a large group causes an event for each member, which would delay a deactivation.
 """
 from dataclasses import replace
 
@@ -22,7 +22,8 @@ from .writer import Writer
 
 NEWEST_LEAVERS = "events?type=user.deactivated,user.deleted&order=desc&limit=100"
 
-#: The sender fills a batch this far only when events come faster than it delivers them.
+#: A batch of this size suggests a queue, because it means that events come faster than they are
+#: delivered.
 _LONG_BATCH = 50
 
 
@@ -36,7 +37,7 @@ def may_lead_queue(messages: list[Message], provision: bool) -> bool:
     """Returns True if many events may wait behind these messages."""
     if len(messages) >= _LONG_BATCH:
         return True
-    # A leaver loses its own groups and roles, and must not wait for a request.
+    # Do not look ahead if this webhook has a leaver, because the request would delay that removal.
     if not provision or any(map(is_leaving, messages)):
         return False
     last = messages[-1]
@@ -64,7 +65,7 @@ def leavers_after(sequence: int, events: list[Json]) -> list[Found]:
 
 
 def put_leavers_first(writer: Writer, messages: list[Message], ahead: list[Found]) -> None:
-    """A webhook that closes a leaver leaves older work to the next webhook, or to `catch_up`."""
+    """Postpones the stored backlogs if this webhook has a leaver, so that it commits sooner."""
     if not writer.app.features.provision or not writer.copy:
         return
     has_leaver = ahead or any(map(is_leaving, messages))
@@ -73,12 +74,12 @@ def put_leavers_first(writer: Writer, messages: list[Message], ahead: list[Found
 
 
 def _needs_backlogs(message: Message) -> bool:
-    """Even at a small customer, these messages do their own work through the stored backlogs."""
+    """Returns True if this message does its own work through the stored backlogs."""
     return isinstance(message, GroupDeleted) or concerns_everybody(message)
 
 
 def close_leavers(writer: Writer, leavers: list[Found]) -> None:
-    """Closes their accounts ahead of their webhooks. The newest events come first."""
+    """Deactivates the leavers' accounts ahead of their webhooks, newest event first."""
     writer.store.preload([("user_id", leaver.user.id) for leaver in leavers])
     for leaver in leavers:
         writer.take(Leave(leaver))

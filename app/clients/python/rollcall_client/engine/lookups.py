@@ -31,9 +31,10 @@ def look_up(api: Api, customer: Customer, step: Step, question: Question) -> Ans
 
 
 def _has_just_passed_on(api: Api, customer: Customer, email: str, holder: User) -> bool:
-    """An email may pass to a new person before the leaver's webhook has closed an invitation.
+    """Returns True if a leaver whose webhook is still due had this email.
 
-    The leaver's password would then bind it to the new person's user, and go on working.
+    The leaver's password would otherwise bind an invitation to the email's new holder, and go on
+    working.
     """
     for user in _leavers_ahead(api, customer):
         had_email = same_address(email, user.email) or same_address(email, user.user_name)

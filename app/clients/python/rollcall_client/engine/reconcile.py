@@ -52,7 +52,10 @@ def refresh_by_ids(writer: Writer, ids: list[str]) -> None:
 def _refresh_all(
     writer: Writer, accounts: list[Account], untold: Container[str | None] = ()
 ) -> None:
-    """The open accounts of the users in `untold` get `changed` even without a change."""
+    """Refreshes these accounts, except those that the application has removed.
+
+    The active accounts of the users in `untold` get `changed` even without a change.
+    """
     if writer.copy:
         writer.copy.load([one.user_id for one in accounts if one.open and one.user_id])
     removed = _find_removed(writer, accounts)
@@ -64,7 +67,10 @@ def _refresh_all(
 
 
 def _find_removed(writer: Writer, accounts: list[Account]) -> set[str]:
-    """With `Members`, `changed` would put back a member whom the application has just removed."""
+    """Returns the ids of the accounts that `list` no longer has.
+
+    With `Members`, `changed` would put back a member whom the application has just removed.
+    """
     removed = set()
     due = [one for one in accounts if not one.removed and (one.open or one.owed)]
 
@@ -113,7 +119,7 @@ def _provide_one(writer: Writer, copy: Copy, user: CopiedUser) -> Obstacle | Non
 def without_account(
     customer: Customer, users: list[CopiedUser], accounts: list[Account]
 ) -> list[str]:
-    """Returns the ids of those users that may be due an account. The rules have the last word."""
+    """Returns the ids of the users who may need an account. The rules decide on each."""
     served = {account.user_id for account in accounts if not account.removed}
     due = [one.person.user.id for one in users if is_due_an_account(customer, one.person)]
     return [user_id for user_id in due if user_id not in served]

@@ -1,8 +1,9 @@
-"""Most work for `catch_up` is listed in backlogs, and a survey finds the rest.
+"""Requests surveys, which search a customer's records for remaining work.
 
-That work arises rarely: a callback fails, a user loses its account, or release 0.8.0 has applied a
-webhook. The customer's record then requests a survey, in which `catch_up` reads all records once.
-Requests are numbered, because a survey holds no lock.
+Most work for `catch_up` is listed in backlogs, and a survey finds the rest. That work arises
+rarely: a callback fails, a user loses its account, or release 0.8.0 has applied a webhook. The
+customer's record then requests a survey, in which `catch_up` reads all records once. Requests are
+numbered, because a survey holds no lock.
 """
 from operator import attrgetter
 
@@ -12,14 +13,17 @@ _keys = attrgetter("entered_key", "user_key", "subject")
 
 
 def is_from_older_release(stored: Customer) -> bool:
-    """Release 0.8.0 advances the customer's sequence number, and leaves that of `survey` behind."""
+    """Returns True if an older release wrote the customer's record last.
+
+    Release 0.8.0 advances the customer's sequence number, and leaves that of `survey` behind.
+    """
     if stored.survey:
         return stored.survey["sequence"] != stored.sequence
     return stored.sequence > 0 or stored.issuer is not None
 
 
 def survey_of(stored: Customer) -> Survey:
-    """`stored` is the customer as the table has it."""
+    """Returns the stored `survey`, with a new request if an older release has written."""
     survey = (stored.survey or Survey(sequence=0, requested=0, done=0, has_waiting=False)).copy()
     survey["sequence"] = stored.sequence
     if is_from_older_release(stored):
@@ -32,14 +36,14 @@ class SurveyNotes:
 
     def __init__(self) -> None:
         self.is_requested = False
-        #: None leaves the stored value as it is.
+        #: The new value of the survey's `has_waiting`, or None to keep the stored one.
         self.has_waiting: bool | None = None
         self._done = 0
         self._has_freed_user = False
         self._may_end_wait = False
 
     def begin(self, stored: Customer) -> int:
-        """A survey finds out anew who waits. It makes its own request, and gets that number."""
+        """Resets `has_waiting`, requests a survey, and returns that request's number."""
         self.is_requested = True
         self.has_waiting = False
         return survey_of(stored)["requested"] + 1
@@ -48,7 +52,7 @@ class SurveyNotes:
         self._done = request
 
     def note_change(self, old: Account | None, account: Account) -> None:
-        """Notes a change of an account that may make a user due another one."""
+        """Notes a change of an account after which its user may need a new account."""
         if not old or not old.user_id:
             self._may_end_wait |= old is not None or not account.user_id
             return

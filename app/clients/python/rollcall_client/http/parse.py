@@ -8,7 +8,7 @@ def parse_json(text: bytes) -> Any:
     """Parses JSON, and replaces NUL in its string values by U+FFFD.
 
     PostgreSQL cannot store NUL, so one such name would fail its webhook and block all later ones.
-    An `externalId` stays as it is, because a changed key could match another person.
+    An `externalId` stays as it is, because a changed external ID could match another person.
     """
     parsed = json.loads(text)
     return _without_nul(parsed) if rb"\u0000" in text else parsed

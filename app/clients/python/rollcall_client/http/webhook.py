@@ -49,5 +49,8 @@ def _is_recent(timestamp: str) -> bool:
 
 
 def _has_signature(header: str, expected: bytes) -> bool:
-    """While a secret is being rotated, the header lists one signature for each secret."""
+    """Returns True if the header has the expected signature.
+
+    While a secret is being rotated, the header lists one signature for each secret.
+    """
     return any(hmac.compare_digest(given, expected) for given in header.encode().split())

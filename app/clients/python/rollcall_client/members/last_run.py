@@ -12,7 +12,7 @@ from ..storage.sql import Sql
 from ..storage.store import Store
 
 _RECENT_S = 5 * 60
-#: A stored time that is younger stays, so that most idle runs write nothing.
+#: The stored time is renewed only at this age, so that most idle runs write nothing.
 _RENEWED_AFTER_S = 2 * 60
 
 
@@ -38,7 +38,10 @@ def has_run_recently(sql: Sql) -> bool:
 
 
 def _age_s(sql: Sql) -> float:
-    """A time far in the future counts as old, because a wrong clock has written it."""
+    """Returns the seconds since the last run.
+
+    A time far in the future counts as old, because a wrong clock has written it.
+    """
     with sql.committing():
         run = _runs(sql).get("last")
     return abs(time.time() - run.time_ms / 1000) if run else math.inf

@@ -1,8 +1,9 @@
 """Makes up for events that the tables lack, and that no webhook will bring.
 
-Rollcall repeats no webhook that was acknowledged. So if the application's database is restored,
-or loses commits in a failover, those events leave a gap. The timer then closes the leavers itself,
-because an endpoint may be down or have no `sync`. It requests a sync for all other changes.
+Rollcall repeats no webhook that was acknowledged. So if the application's database is restored, or
+loses commits in a failover, those events leave a gap. The reconciliation job then deactivates the
+leavers itself, because an endpoint may be down or have no `sync`. It requests a sync for all other
+changes.
 """
 from bisect import bisect_left, bisect_right
 from dataclasses import replace
@@ -28,16 +29,17 @@ _LEAVING = ["user.deactivated", "user.deleted"]
 
 
 def mend_gaps(engine: Engine, newest: int) -> None:
-    """`newest` is the directory's sequence number."""
+    """Makes up for missing events up to `newest`, the directory's sequence number."""
     # Rollcall is asked first, so that the tables have each webhook that it counts as delivered.
     is_delivered = _is_all_delivered(engine)
     with engine.store.sql.committing():
         sequence = engine.store.customer().sequence
         noted, mended = read_gaps(engine.store)
-    # A restore of Rollcall with a wrong clock lowers the sequence number.
+    # Ignore `mended` if it is ahead of the directory, which happens after a restore of Rollcall
+    # with a wrong clock.
     through = mended if mended is not None and mended <= newest else 0
     gaps = [gap for gap in noted if gap.last > through]
-    # In a quiet directory, no later webhook shows that the newest events are missing.
+    # Check for a gap at the end too, because in a quiet directory no later webhook reveals it.
     first = max(sequence, through) + 1
     if first <= newest and (is_delivered or _has_expired(engine, first)):
         gaps.append(Gap(first, newest))
@@ -49,7 +51,8 @@ def mend_gaps(engine: Engine, newest: int) -> None:
     if is_loss:
         _match_unmanaged(engine, gaps)
     had_leavers = may_have_leavers and _close_unlisted(engine, newest)
-    # An older release has noted no gaps, so there only a missed leaver shows a loss.
+    # Request a sync after a loss. An older release noted no gaps, so there a missed leaver counts
+    # as a loss.
     if is_loss or (mended is None and had_leavers):
         request_sync(engine)
     if is_loss or noted or mended is None:
@@ -75,7 +78,7 @@ def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
     """Returns True if an endpoint's selection of types would leave just these gaps."""
     received = {gap.last + 1 for gap in gaps if gap.last < applied}
     for types in map(_selection_of, endpoints_of(engine)):
-        # An endpoint that gets no joiners belongs to another application.
+        # Skip an endpoint that gets no joiners, because it belongs to another application.
         if "user.created" not in types:
             continue
         sent = _find_events(engine, types, _start_of(gaps))
@@ -85,7 +88,10 @@ def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
 
 
 def _selection_of(endpoint: Json) -> list[str]:
-    """Leaves out warnings, because one that follows a gap does not advance the sequence number."""
+    """Returns the event types that an endpoint receives, without warnings.
+
+    A warning that follows a gap does not advance the sequence number.
+    """
     return [one for one in endpoint.get("types") or [] if not one.startswith("directory.warning")]
 
 
@@ -110,7 +116,7 @@ def _is_any_in(gaps: list[Gap], sequences: set[int]) -> bool:
 def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
     """Matches the members whom the lost events have assigned.
 
-    A sync could not, if such a person has since left or got another email.
+    A sync cannot match a person who has since left or got another email.
     """
     with engine.store.sql.committing():
         accounts = engine.store.all_accounts()
@@ -132,7 +138,7 @@ def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
 
 
 def _close_unlisted(engine: Engine, newest: int) -> bool:
-    """Closes the accounts of people whom the directory does not list. True if it found any."""
+    """Deactivates the accounts of people whom the directory does not list. True if it found any."""
     people: dict[str, Found] = {}
     list_people(lambda path: engine.api.request("GET", path_of(engine.customer) + path), people)
     with engine.store.sql.committing():

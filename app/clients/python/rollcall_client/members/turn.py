@@ -1,6 +1,6 @@
-"""Each `catch_up` serves only some customers.
+"""Rotates through the customers, because each run of the job serves only some of them.
 
-The turn is stored, because each call may run in a new process.
+The position is stored, because each run may be a new process.
 """
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -22,7 +22,10 @@ class _Turn:
 
 
 def serve_in_turn(sql: Sql, task: str, customers: list[str], serve: Callable[[str], float]) -> None:
-    """`serve` serves one of the sorted customers, and returns the share of a call that it took."""
+    """Serves customers in turn until this run's budget is spent, and stores where it stopped.
+
+    `serve` serves one of the sorted customers, and returns the share of a call that it took.
+    """
     items = Items(Store(sql, NO_CUSTOMER), "turn", lambda data: _Turn(data["after"]))
     with sql.committing():
         turn = items.get(task) or _Turn("")

@@ -1,4 +1,4 @@
-"""An index that finds the groups with a key, so that closing a team reads no other group."""
+"""An index of groups by external ID, so that closing a team reads no other group."""
 import hashlib
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -26,7 +26,7 @@ class _Entry:
 class GroupKeys:
     def __init__(self, store: Store, groups: "Items[CopiedGroup]") -> None:
         self._groups = groups
-        #: Under the hash of each key, the groups that have or once had it.
+        #: Under the hash of each external ID, the groups that have or once had it.
         self._entries = Items(store, "group_key", lambda data: _Entry(data["ids"]))
 
     def add(self, group: Group) -> None:
@@ -37,7 +37,7 @@ class GroupKeys:
             self._entries.put(_hash_of(group.key), _Entry([*ids, group.id]))
 
     def find_open(self, key: str) -> list[str]:
-        """Returns the ids of the open groups with this key, and forgets the others."""
+        """Returns the ids of the open groups with this external ID, and forgets the others."""
         groups = [item.group for item in map(self._groups.get, self._ids_of(key)) if item]
         ids = [group.id for group in groups if group.open and group.key == key]
         if ids:
@@ -47,7 +47,7 @@ class GroupKeys:
         return ids
 
     def clear(self) -> None:
-        """The next use builds the index again."""
+        """Deletes the index. The next use builds the index again."""
         self._entries.clear()
 
     def flush(self) -> None:
@@ -68,5 +68,5 @@ class GroupKeys:
 
 
 def _hash_of(key: str) -> str:
-    """A key may be too long for an index of PostgreSQL."""
+    """Hashes an external ID, because it may be too long for an index of PostgreSQL."""
     return hashlib.sha256(key.encode()).hexdigest()

@@ -29,9 +29,9 @@ class CopiedGroup:
     #: The group as the application has it, or None if `group` has never succeeded.
     told: Group | None
     sequence: int
-    #: Without the callback `group`, a group counts as told, so that accounts name it. This says
-    #: that the callback has really run, and has missed nothing since. Releases up to 0.10.0 did not
-    #: note it.
+    #: True if the callback `group` has really run, and has missed nothing since. `told` cannot show
+    #: that, because it is also set without the callback. Releases up to 0.10.0 did not store this
+    #: field.
     heard: bool = False
 
     @property
@@ -57,7 +57,10 @@ def copied_groups(store: Store, kind: str = "group") -> Items[CopiedGroup]:
 
 
 class Groups:
-    """`touch` notes that the accounts in a group must be brought up to date."""
+    """Keeps the copy's groups, and calls `group` when they change.
+
+    `touch` notes that the accounts in a group must be brought up to date.
+    """
 
     def __init__(
         self,
@@ -81,11 +84,11 @@ class Groups:
         self._former = copied_groups(store, "former_group")
         #: The ids of former teams that have failed to close, once this transaction has tried.
         self._unclosed: set[str] | None = None
-        #: The keys whose last call in this transaction has closed a team.
+        #: The external IDs whose last call in this transaction has closed a team.
         self._closed_keys: set[str] = set()
 
     def put(self, summary: GroupSummary, sequence: int) -> None:
-        # A new directory of the same name gives the same ids to other groups.
+        # Close the old team first, because a new directory gives the same ids to other groups.
         self._close(summary.id)
         key = summary.external_id and summary.external_id.replace("\0", "\ufffd")
         group = Group(self._customer, summary.id, key, summary.name, open=True)
@@ -135,11 +138,12 @@ class Groups:
                 self.tell(item.group.id)
 
     def tell(self, group_id: str) -> None:
-        """Tells the application of a group that it does not have in its present form."""
+        """Calls `group` if the application does not have this group's present state."""
         item = self.items.get(group_id)
         if not item or not item.is_owed or not self._is_connected():
             return
-        # A script without callbacks may have connected the customer, and left former teams open.
+        # Close former teams first, because a script without callbacks may have connected the
+        # customer and left them open.
         if not item.told and group_id in self.close_former():
             return
         if not item.group.open:
@@ -153,7 +157,7 @@ class Groups:
                 self.introduced.add(group_id)
 
     def introduce(self, ids: list[str]) -> None:
-        """Tells a callback that was added later of those groups that it may have missed."""
+        """Gives a newly added callback `group` the groups that it may have missed."""
         if not self._callbacks.app.group:
             return
         self.items.load(ids)
@@ -166,15 +170,15 @@ class Groups:
             self._missed.add(group_id)
 
     def close_deleted(self) -> None:
-        """Call this only once all accounts are up to date."""
+        """Closes the teams of deleted groups. Call this only once all accounts are up to date."""
         for group_id in self.closing.take():
             self._close(group_id)
 
     def reopen_by_key(self) -> None:
-        """A sync brings a group that was sent anew before it deletes the old one.
+        """Calls `group` again for each group with the external ID of a team that just closed.
 
-        An application that finds teams by key has then closed the new team, so it hears of that one
-        again.
+        A sync adds a recreated group before it deletes the old one. An application that finds teams
+        by external ID has then closed the new team.
         """
         for key in sorted(self._closed_keys):
             ids = self.filter_open(self.keys.find_open(key))
@@ -197,7 +201,10 @@ class Groups:
         return [item.group.id for item in items if item and item.told and item.group.open]
 
     def _tell_again(self, item: CopiedGroup) -> None:
-        """The call stays owed if it fails, and accounts go on naming the group."""
+        """Repeats the call of `group`.
+
+        The call stays owed if it fails, and accounts go on naming the group.
+        """
         self.items.put(item.group.id, replace(item, told=replace(item.group, open=False)))
         self.tell(item.group.id)
 

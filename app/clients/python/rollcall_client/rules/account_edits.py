@@ -10,7 +10,10 @@ from .steps import Accepted, Add, Refusal, Verdict
 
 
 def add(draft: Draft, step: Add) -> Verdict:
-    """The application may repeat this call, which must not undo what the directory has said."""
+    """Registers an account, but leaves a bound or erased one unchanged.
+
+    The application may repeat this call, which must not undo what the directory has said.
+    """
     if _invites_member(draft, step):
         return Refusal("exists")
     account = draft.find_or_create(step.account)
@@ -30,12 +33,13 @@ def add(draft: Draft, step: Add) -> Verdict:
     if step.open:
         set_open(account)
 
-    # Once an account has a stamp, the library knows its binding better than the application does.
+    # Accept the application's binding only without a stamp, because the directory's data is newer.
     if step.user_id and not account.stamp:
         user = User(step.user_id)
         displaced = draft.bound_to(user)
         if displaced and displaced.removed:
-            forget_identity(displaced)  # No erasure would reach it any more.
+            # Clear its identity, because no erasure would find it any more.
+            forget_identity(displaced)
         attach(draft, account, user)
         account.stamp = draft.customer.sequence
         account.leaver = None if account.open else "left"
@@ -43,7 +47,11 @@ def add(draft: Draft, step: Add) -> Verdict:
 
 
 def _add_key(draft: Draft, account: Account, step: Add) -> None:
-    """The key finds the account even if a new app registration or a broker changes the subject."""
+    """Stores the external ID of the account's last sign-in.
+
+    The external ID finds the account even if a new app registration or a broker changes the
+    subject.
+    """
     customer = draft.customer
     key = lasting_key(step.key, account.email)
     if not key or account.entered_key:
@@ -58,8 +66,12 @@ def _add_key(draft: Draft, account: Account, step: Add) -> None:
 
 
 def _invites_member(draft: Draft, step: Add) -> bool:
-    """Nothing would bind a second account of a member, until a new person gets that email."""
-    if draft.features.members:  # `Members` closes it when that member leaves.
+    """Returns True if the step invites somebody who is already a member.
+
+    That second account would stay unbound until a new person with the same email got it.
+    """
+    # Allow it, because `Members` deactivates a second login when its person leaves.
+    if draft.features.members:
         return False
     if not draft.features.provision or not draft.customer.live:
         return False
@@ -83,7 +95,7 @@ def bind(draft: Draft, account_id: str, user_id: str) -> Verdict:
     if isinstance(answer, NotFound):
         return Refusal(answer.reason)
 
-    # Nothing may lead this person's next sign-in back to another account.
+    # Clear this person's identity from other accounts, so that the next sign-in finds this one.
     key = key_of(answer.user)
     displaced = draft.bound_to(answer.user)
     for other in draft.accounts:
@@ -101,7 +113,10 @@ def bind(draft: Draft, account_id: str, user_id: str) -> Verdict:
 
 
 def erase(draft: Draft, account: Account) -> Account:
-    """The ids of its users stay, so that a restore of Rollcall does not bring the person back."""
+    """Deactivates the account, and deletes its personal data.
+
+    The ids of its users stay, so that a restore of Rollcall does not bring the person back.
+    """
     user_ids = [account.user_id, *account.former_ids]
     draft.customer.deleted = [user for user in draft.customer.deleted if user["id"] not in user_ids]
     forget_identity(account)

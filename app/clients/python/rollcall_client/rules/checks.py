@@ -7,7 +7,7 @@ from .messages import Answer, Found, NotFound, User
 from .records import Account, Customer
 from .steps import Accepted, Parameter, Refusal, Verdict
 
-#: No user has this id, but the answer says whether the directory is live.
+#: An id that no user has. Looking it up shows whether the directory is live.
 NOBODY = "0"
 
 
@@ -16,7 +16,8 @@ def check(draft: Draft, account_id: str, local: bool) -> Verdict:
     known = draft.with_id(account_id)
     if known and known.removed:
         return Refusal("no_account")
-    # A mistyped customer, or lost tables, would otherwise admit everybody.
+    # Refuse an unknown account, because a mistyped customer or lost tables would otherwise admit
+    # everybody.
     if not known and draft.features.tickets:
         return Refusal("no_account")
     account = known or draft.create(account_id)
@@ -30,12 +31,12 @@ def check(draft: Draft, account_id: str, local: bool) -> Verdict:
 
 
 def decide_locally(account: Account) -> Verdict:
-    """During an outage, the last known state of a bound account counts."""
+    """Decides by the account's last known state, for use during an outage."""
     return Accepted(account) if account.open else Refusal("inactive")
 
 
 def ask_for_own_user(draft: Draft, account: Account) -> Answer | None:
-    """Returns None for an account to which the directory does not apply."""
+    """Looks up the account's user. Returns None if the directory does not apply to the account."""
     if account.guest or not draft.customer.connected:
         return None
     return draft.ask("id", account.user_id or NOBODY)
@@ -80,7 +81,8 @@ def _lookups_for(customer: Customer, account: Account) -> list[tuple[Parameter, 
     key = account.entered_key or account.user_key or (account.subject if subject_is_key else None)
     if key:
         return [("externalId", key)]
-    # An account that has had a user may be a leaver's, whose email has passed to another person.
+    # Search by email only for an invitation. An account that has had a user may be a leaver's,
+    # whose email has passed to another person.
     if not is_invitation(account) or account.stamp or not account.email:
         return []
     return [("email", account.email), ("userName", account.email)]

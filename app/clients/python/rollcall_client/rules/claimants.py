@@ -1,6 +1,7 @@
-"""In a pause, `Members` does not see when a login is invited.
+"""Reserves logins that may belong to leavers.
 
-If a leaver has had its email, the login may be that leaver's, and so no other person gets it.
+In a pause, `Members` does not see when a login is invited. If a leaver has had its email, the login
+may be that leaver's, and so no other person gets it.
 """
 from .binding import has_name_of
 from .draft import Draft
@@ -11,7 +12,7 @@ from .steps import Listed
 
 
 def reserve(draft: Draft, step: Listed) -> None:
-    """Notes the step's people as those whose login this may be."""
+    """Records the step's people as the possible owners of this login."""
     account = draft.with_id(step.account)
     if not account or not is_known_only_by_email(account):
         return
@@ -21,9 +22,9 @@ def reserve(draft: Draft, step: Listed) -> None:
 
 
 def close_reserved(draft: Draft, user: User) -> None:
-    """Once the email's new holder leaves too, the login is a leaver's, whoever owns it.
+    """Deactivates a reserved login when its email's new holder leaves too.
 
-    `user` is the user before it left.
+    All its possible owners have then left. `user` is the user before it left.
     """
     if not user.active or not user.external_id:
         return

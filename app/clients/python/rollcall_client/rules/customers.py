@@ -50,7 +50,10 @@ def _rewind(draft: Draft, sequence: int) -> None:
 
 
 def _keep_added_keys(draft: Draft, step: Connect) -> None:
-    """Only now are the issuers known, and how the provider spells a key."""
+    """Keeps the external IDs from `add` that belong to this tenant, in the provider's spelling.
+
+    The issuers and the provider are not known before `connect`.
+    """
     for account in draft.accounts:
         key = account.entered_key if uses_issuer(step, account.issuer) else None
         account.entered_key = key and spell(step.provider, key)
@@ -58,27 +61,33 @@ def _keep_added_keys(draft: Draft, step: Connect) -> None:
 
 
 def _mark_subjects_as_former(draft: Draft, step: Connect) -> None:
-    """Behind a broker's one issuer, a new provider may give the same people new subjects."""
+    """Marks the stored subjects as a former provider's.
+
+    Behind a broker's one issuer, a new provider may give the same people new subjects.
+    """
     for account in draft.accounts:
         if uses_issuer(step, account.issuer):
             account.issuer = f"{FORMER}{account.issuer}"
 
 
 def _forget_keys(draft: Draft) -> None:
-    """A new provider may give the former provider's keys to other people."""
+    """Clears all external IDs, because a new provider may give them to other people."""
     draft.customer.deleted = []
     for account in draft.accounts:
         account.entered_key = None
         account.user_key = None
         account.lost_id = None
         account.claimants = None
-        # An owner whom `changed` would not remove gets a new start with the new provider.
+        # Drop the owed removal of a member with `keep`, because the new provider decides anew.
         if account.keep and not account.open:
             account.owed = False
 
 
 def settle(draft: Draft, status: Status) -> None:
-    """Takes the directory's status. Once it is live, no session remains that no user stands for."""
+    """Applies the directory's status.
+
+    If it is live, the sessions of accounts without a user end.
+    """
     if status.warnings is not None:
         draft.customer.warnings = {**status.warnings, **second_account_warnings(draft.customer)}
     if not status.live:
@@ -94,27 +103,31 @@ def settle(draft: Draft, status: Status) -> None:
 
 
 def disconnect(draft: Draft, forgets_roles: bool) -> None:
-    """With `forgets_roles`, a later rehearsal does not undo roles that are given by hand."""
+    """Disconnects the customer, and unbinds its accounts.
+
+    With `forgets_roles`, a later rehearsal does not undo roles that are given by hand.
+    """
     resume_unassigned(draft)
     draft.customer.connected = False
     draft.customer.live = False
     draft.customer.warnings = {}
     for account in draft.accounts:
         set_user_id(account, None)
-        account.leaver = None  # No event will report a return.
+        account.leaver = None  # Clear the mark, because no event will report a return.
         if forgets_roles:
             account.roles = None
 
 
 def delete_directory(draft: Draft) -> None:
-    """Nobody can be deactivated in a deleted directory, so only guests stay signed in."""
+    """Ends the access of all but guests, because a deleted directory can deactivate nobody."""
     for account in draft.accounts:
         if not draft.customer.connected or account.guest:
             continue
         if not account.open and awaits_user(account):
-            continue  # Ending its sessions would end its wait.
+            continue  # Skip it, because ending its sessions would stop it from getting a user.
         if account.user_id:
-            # A restore must not bring back a member whom the application has removed.
+            # Preserve `withheld`, so that a restore brings back no member whom the application has
+            # removed.
             withheld = account.withheld
             draft.close(account)
             account.withheld = withheld
@@ -123,14 +136,14 @@ def delete_directory(draft: Draft) -> None:
 
 
 def lose_directory(draft: Draft) -> None:
-    """A restore from an older backup has lost the directory. Nobody has left, so nothing closes."""
+    """Warns that a restore has lost the directory. Nobody has left, so accounts stay active."""
     _forget_directory(draft)
     if draft.customer.connected:
         draft.customer.warnings["directory_lost"] = LOST
 
 
 def _forget_directory(draft: Draft) -> None:
-    """A new directory of the same name gives the same ids to other people."""
+    """Clears all user ids, because a new directory gives the same ids to other people."""
     draft.customer.deleted = []
     draft.customer.warnings = {}
     draft.customer.live = False

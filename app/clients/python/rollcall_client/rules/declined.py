@@ -1,16 +1,19 @@
-"""A person whom `create` declines looks provisioned at the provider, so the customer is warned."""
+"""Warns the customer of people whom `create` declines, since they look provisioned at the IdP."""
 import json
 
 from .draft import Draft
 from .messages import User
 
-#: The id of the user completes this kind, so that each warning ends by itself.
+#: The prefix of a warning's kind. The user's id follows, so that each warning ends separately.
 _DECLINED = "declined:"
 _WARNINGS_MAX = 20
 
 
 def warn_of_declined(draft: Draft, user: User) -> None:
-    """Further people get their warnings when earlier ones end, because `catch_up` asks again."""
+    """Warns of a declined user, unless the limit of such warnings is reached.
+
+    Further people get their warnings when earlier ones end, because `catch_up` asks again.
+    """
     warnings = draft.customer.warnings
     if sum(kind.startswith(_DECLINED) for kind in warnings) >= _WARNINGS_MAX:
         return

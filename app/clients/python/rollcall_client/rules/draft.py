@@ -8,14 +8,17 @@ from .steps import Answers, Features, Parameter, Question
 
 
 class Unanswered(Exception):
-    """A rule raises this to end a decision that lacks an answer of Rollcall."""
+    """Raised by a rule that needs an answer from Rollcall before it can decide."""
 
     def __init__(self, question: Question) -> None:
         self.question = question
 
 
 class Draft:
-    """The copies are shallow, so a rule replaces a list in a record and never edits it."""
+    """Holds the copies of the records that a decision changes.
+
+    The copies are shallow, so a rule replaces a list in a record and never edits it.
+    """
 
     def __init__(
         self, customer: Customer, accounts: list[Account], answers: Answers, features: Features
@@ -41,7 +44,7 @@ class Draft:
         raise Unanswered(Question(by, value, hint))
 
     def find(self, matches: Callable[[Account], bool]) -> Account | None:
-        """Returns a matching account, and prefers an open one. A removed account comes last."""
+        """Returns a matching account, and prefers an active one. A removed account comes last."""
         found = [account for account in self.accounts if matches(account)]
         return max(found, key=lambda one: (not one.removed, one.open)) if found else None
 

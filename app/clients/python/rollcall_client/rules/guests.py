@@ -1,7 +1,7 @@
-"""Guests are exempt from the directory.
+"""Follows guests who are later provisioned.
 
-But a contractor may later be hired and provisioned. When that user leaves, the guest account must
-close too, or its password would go on working.
+Guests are exempt from the directory, but a contractor may be hired. When that user leaves, the
+guest account must be deactivated too, or its password would go on working.
 """
 from .binding import key_of, set_open, set_user_id
 from .draft import Draft
@@ -23,7 +23,7 @@ def exempt(account: Account) -> Account:
 
 
 def watch_guests(draft: Draft, user: User, sequence: int, owner: Account | None) -> None:
-    """Notes a user who is provisioned with a guest's email, and closes the guest when it leaves.
+    """Notes a user with a guest's email, and deactivates the guest when that user leaves.
 
     The email alone does not bind the account, because the user may be another person. `owner` is
     the account that the user has, if any.
@@ -36,7 +36,8 @@ def watch_guests(draft: Draft, user: User, sequence: int, owner: Account | None)
             stop_watching(guest)
         elif user.active:
             guest.namesake = user.id
-            guest.user_key = key_of(user)  # The key finds the guest after the user is renamed.
+            # The external ID finds the guest after the user is renamed.
+            guest.user_key = key_of(user)
             guest.stamp = sequence
         else:
             stop_watching(guest)
@@ -50,10 +51,10 @@ def _is_namesake(guest: Account, user: User) -> bool:
 
 
 def _is_another_person(customer: Customer, guest: Account, owner: Account | None) -> bool:
-    """Returns True if a key or a subject shows that the user is not the guest's owner."""
+    """Returns True if an external ID or a subject shows that the user is not the guest's owner."""
     if guest.entered_key:
         return True
-    # With several issuers, one person may have several subjects.
+    # Compare subjects only with a single issuer, because a person may have one at each issuer.
     if not guest.subject or customer.aliases or not same_issuer(guest.issuer, customer.issuer):
         return False
     return all_subjects_are_keys(customer) or bool(owner and owner.entered_key)
@@ -65,10 +66,11 @@ def stop_watching(guest: Account) -> None:
 
 
 def remember_deleted_user(draft: Draft, user: User, sequence: int) -> None:
-    """A guest may be provisioned under another email, and deleted before its next sign-in.
+    """Remembers a deleted user's external ID.
 
-    Only the key of that sign-in can then show that the guest has left, so the keys of deleted users
-    are kept.
+    A guest may be provisioned under another email, and deleted before its next sign-in. Only the
+    external ID of that sign-in can then show that the guest has left, so the external IDs of
+    deleted users are kept.
     """
     customer = draft.customer
     key = key_of(user)
@@ -83,7 +85,7 @@ def remember_deleted_user(draft: Draft, user: User, sequence: int) -> None:
 def close_guest_of_deleted_user(
     draft: Draft, account: Account, who: Identity, key: str | None
 ) -> None:
-    """Closes a guest whose first sign-in with a key has the key of a deleted user."""
+    """Deactivates a guest if the first external ID that it signs in with is a deleted user's."""
     if not account.guest or account.entered_key:
         return
     was_deleted = any(user["key"] == key for user in draft.customer.deleted)

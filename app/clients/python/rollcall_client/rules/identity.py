@@ -8,7 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-#: The claim that equals each provider's key. With None, the customer adds a claim and names it.
+#: The claim that equals each provider's external ID. With None, the customer adds a claim and names
+#: it.
 CLAIMS = {
     "okta": "sub",
     "entra": "oid",
@@ -23,7 +24,8 @@ CLAIMS = {
     "other": None,
 }
 
-#: `from_broker` and `from_saml` put the key into this claim, whatever the provider calls it.
+#: `from_broker` and `from_saml` put the external ID into this claim, whatever the provider calls
+#: it.
 KEY_CLAIM = "rollcall_key"
 
 Claims = Mapping[str, Any]
@@ -42,9 +44,9 @@ class Identity:
     key: str | None
     #: The email, if it can be trusted.
     address: str | None
-    #: Any email, by which Rollcall can explain a key that finds nobody.
+    #: Any email, by which Rollcall can explain an external ID that finds nobody.
     hint: str | None
-    #: If Google is the issuer, the account belongs to no organisation that owns its email.
+    #: At Google, True means that the account belongs to no organisation that owns its email.
     lacks_domain: bool
 
 
@@ -71,7 +73,10 @@ def lasting_subject(subject: str | None) -> str | None:
 
 
 def lasting_key(key: str | None, *names: str | None) -> str | None:
-    """Returns None for a key that is one of these names, because a name passes to other people."""
+    """Returns None for an external ID that is one of these names.
+
+    A name passes to other people.
+    """
     if not key:
         return None
     for name in filter(None, names):
@@ -93,7 +98,8 @@ def spell(provider: str | None, key: str) -> str:
 def _read_key(provider: str | None, claim: str, claims: Claims) -> str | None:
     if claim != "sub" or KEY_CLAIM not in claims:
         return text(claims.get(claim)) or text(claims.get(KEY_CLAIM))
-    # A persistent NameID is the key at authentik, but Okta fills it with the user's name.
+    # Fall back on a persistent NameID, which is the external ID at authentik. Skip Okta, which
+    # fills it with the user's name.
     name_id = None if provider == "okta" else lasting_subject(text(claims.get("sub")))
     return text(claims[KEY_CLAIM]) or name_id
 
@@ -116,5 +122,5 @@ def identify(provider: str | None, claim: str | None, claims: Claims) -> Identit
 
 
 def hash_key(customer: str, key: str | None) -> str:
-    """A hash recognises a key, and leaves none to read after an erasure."""
+    """Hashes an external ID, so that it can be recognised but not read after an erasure."""
     return hashlib.sha256(f"{customer} {key or ''}".encode()).hexdigest()

@@ -1,6 +1,6 @@
-"""One tenant of an identity provider often has several issuers.
+"""Compares issuers, of which one tenant of an identity provider often has several.
 
-Records keep the spelling that they were given, and these functions compare them.
+Records keep the spelling that they were given.
 """
 import re
 
@@ -9,7 +9,8 @@ from .steps import Connect
 
 GOOGLE = "https://accounts.google.com"
 
-#: Marks the issuer of a former provider's subject, which finds its account but excludes nobody.
+#: The prefix of a former provider's issuer. Such an account is still found by its subject, but may
+#: also be matched to a sign-in with another subject.
 FORMER = "former:"
 
 #: A customer, or the settings with which it is about to be connected.
@@ -22,7 +23,7 @@ _SHARED_BY_ENTRA_TENANTS = ("common", "organizations", "consumers")
 _OKTA = re.compile("https://([^/#]+)(?:/oauth2/[^/#]+)?")
 _OKTA_DOMAINS = (".okta.com", ".oktapreview.com", ".okta-emea.com")
 _SHARED_BY_OKTA_TENANTS = "www.okta.com"
-#: The SAML issuers of Okta and PingOne. Those of OneLogin and Google have the word in their path.
+#: Matches SAML issuers: Okta's and PingOne's by their host, and OneLogin's and Google's by `/saml`.
 _SAML = re.compile(r"//www\.okta\.com/|//auth\.pingone\.[a-z.]+/[^/]+$|/saml")
 
 
@@ -31,7 +32,10 @@ def same_issuer(one: str | None, other: str | None) -> bool:
 
 
 def _normalise(issuer: str) -> str:
-    """Other differences count, because issuers that look alike may belong to different tenants."""
+    """Drops a trailing slash, and unifies Google's two spellings.
+
+    Nothing else is changed, because issuers that look alike may belong to different tenants.
+    """
     without_slash = re.sub(r"/(?=#|\Z)", "", issuer, count=1)
     return GOOGLE if without_slash == "accounts.google.com" else without_slash
 
@@ -47,7 +51,10 @@ def uses_issuer(tenant: Tenant, issuer: str | None) -> bool:
 def has_subject(
     customer: Customer, account: Account, issuer: str | None, subject: str | None
 ) -> bool:
-    """A subject counts at all of the customer's issuers, since they mostly give the same ones."""
+    """Returns True if the account has this subject.
+
+    A subject counts at all of the customer's issuers, since they mostly give the same ones.
+    """
     if subject is None or account.subject != subject:
         return False
     own = without_mark(account.issuer)
@@ -57,7 +64,10 @@ def has_subject(
 
 
 def all_subjects_are_keys(customer: Customer) -> bool:
-    """In SAML the key is an attribute beside the NameID, although the claim is still `sub`."""
+    """Returns True if the subject of each of this customer's sign-ins is the external ID.
+
+    In SAML the external ID is an attribute beside the NameID, although the claim is still `sub`.
+    """
     if customer.claim != "sub" or customer.aliases:
         return False
     return not any(_SAML.search(issuer) for issuer in issuers_of(customer))
@@ -68,7 +78,7 @@ def without_mark(issuer: str | None) -> str | None:
 
 
 def is_same_tenant(before: Tenant, after: Tenant) -> bool:
-    """Returns True if the new settings still name the same people, whose keys then stay valid."""
+    """Returns True if the new settings name the same tenant, whose external IDs stay valid."""
     if not before.issuer or not after.issuer:
         return before.provider == after.provider
     known = [_tenant_of(issuer, before.provider) for issuer in issuers_of(before)]

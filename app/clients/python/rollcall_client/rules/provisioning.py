@@ -11,9 +11,10 @@ from .removal import replace_removed, successor_of
 
 
 def is_due_an_account(customer: Customer, person: Found) -> bool:
-    """Before the directory is live its keys may be wrong, and people would get second accounts.
+    """Returns True if the person is active, assigned and confirmed, and the directory is live.
 
-    A user that is not confirmed may be a leaver whom a restore has brought back.
+    Before the directory is live its external IDs may be wrong, and people would get second
+    accounts. A user that is not confirmed may be a leaver whom a restore has brought back.
     """
     has_key = bool(person.user.external_id) and person.sequence > customer.released
     return customer.live and person.user.active and person.confirmed and has_key
@@ -21,7 +22,7 @@ def is_due_an_account(customer: Customer, person: Found) -> bool:
 
 def provide(draft: Draft, person: Found) -> None:
     """Gives the person an account, unless one exists or may exist."""
-    # If `create` declines again, this decision is dropped, and the warning stays.
+    # End the warning. If `create` declines again, this decision is dropped, so the warning stays.
     end_declined_warning(draft, person.user.id)
     known = find_account(draft, person.user)
     is_followed = draft.features.members and draft.customer.connected and person.user.active
@@ -50,7 +51,10 @@ def _provide_again(draft: Draft, removed: Account, person: Found) -> None:
 
 
 def _may_have_account(draft: Draft, user: User) -> bool:
-    """Only a sign-in can show whether a guest or an older account with this email is the user's."""
+    """Returns True if an unbound account may be this user's.
+
+    Only a sign-in can show whether a guest or an older account with this email is the user's.
+    """
     unbound = [account for account in draft.accounts if awaits_user(account)]
     return any(has_name_of(account, user) or account.namesake == user.id for account in unbound)
 

@@ -11,10 +11,11 @@ from .removal import current_account_of
 def find_account_of_user(
     draft: Draft, who: Identity, key: str | None, user: User
 ) -> Account | None:
-    """A provider matches users by email, so a new person can take over a leaver's user.
+    """Finds the account of a sign-in for which the directory has a user.
 
-    What earlier sign-ins have proved therefore comes before the binding, and the email comes last.
-    `key` is the sign-in's key, unless that is only a name.
+    A provider matches users by email, so a new person can take over a leaver's user. What earlier
+    sign-ins have proved therefore comes before the binding, and the email comes last. `key` is the
+    sign-in's external ID, unless that is only a name.
     """
 
     def had_user_with_key(account: Account) -> bool:
@@ -53,24 +54,29 @@ def is_known_by_subject(
 
 
 def is_private_google_account(customer: Customer, who: Identity) -> bool:
-    """A leaver can keep a private Google account whose verified email is still the company's."""
+    """Returns True if the sign-in uses a Google account that belongs to no organisation.
+
+    A leaver can keep a private Google account whose verified email is still the company's.
+    """
     is_customer_of_google = customer.connected and uses_issuer(customer, GOOGLE)
     return is_customer_of_google and same_issuer(who.issuer, GOOGLE) and who.lacks_domain
 
 
 def _has_another_proven_key(account: Account, key: str | None) -> bool:
-    """Some brokers derive the subject from the email, so a new person has the leaver's subject.
+    """Returns True if the account has another external ID, which the directory has confirmed.
 
-    The key tells them apart, but only if the directory has confirmed it: the claim may have been a
-    wrong one.
+    Some brokers derive the subject from the email, so a new person has the leaver's subject. The
+    external ID tells them apart, but only if the directory has confirmed it: the claim may have
+    been a wrong one.
     """
     return entered_with_another_key(account, key) and account.entered_key == account.user_key
 
 
 def _excludes(account: Account, who: Identity, key: str | None) -> bool:
-    """One person may have a subject at each issuer, so across issuers only the key counts.
+    """Returns True if an earlier sign-in shows that the account is another person's.
 
-    The key also decides if the sign-in has no subject, since `from_saml` drops NameIDs that the
+    One person may have a subject at each issuer, so across issuers only the external ID counts. The
+    external ID also decides if the sign-in has no subject, since `from_saml` drops NameIDs that the
     application may have stored earlier.
     """
     if key and not who.subject:

@@ -24,7 +24,8 @@ def admit(draft: Draft, claims: Claims, local: bool) -> Verdict:
     who = identify(customer.provider, customer.claim, claims)
     if not customer.connected:
         return _admit_without_user(draft, who, None, "no_account")
-    # Another issuer may have given the same key to another person.
+    # Skip the lookup for another issuer, which may have given the same external ID to another
+    # person.
     if not uses_issuer(customer, who.issuer):
         return _admit_without_lookup(draft, who, "other_issuer")
     if not who.key:
@@ -39,14 +40,18 @@ def admit(draft: Draft, claims: Claims, local: bool) -> Verdict:
     key = lasting_key(who.key, who.hint)
     if isinstance(answer, NotFound):
         return _admit_without_user(draft, who, key, answer.reason)
-    # Rollcall also finds a user by a secondary email, which may be a shared mailbox.
+    # Require the primary email, because Rollcall also finds a user by a secondary one, which may be
+    # a shared mailbox.
     if customer.claim == "email" and not same_address(who.key, answer.user.email):
         return _admit_without_user(draft, who, key, "no_user")
     return _admit_user(draft, who, key and key_of(answer.user), answer)
 
 
 def _is_proven_by(account: Account, key: str | None) -> bool:
-    """A person who signed in before the directory was live may never have been assigned."""
+    """Returns True if both the account's user and its last sign-in have this external ID.
+
+    A person who signed in before the directory was live may never have been assigned.
+    """
     is_bound = account.user_id is not None and not account.removed
     return is_bound and account.entered_key == key and account.user_key == key
 
@@ -75,23 +80,27 @@ def _admit_user(draft: Draft, who: Identity, key: str | None, answer: Found) -> 
 
 
 def _find_erased(draft: Draft, answer: Found) -> Account | None:
-    """A restore may bring back a former user of an erased person, whose keys are gone."""
+    """Finds the erased account that once had this unconfirmed user.
+
+    A restore may bring back a former user of an erased person, whose external IDs are gone.
+    """
     if answer.confirmed:
         return None
     return draft.find(lambda one: one.erased and answer.user.id in one.former_ids)
 
 
 def _forget_removed(draft: Draft, who: Identity, key: str | None) -> None:
-    """An erasure of the person's new account would not reach what an older record knows."""
+    """Clears the person's identity from removed records, which a later erasure would not find."""
     for account in draft.accounts:
         if account.removed and is_known_by_subject(draft.customer, account, who, key):
             forget_identity(account)
 
 
 def _admit_without_lookup(draft: Draft, who: Identity, missed: Reason) -> Verdict:
-    """Rollcall would never hear of this sign-in, although all like it fail once it is live.
+    """Decides on a sign-in that cannot be looked up, and reports it to Rollcall.
 
-    So it is reported, unless it is a guest's, who may use any issuer.
+    Such sign-ins fail once the directory is live. A guest's is not reported, because guests may use
+    any issuer.
     """
     account = find_account_without_user(draft, who, None)
     if not (account and account.guest):
@@ -100,9 +109,9 @@ def _admit_without_lookup(draft: Draft, who: Identity, missed: Reason) -> Verdic
 
 
 def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Reason) -> Verdict:
-    """Until a directory is live, people whom the provider has not sent must go on working.
+    """Admits a known account without a user, if it is a guest's or the directory is not live.
 
-    So must guests at any time. Everybody else is refused for the given reason.
+    Everybody else is refused for the given reason.
     """
     account = find_account_without_user(draft, who, key)
     if not account:
@@ -115,11 +124,13 @@ def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Re
     verdict = decide_by_answer(draft, account, answer)
     if isinstance(verdict, Refusal):
         return verdict
-    # The answer may have shown that the account's user has given up this email.
+    # Search again, because the answer may have shown that the account's user has given up this
+    # email.
     if find_account_without_user(draft, who, key) is not account:
         return Refusal(reason)
 
-    # Before the first `connect`, only the account's issuer says whose key `add` has stored.
+    # Keep the external ID from `add`. Before the first `connect`, do so only for the account's own
+    # issuer, since nothing else says whose ID it is.
     keeps_key = draft.customer.issuer is not None or same_issuer(account.issuer, who.issuer)
     _remember_sign_in(account, who, key or (account.entered_key if keeps_key else None))
     account.unproven = True
@@ -141,7 +152,10 @@ def _explain_unknown(draft: Draft, who: Identity, reason: Reason) -> Detail | No
 
 
 def _takes_newcomers(draft: Draft, who: Identity, reason: Reason) -> bool:
-    """Once the directory is live, only the provider adds people."""
+    """Returns True if the application may still add people by itself.
+
+    Once the directory is live, only the provider adds people.
+    """
     if not draft.customer.connected:
         return True
     if reason == "other_issuer":

@@ -27,7 +27,10 @@ def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
 
 
 def customers_without_backlog(sql: Sql, names: list[str]) -> list[Customer]:
-    """Avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items."""
+    """Returns the customers whose backlogs are empty.
+
+    Avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items.
+    """
     kinds = get_args(BacklogKind)
     first = "SELECT id FROM rollcall_items WHERE customer = name AND kind = ? ORDER BY id LIMIT 1"
     are_empty = " AND ".join([f"({first}) IS NULL"] * len(kinds))
@@ -42,7 +45,7 @@ def waiting_ids(store: Store, kind: BacklogKind) -> list[str]:
 
 
 def mark_unfinished(store: Store) -> None:
-    """Notes that the customer has postponed removals, so that one lookup finds all such."""
+    """Notes that the customer has postponed removals, so that one lookup finds such customers."""
     store.sql.insert_each(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, store.name]])
 
 
@@ -70,7 +73,7 @@ class Allowance:
         return time.monotonic() - self.began
 
     def divide(self, customers: int) -> None:
-        """The customers of one webhook share its allowance."""
+        """Divides the allowance among the customers of one webhook."""
         self.left //= customers
 
     def spend(self) -> bool:
@@ -102,7 +105,7 @@ class Backlog:
 
     @staticmethod
     def probe(store: Store, backlogs: list["Backlog"]) -> None:
-        """Most backlogs are empty. One statement finds that out, and `take` then needs none."""
+        """Finds the empty backlogs with one statement, so that `take` need not query them."""
         pending = pending_backlogs(store, [backlog._kind for backlog in backlogs])
         for backlog in backlogs:
             backlog._has_stored = backlog._kind in pending
@@ -116,7 +119,7 @@ class Backlog:
         self._added[item_id] = None
 
     def add_named(self, item_id: str) -> None:
-        """This id needs no allowance, because a message names it or it was counted before."""
+        """Adds an id without using the allowance, because a message names it or it was counted."""
         self.add(item_id)
         self._named.add(item_id)
 

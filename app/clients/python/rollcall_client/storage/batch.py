@@ -22,7 +22,10 @@ _batches: ContextVar[tuple["Batch", ...]] = ContextVar("batches", default=())
 
 
 def store_of(sql: Sql, customer: str) -> Store:
-    """A callback that calls the library gets its batch, since the table lacks the latest saves."""
+    """Returns the customer's running batch, or else a plain store.
+
+    A callback that calls the library gets its batch, since the table lacks the latest saves.
+    """
     for batch in _batches.get():
         if batch.name == customer and batch.runs_on(sql):
             return batch
@@ -47,7 +50,10 @@ class Batch(Store):
         return False
 
     def runs_on(self, sql: Sql) -> bool:
-        """A task that a callback has started inherits the batch, and may outlast it."""
+        """Returns True if the batch is still running on this connection.
+
+        A task that a callback has started inherits the batch, and may outlast it.
+        """
         return not self._has_ended and sql.driver is self._driver
 
     def run(self, work: Callable[[Store], _T]) -> _T:
@@ -56,7 +62,8 @@ class Batch(Store):
         try:
             result = work(self)
             if self._has_nested_write:
-                raise RuntimeError(_NESTED_WRITE)  # The callback has caught it.
+                # Raise again, because the callback has caught the error.
+                raise RuntimeError(_NESTED_WRITE)
             self.flush()
             return result
         finally:
@@ -64,7 +71,7 @@ class Batch(Store):
             _batches.reset(outer)
 
     def lock_customer(self, will_save: bool = False) -> Customer:
-        """A callback may not write, because it could roll that back without the cache knowing."""
+        """Refuses a callback's write, because the cache would not notice its rollback."""
         self._has_nested_write = True
         raise RuntimeError(_NESTED_WRITE)
 

@@ -26,7 +26,7 @@ class AccountCache:
         return [match for match in _with_value(matches) if match not in self._complete]
 
     def learn(self, matches: list[Match], found: list[Account]) -> None:
-        """Takes the table's answer to these matches. A cached account stays: it may be newer."""
+        """Caches the table's answer, but keeps cached accounts, because they may be newer."""
         self._complete.update(matches)
         for account in found:
             if account.id not in self._rows_by_id:

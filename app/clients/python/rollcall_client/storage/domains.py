@@ -10,7 +10,7 @@ from .store import Store
 @dataclass(frozen=True)
 class Domains:
     names: frozenset[str] = frozenset()
-    #: The new ones among `names`, until the renames that they allow are queued.
+    #: The newly verified domains. They stay here until the renames that they allow are queued.
     added: frozenset[str] = frozenset()
 
     def owns(self, email: str | None) -> bool:
@@ -30,7 +30,7 @@ def read_domains(store: Store) -> Domains:
 
 
 def save_domains(store: Store, domains: Domains) -> None:
-    """The caller holds the customer's lock."""
+    """Stores the verified domains. The caller holds the customer's lock."""
     items = _items(store)
     items.put(store.name, domains)
     items.flush()

@@ -63,7 +63,7 @@ class Items(Generic[_T]):
         self._sql.run(f"DELETE {OF_KIND} AND id = ?", *self._key, item_id)
 
     def delete_where(self, matches: Callable[[_T], bool]) -> None:
-        """If many items match, writing the others anew is cheaper."""
+        """Deletes the matching items. If many items match, writing the others anew is cheaper."""
         self.flush()
         rows = self._sql.rows(f"SELECT id, data {OF_KIND}", *self._key)
         items = {item_id: self._from_json(json.loads(data)) for item_id, data in rows}

@@ -105,7 +105,10 @@ class Memberships:
 
 
 def is_group_id(item_id: str) -> bool:
-    """Rollcall numbers its users, and puts a `g` before the number of a group."""
+    """Returns True for a group's id.
+
+    Rollcall numbers its users, and puts a `g` before the number of a group.
+    """
     return item_id.startswith("g")
 
 

@@ -31,8 +31,8 @@ TABLES = [
     ),
 ]
 
-#: To PostgreSQL's planner a new customer seems to have one row, so any index on `customer` looks
-#: as good as the right one. A partial index can serve only the lookups of its own column.
+#: The indexes are partial, so that each can serve only the lookups of its own column. For a new
+#: customer, PostgreSQL's planner would otherwise take any index on `customer`.
 INDEXES = [
     _index(f"rollcall_by_{name}", f"rollcall_accounts (customer, {name}) WHERE {name} IS NOT NULL")
     for name in INDEXED

@@ -92,7 +92,7 @@ class FakeServer:
         self, method: str, url: str, headers: Mapping[str, str], body: bytes | None, timeout: float
     ) -> Response:
         """Answers a request of the library, as its `Transport`."""
-        # The library retries most other failures, which would slow the tests down.
+        # Answer 500, because the library would retry most other failures, and slow the tests.
         if self.down:
             return 500, {}, b"{}"
         request = Request(method, urlsplit(url), json.loads(body or b"{}"))
@@ -101,7 +101,10 @@ class FakeServer:
             return status, {}, json.dumps(answer).encode()
 
     def _webhooks(self) -> Iterator[tuple[bytes, Headers]]:
-        """A webhook counts as delivered when the caller asks for the next one."""
+        """Yields the waiting webhooks.
+
+        A webhook counts as delivered when the caller asks for the next one.
+        """
         for directory in list(self._directories.values()):
             while directory.delivered < len(directory.events) and not self.down:
                 event = directory.events[directory.delivered]

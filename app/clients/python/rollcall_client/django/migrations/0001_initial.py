@@ -1,4 +1,7 @@
-"""Creates the tables, or adopts those of `migrate()`. They may be older, so undoing keeps them."""
+"""Creates the tables, or adopts those of `migrate()`.
+
+Undoing this migration keeps the tables, because they may be older than it.
+"""
 # mypy: disable-error-code="import, misc"
 from typing import Any
 

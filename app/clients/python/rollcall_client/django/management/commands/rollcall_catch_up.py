@@ -1,4 +1,4 @@
-"""The timer of `Members` as a management command."""
+"""The reconciliation job of `Members` as a management command."""
 # mypy: disable-error-code="import, misc"
 import math
 import signal
@@ -18,7 +18,7 @@ from ...setting import load_members
 
 class Command(BaseCommand):
     help = "Runs the timer of ROLLCALL_MEMBERS. It is silent unless something fails."
-    # Cron would mail the project's unrelated warnings every minute.
+    # Skip the system checks, because cron would mail their warnings every minute.
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
@@ -62,14 +62,17 @@ class Command(BaseCommand):
             members._report(error, Subject(""))
 
     def _warn_of_customers_in(self, alias: str) -> None:
-        """Warns only once, and does not fail, because a second timer may serve that database."""
+        """Warns once if another database has customers that this job does not serve.
+
+        This is no error, because a second job may serve that database.
+        """
         own = routed_database()
         if alias == own:
             return
         try:
             customers = customers_in(alias)
         except Exception:
-            # An unrelated database that is down must neither fail the timer nor delay each run.
+            # Stop watching a database that is down, so that it neither fails nor delays the job.
             self._watched.remove(alias)
             return
         if customers and (lacking := customers - customers_in(own)):
@@ -82,7 +85,7 @@ class Command(BaseCommand):
 
 
 def _repeat(run: Callable[[], None], interval_s: float) -> None:
-    """One customer's failure must not end the timer, which removes the others' leavers."""
+    """Runs the job at each interval, also after a failure, until SIGTERM or SIGINT."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with suppress(KeyboardInterrupt):
         while True:
@@ -93,7 +96,7 @@ def _repeat(run: Callable[[], None], interval_s: float) -> None:
 
 
 def _close_connections() -> None:
-    """The database may restart before the next run, and a pool would keep dead connections."""
+    """Closes all connections and pools, because the database may restart before the next run."""
     connections.close_all()
     for db in connections.all():
         if db.settings_dict["OPTIONS"].get("pool") and hasattr(db, "close_pool"):
