@@ -54,7 +54,7 @@ func TestCases(t *testing.T) {
 	}
 	passed := 0
 	for _, one := range cases {
-		// As text, a nil list equals an empty one.
+		// Compare as text, so that a nil list equals an empty one.
 		got := fmt.Sprintf("%q", shorten(decide(one.Facts)))
 		if want := fmt.Sprintf("%q", one.Expect); got != want {
 			t.Errorf("%s: got %s, want %s", one.Name, got, want)

@@ -45,7 +45,7 @@ type Member struct {
 	Keep  bool   `json:"keep"` // The member stays at going live, even without being assigned.
 }
 
-// A Person is an active user of the directory. One with a key is assigned.
+// A Person is an active user of the directory. One with an external ID is assigned.
 type Person struct {
 	ID        string   `json:"id"`
 	Key       string   `json:"key"` // The provider's externalId, whose case matters.
@@ -229,7 +229,7 @@ type step struct {
 type plan struct {
 	steps     []step
 	waiting   []Person
-	announce  []string // The logins to post as users without a key, for the set-up page's list.
+	announce  []string // The logins to post as users without an external ID, for the set-up page's list.
 	unmanaged []string
 	differing map[string]string
 }
@@ -240,8 +240,8 @@ type decision struct {
 	plan
 	logins            []string           // All with a link or a member, sorted as text: "10" precedes "9".
 	personOf          map[string]*Person // By login.
-	memberKeys        map[string]bool    // The keys of the people who are members.
-	servedKeys        map[string]bool    // The keys of the people who need no new login.
+	memberKeys        map[string]bool    // The external IDs of the people who are members.
+	servedKeys        map[string]bool    // The external IDs of the people who need no new login.
 	activeEmails      map[string]bool
 	assignedAddresses map[string]bool
 	linkedIDs         map[string]bool
@@ -264,8 +264,8 @@ func decide(f facts) plan {
 			d.steps = append(d.steps, next)
 			continue
 		}
-		// A member without a link gets an empty one, so that rule 8 protects that login too.
-		// Each change alters its link's state, so only idle steps are dropped.
+		// Drop a step that changes no stored link. A member without a link gets an empty one, so that rule 8 protects
+		// that login too.
 		if stored, exists := d.Links[login]; !exists || stored != next.link {
 			changes = append(changes, next)
 		}
@@ -316,7 +316,8 @@ func has[V any](entries map[string]V, key string) bool {
 	return exists
 }
 
-// Rule 3: a new provider's user may have left before a run stored its key. The link then takes that key.
+// Rule 3: linkOf reads a login's link, and fills in a missing external ID from its leaver. A new provider's
+// user may have left before a run stored that ID.
 func (d *decision) linkOf(login string) link {
 	stored := d.Links[login]
 	if stored.awaitsKey() {
@@ -325,8 +326,8 @@ func (d *decision) linkOf(login string) link {
 	return stored
 }
 
-// Rule 3: a link finds its person by id, which survives a change of provider, or else by key,
-// which survives a deletion. A missing link reads as an empty one, here and below.
+// Rule 3: a link finds its person by id, which survives a change of provider, or else by external ID, which
+// survives a deletion. A missing link reads as an empty one, here and below.
 func (d *decision) matchByLink() {
 	byID := map[string]*Person{}
 	byKey := map[string]*Person{}
@@ -372,7 +373,8 @@ func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	}
 }
 
-// An open link without a person is a leaver's. A new person with that email must not take it.
+// isFree checks whether the login may be matched by email. An open link without a person is a leaver's, so a
+// new person with that email must not take it.
 func (d *decision) isFree(login string) bool {
 	email := d.Members[login].Email
 	if email == "" || d.personOf[login] != nil {
@@ -382,8 +384,9 @@ func (d *decision) isFree(login string) bool {
 	return !stored.isOpen() || d.isSuperseded(stored, email)
 }
 
-// A new provider that knows a person by another email creates a second user, and going live
-// deactivates the first. The login then follows its email.
+// isSuperseded checks whether a new provider has replaced the link's user. A new provider that knows a person
+// by another email creates a second user, and going live deactivates the first. The login then follows its
+// email.
 func (d *decision) isSuperseded(stored link, email string) bool {
 	if stored.Key != "" || stored.isLeaving() || stored.isContested() {
 		return false
@@ -409,27 +412,27 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	member, isMember := d.Members[login]
 	isRemovable := isMember && !member.Keep
 
-	// Rule 5: a restore loses those who joined after the backup. They have not left.
+	// Rule 5: keep a member whose user a restore has lost, because that person has not left.
 	if d.Restored && !stored.hasLeft() && !has(d.leaverByID, stored.ID) {
 		return step{actionLink, login, stored, nil}
 	}
-	// Rule 5: a leaver goes even with Keep, after each invitation, and if List has missed them.
+	// Rule 5: remove a leaver, even one who has Keep, was invited again, or is missing from List.
 	if stored.Key != "" {
 		return removeIf(isMember || stored.isOpen(), login, stored.closed())
 	}
 	if stored.isOpen() {
 		return d.stepWithoutKey(login, stored)
 	}
-	// Rule 6: going live deactivates the announced users, so their members have a leaver's email.
-	// The link remembers that leaver, so that a member who is invited again stays.
+	// Rule 6: remove a member with a leaver's email, because going live deactivates the announced users. The link
+	// remembers that leaver, so that a member who is invited again stays.
 	if ids := d.leaversWith[member.Email]; len(ids) > 0 && isMember && d.isUnlisted(member) {
 		// If several leavers have the email, the owner is unknown, so even an invited member is removed.
 		if len(ids) > 1 {
 			return removeIf(isRemovable, login, link{ID: "-"})
 		}
 		if id := ids[0]; id != strings.TrimPrefix(stored.ID, "-") {
-			// If the leaver has another login, or the login has had another leaver, it may be somebody
-			// else's. The "-" hides it from rule 3.
+			// Hide the id from rule 3 with a "-" if the login may be somebody else's: the leaver has another login, or
+			// the login has had another leaver.
 			if d.linkedIDs[id] || stored.ID != "" {
 				id = "-" + id
 			}
@@ -439,7 +442,8 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	return step{actionLink, login, stored, nil}
 }
 
-// Rule 6: a removal is unfinished, or a new provider has not assigned this person.
+// Rule 6: stepWithoutKey decides on an open link without an external ID. Either its removal is unfinished, or a
+// new provider has not assigned the person.
 func (d *decision) stepWithoutKey(login string, stored link) step {
 	member, isMember := d.Members[login]
 	if stored.isLeaving() || !member.Keep {
@@ -467,7 +471,7 @@ func (d *decision) isUnlisted(member Member) bool {
 // Rule 7: Changed is called only for a new version, so a role given by hand lasts until then.
 func (d *decision) stepForMember(login string, stored link, person Person) step {
 	d.servedKeys[person.Key] = true
-	// Rule 7: a restore has revived a leaver whose removal is unfinished.
+	// Rule 7: finish the removal, because only a restore has made this leaver active again.
 	if !person.Confirmed && stored.isLeaving() {
 		return step{actionRemove, login, link{person.ID, person.Key, stateOut}, nil}
 	}
@@ -476,7 +480,7 @@ func (d *decision) stepForMember(login string, stored link, person Person) step 
 		return step{actionLink, login, link{person.ID, person.Key, stored.State}, nil}
 	}
 	email := d.Members[login].Email
-	// Somebody who signs in by userName would be locked out by a rename. The person is a copy.
+	// Keep an email that is the userName, because a rename would lock the member out. The person is a copy.
 	if email != "" && email == person.UserName {
 		person.Email = email
 	}
@@ -513,8 +517,8 @@ func (d *decision) nextLink(stored link, email string, person Person) link {
 	return link{person.ID, person.Key, person.Version + strings.Repeat(doubt, doubts)}
 }
 
-// Rule 4: the provider may have renamed the person, or given the login's email to another. The link
-// remembers that, because a new provider's user with that email would look like the same person.
+// Rule 4: isContested checks whether the login's email may now be another person's. The link remembers that,
+// because a new provider's user with that email would look like the same person.
 func (d *decision) isContested(stored link, email string, person Person) bool {
 	if stored.isContested() {
 		return true
@@ -523,7 +527,7 @@ func (d *decision) isContested(stored link, email string, person Person) bool {
 }
 
 func (d *decision) stepForFormerMember(login string, stored link, person Person) step {
-	// Rule 4: the person has moved to another login, so this one forgets them.
+	// Rule 4: empty the link, because the person has moved to another login.
 	if d.memberKeys[person.Key] {
 		return step{actionLink, login, link{}, nil}
 	}
@@ -532,15 +536,16 @@ func (d *decision) stepForFormerMember(login string, stored link, person Person)
 	if stored.hasLeft() && person.Confirmed {
 		return step{actionChange, login, d.nextLink(stored, "", person), &person}
 	}
-	// Rule 7: the application has removed this member, or a restore has revived a leaver.
+	// Rule 7: wait for an invitation, because the application has removed this member, or a restore has revived a
+	// leaver.
 	if d.Live && isAssigned(&person) {
 		d.waiting = append(d.waiting, person)
 	}
 	return step{actionLink, login, link{person.ID, person.Key, stateOut}, nil}
 }
 
-// Rule 8: an assigned person without a login gets one. An unconfirmed person may be a leaver whom
-// a restore has revived. A person who was created again between two pages is listed twice.
+// Rule 8: addJoiners plans one login for each assigned person without one, even if two pages list that person.
+// An unconfirmed person must wait, because a restore may have revived a leaver.
 func (d *decision) addJoiners() {
 	for i := range d.People {
 		person := &d.People[i]
@@ -574,7 +579,8 @@ func (d *decision) noteUnmanaged(login string) {
 	}
 }
 
-// Rule 15: outdated returns the ids of the users without a key whom the set-up page should no longer list.
+// Rule 15: outdated returns the ids of the users without an external ID whom the set-up page should no longer
+// list.
 func outdated(f facts, p plan) []string {
 	if f.WasLive {
 		return nil
@@ -586,7 +592,8 @@ func outdated(f facts, p plan) []string {
 			losing[member.Email] = true
 		}
 	}
-	// A restore can make a member's user an announcement again. Without that user, the member would be removed.
+	// Keep the users that members are linked to, or those members would be removed. A restore can make such a user
+	// an announcement again.
 	memberIDs := map[string]bool{}
 	for login := range f.Members {
 		memberIDs[f.Links[login].ID] = true
@@ -746,7 +753,7 @@ func (r *run) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Rule 16: the facts must be at least as new as the report's sequence.
+	// Rule 16: read the report first, so that the facts are at least as new as its sequence.
 	r.lastReport = r.impatient().requestReport(ctx, "GET", r.org, nil)
 	if r.Links, err = r.readLinks(ctx, r.org); err != nil {
 		return err
@@ -763,7 +770,7 @@ func (r *run) read(ctx context.Context) error {
 	if err = r.addLeaversKeys(ctx); err != nil {
 		return err
 	}
-	// The directory may have been replaced or restored between the pages.
+	// Read the directory again, because it may have been replaced or restored between the pages.
 	after, err := r.ownDirectory(ctx)
 	r.Restored = r.Restored || after.isRestored()
 	return err
@@ -787,7 +794,8 @@ func (r *run) readState(ctx context.Context) error {
 	return nil
 }
 
-// Rule 1: a test cluster may have a directory of the same name, but not of the same age.
+// Rule 1: ownDirectory reads the directory and checks its creation time, because another cluster may use the
+// same name.
 func (r *run) ownDirectory(ctx context.Context) (directory, error) {
 	found, err := r.readDirectory(ctx, r.org)
 	if err == nil && found.Created != r.directory {
@@ -831,7 +839,7 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 			r.noteUnfinished(next)
 		}
 	}
-	// Rule 15: the next run repeats a failed withdrawal.
+	// Rule 15: only log a failed withdrawal, because the next run repeats it.
 	if err := r.withdrawAll(ctx, outdated(r.facts, p)); err != nil {
 		log.Print(err)
 	}
@@ -847,7 +855,8 @@ func (p plan) needsDomains() bool {
 	return len(p.differing) > 0
 }
 
-// Rule 16: confirm tells Rollcall whether leavers are out, unless it knows, or another job has written.
+// Rule 16: confirm tells Rollcall whether leavers are out. It sends nothing if the report is unchanged, or if
+// another job has written meanwhile.
 func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 	newest := r.lastReport.Newest
 	if newest == nil || r.lastReport == (report{true, *newest, remaining, unmanaged, newest}) {
@@ -866,7 +875,7 @@ func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 	return err
 }
 
-// Rule 15: only Rollcall knows which users are this token's announcements.
+// Rule 15: withdrawAll withdraws those of the users that Rollcall lists as this token's announcements.
 func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 	if len(ids) == 0 || r.isOvertaken || r.isLate() {
 		return nil
@@ -886,7 +895,8 @@ func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// Rule 9: a frozen or full directory takes no users, so a later run announces the rest.
+// Rule 9: announceAll announces the members. If the directory is frozen or full, a later run announces the
+// rest.
 func (r *run) announceAll(ctx context.Context, logins []string) error {
 	for _, login := range logins {
 		if r.isOvertaken || r.isLate() {
@@ -935,7 +945,7 @@ func (r *run) removeLeavers(ctx context.Context, steps []step) (remaining int, e
 	return remaining, nil
 }
 
-// Rule 11: the mark commits first, so that it protects the login even if Changed fails.
+// Rule 11: remove marks the link as leaving first, so that the login is protected even if Changed fails.
 func (r *run) remove(ctx context.Context, login string, mark link) bool {
 	isMarked := r.Links[login] == mark || r.attempt(ctx, step{actionLink, login, mark, nil})
 	return isMarked && r.attempt(ctx, step{actionRemove, login, mark, nil})
@@ -972,7 +982,8 @@ func (r *run) isListed(active user) bool {
 	return false
 }
 
-// Rule 10: a failure holds up nobody else. The result is false if the step is left to the next run.
+// Rule 10: attempt runs a step, and only logs a failure, so that it holds up nobody else. The result is false
+// if the step is left to the next run.
 func (r *run) attempt(ctx context.Context, s step) bool {
 	if r.isOvertaken || (s.action == actionCreate && r.DomainsUnknown) {
 		return false
@@ -1021,7 +1032,7 @@ func (r *run) commit(ctx context.Context, s step) error {
 	return nil
 }
 
-// Rule 8: Create may find a login by its email. If that is or was a member, it is somebody else's.
+// Rule 8: newLogin calls Create, and rejects a login that is or was a member, because that is somebody else's.
 func (r *run) newLogin(ctx context.Context, tx *sql.Tx, person Person) (string, error) {
 	login, err := r.App.Create(ctx, tx, r.org, person)
 	if err != nil {
@@ -1138,8 +1149,8 @@ func (m Mirror) readLinks(ctx context.Context, org string) (map[string]link, err
 	return links, rows.Err()
 }
 
-// Rule 13: if another job has written since this one read, this plan could readmit a leaver.
-// The update notices that, and locks the customer until the commit.
+// Rule 13: advance raises the revision, which locks the customer until the commit. It fails if another job has
+// written meanwhile, because this plan could then readmit a leaver.
 func (r *run) advance(ctx context.Context, tx *sql.Tx) error {
 	query := "UPDATE rollcall_directories SET revision = revision + 1 WHERE customer = ? AND revision = ?"
 	result, err := tx.ExecContext(ctx, r.Dialect.Bind(query), r.org, r.revision)
@@ -1153,7 +1164,8 @@ func (r *run) advance(ctx context.Context, tx *sql.Tx) error {
 	return err
 }
 
-// An upsert would overwrite another login's link if the column ignored case. This insert fails.
+// saveLink saves a link without an upsert, which would overwrite another login's link if the column ignored
+// case.
 func (r *run) saveLink(ctx context.Context, tx *sql.Tx, login string, l link) error {
 	query := "INSERT INTO rollcall_links (user_id, user_key, state, customer, login) VALUES (?, ?, ?, ?, ?)"
 	if r.hasLink(login) {
@@ -1210,7 +1222,7 @@ func (a access) person() Person {
 	}
 }
 
-// strings.ToLower alone would turn the Turkish İ into i, and so equate two people's addresses.
+// lower lowers the case, but keeps the Turkish İ distinct from i, so that two people's emails stay different.
 func lower(address string) string {
 	return strings.ToLower(strings.ReplaceAll(address, "\u0130", "i\u0307"))
 }
@@ -1249,7 +1261,8 @@ func (m Mirror) createSetupLink(ctx context.Context, org string, options Options
 	return token.URL, err
 }
 
-// A member whose email Rollcall already has, or refuses, just stays unmanaged.
+// announce adds a user for the member. A member whose email Rollcall already has, or refuses, just stays
+// unmanaged.
 func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 	body := map[string]any{"name": member.Name, "email": member.Email}
 	if strings.TrimSpace(member.Name) == "" {
@@ -1396,7 +1409,7 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	}
 	var leavers []leaver
 	for _, one := range events {
-		// A withdrawn announcement is no leaver, and the notice that older events have expired has no user.
+		// Skip withdrawn announcements, which are no leavers, and the notice of expired events, which has no user.
 		if deleted := one.Data.User; deleted != nil && !one.Data.Withdrawn {
 			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID, false})
 		}
@@ -1407,7 +1420,8 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	return leavers, nil
 }
 
-// The list of inactive users has no keys, so they are asked for where rule 3 needs them.
+// addLeaversKeys fetches the leavers' external IDs that rule 3 needs, because the list of inactive users has
+// none.
 func (r *run) addLeaversKeys(ctx context.Context) error {
 	ids := map[string]bool{}
 	for _, stored := range r.Links {
@@ -1454,7 +1468,7 @@ func (m Mirror) findActive(ctx context.Context, org, field, value string) (*user
 	}
 }
 
-// A page may be short or empty, so only "more": false ends a list.
+// readPages reads a whole list. A page may be short or empty, so only "more": false ends a list.
 func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, error) {
 	var all []T
 	for since := ""; ; {
@@ -1527,7 +1541,7 @@ func (m Mirror) send(ctx context.Context, method, path string, body map[string]a
 	request.Header.Set("User-Agent", "rollcall-mirror-go/"+Version)
 	client := http.Client{
 		Timeout: orDefault(m.Timeout, defaultTimeout),
-		// A redirect could carry the token elsewhere.
+		// Follow no redirect, because it could carry the token elsewhere.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	response, err := client.Do(request)

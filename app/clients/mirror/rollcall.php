@@ -256,7 +256,10 @@ final class Facts
         return array_column($assigned, null, 'email') + array_column($assigned, null, 'userName');
     }
 
-    /** Folds only ASCII, because mb_strtolower would turn the Kelvin sign into a k. */
+    /**
+     * Returns true if the email is in a verified domain. It folds only ASCII, because mb_strtolower would turn
+     * the Kelvin sign into a k.
+     */
     public function owns(?string $email): bool
     {
         return in_array(explode('@', strtolower($email ?? ''), 2)[1] ?? null, $this->domains ?? [], true);
@@ -317,7 +320,7 @@ function decide(Facts $facts): Plan
 }
 
 /**
- * Rule 15: finds the users without a key whom the set-up page should no longer list.
+ * Rule 15: finds the users without an external ID whom the set-up page should no longer list.
  *
  * @return list<string> their ids
  */
@@ -331,7 +334,8 @@ function outdated(Facts $facts, Plan $plan): array
     $losing = array_diff_key(array_column($removable, null, 'email'), $facts->assignedByAddress());
     $isOutdated = fn (Person $person): bool => !$person->isAssigned() && !isset($losing[$person->email]);
     $others = array_filter($facts->people, $isOutdated);
-    // A restore can make a member's user an announcement again. Without that user, the member would be removed.
+    // Keep the users that members are linked to, or those members would be removed. A restore can make such a
+    // user an announcement again.
     $memberIds = array_column(array_intersect_key($facts->links, $facts->members), 'id');
     return array_values(array_diff(array_column($others, 'id'), $memberIds));
 }
@@ -341,7 +345,7 @@ final class Matching
 {
     /** @var array<Person> by login */
     private array $people = [];
-    /** @var array<Person> those who are members, by key */
+    /** @var array<Person> those who are members, by external ID */
     private array $members = [];
     /** @var array<Leaver> by id */
     private readonly array $leavers;
@@ -364,7 +368,10 @@ final class Matching
         return isset($this->members[$person->key]);
     }
 
-    /** Rule 3: a new provider's user may have left before a run stored its key. The link then takes that key. */
+    /**
+     * Rule 3: reads a login's link, and fills in a missing external ID from its leaver. A new provider's user
+     * may have left before a run stored that ID.
+     */
     public function linkOf(string $login): Link
     {
         $link = $this->facts->linkOf($login);
@@ -372,8 +379,8 @@ final class Matching
     }
 
     /**
-     * Rule 3: a link finds its person by id, which survives a change of provider, or else by key,
-     * which survives a deletion.
+     * Rule 3: a link finds its person by id, which survives a change of provider, or else by external ID, which
+     * survives a deletion.
      */
     private function matchByLink(): void
     {
@@ -420,7 +427,10 @@ final class Matching
         }
     }
 
-    /** An open link without a person is a leaver's. A new person with that email must not take it. */
+    /**
+     * Checks whether the login may be matched by email. An open link without a person is a leaver's, so a new
+     * person with that email must not take it.
+     */
     private function isFree(string $login): bool
     {
         $member = $this->facts->members[$login] ?? null;
@@ -432,8 +442,8 @@ final class Matching
     }
 
     /**
-     * A new provider that knows a person by another email creates a second user, and going live
-     * deactivates the first. The login then follows its email.
+     * Checks whether a new provider has replaced the link's user. A new provider that knows a person by another
+     * email creates a second user, and going live deactivates the first. The login then follows its email.
      */
     private function isSuperseded(Link $link, string $email): bool
     {
@@ -463,7 +473,7 @@ final class Decision
     private readonly array $inactiveByEmail;
     /** @var array<int> */
     private readonly array $leaverCountByEmail;
-    /** @var array<Person> those who need no new login, by key */
+    /** @var array<Person> those who need no new login, by external ID */
     private array $served = [];
 
     public function __construct(private readonly Facts $facts)
@@ -518,11 +528,11 @@ final class Decision
 
     private function stepWithoutPerson(string $login, Link $link, ?Member $member): Step
     {
-        // Rule 5: a restore loses those who joined after the backup. They have not left.
+        // Rule 5: keep a member whose user a restore has lost, because that person has not left.
         if ($this->facts->restored && !$link->hasLeft() && !isset($this->leaverById[$link->id])) {
             return new Step(Action::Link, $login, $link);
         }
-        // Rule 5: a leaver goes even with `keep`, after each invitation, and if `list` has missed them.
+        // Rule 5: remove a leaver, even one who has `keep`, was invited again, or is missing from `list`.
         if ($link->key !== '') {
             return self::removeIf($member !== null || $link->isOpen(), $login, $link->closed());
         }
@@ -532,7 +542,10 @@ final class Decision
         return $this->stepByEmail($login, $link, $member);
     }
 
-    /** Rule 6: a removal is unfinished, or a new provider has not assigned this person. */
+    /**
+     * Rule 6: decides on an open link without an external ID. Either its removal is unfinished, or a new
+     * provider has not assigned the person.
+     */
     private function stepWithoutKey(string $login, Link $link, ?Member $member): Step
     {
         if ($link->isLeaving() || !$member?->keep) {
@@ -543,8 +556,8 @@ final class Decision
     }
 
     /**
-     * Rule 6: going live deactivates the announced users, so their members have a leaver's email.
-     * The link remembers that leaver, so that a member who is invited again stays.
+     * Rule 6: removes a member with a leaver's email, because going live deactivates the announced users. The
+     * link remembers that leaver, so that a member who is invited again stays.
      */
     private function stepByEmail(string $login, Link $link, ?Member $member): Step
     {
@@ -555,8 +568,8 @@ final class Decision
             }
             $leaver = $this->leaverByEmail[$member->email] ?? null;
             if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
-                // If the leaver has another login, or the login has had another leaver, it may be somebody
-                // else's. The "-" hides it from rule 3.
+                // Hide the id from rule 3 with a "-" if the login may be somebody else's: the leaver has
+                // another login, or the login has had another leaver.
                 $isDoubtful = isset($this->linkById[$leaver->id]) || $link->id !== '';
                 $id = $isDoubtful ? "-{$leaver->id}" : $leaver->id;
                 return self::removeIf(!$member->keep, $login, new Link($id));
@@ -579,7 +592,7 @@ final class Decision
     private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
     {
         $this->served[$person->key] = $person;
-        // Rule 7: a restore has revived a leaver whose removal is unfinished.
+        // Rule 7: finish the removal, because only a restore has made this leaver active again.
         if (!$person->confirmed && $link->isLeaving()) {
             return new Step(Action::Remove, $login, $person->link()->withState(Link::OUT));
         }
@@ -587,7 +600,7 @@ final class Decision
         if (!$person->confirmed && $link->isOpen() && $link->state !== Link::OUT) {
             return new Step(Action::Link, $login, new Link($person->id, $person->key, $link->state));
         }
-        // Somebody who signs in by userName would be locked out by a rename.
+        // Keep an email that is the userName, because a rename would lock the member out.
         if ($member->email !== '' && $member->email === $person->userName) {
             $person = $person->withEmail($member->email);
         }
@@ -625,8 +638,8 @@ final class Decision
     }
 
     /**
-     * Rule 4: the provider may have renamed the person, or given the login's email to another. The link
-     * remembers that, because a new provider's user with that email would look like the same person.
+     * Rule 4: checks whether the login's email may now be another person's. The link remembers that, because a
+     * new provider's user with that email would look like the same person.
      */
     private function isContested(Link $link, string $email, Person $person): bool
     {
@@ -639,7 +652,7 @@ final class Decision
 
     private function stepForFormerMember(string $login, Link $link, Person $person): Step
     {
-        // Rule 4: the person has moved to another login, so this one forgets them.
+        // Rule 4: empty the link, because the person has moved to another login.
         if ($this->matching->isMember($person)) {
             return new Step(Action::Link, $login, new Link());
         }
@@ -648,7 +661,8 @@ final class Decision
         if ($link->hasLeft() && $person->confirmed) {
             return new Step(Action::Change, $login, $this->nextLink($link, '', $person), $person);
         }
-        // Rule 7: the application has removed this member, or a restore has revived a leaver.
+        // Rule 7: wait for an invitation, because the application has removed this member, or a restore has
+        // revived a leaver.
         if ($this->facts->live && $person->isAssigned()) {
             $this->plan->waiting[] = $person;
         }
@@ -656,8 +670,8 @@ final class Decision
     }
 
     /**
-     * Rule 8: an assigned person without a login gets one. An unconfirmed person may be a leaver whom
-     * a restore has revived. A person who was created again between two pages is listed twice.
+     * Rule 8: plans one login for each assigned person without one, even if two pages list that person. An
+     * unconfirmed person must wait, because a restore may have revived a leaver.
      */
     private function addJoiners(): void
     {
@@ -692,7 +706,7 @@ final class Decision
     }
 }
 
-/** The application's entry. It serves all customers, and commits by itself. Tests may mock it. */
+/** The polling client that the application calls. It serves all customers, and commits by itself. Tests may mock it. */
 class Mirror
 {
     private readonly Http $http;
@@ -921,7 +935,7 @@ final class Run
     }
 
     /**
-     * Rule 1: a test cluster may have a directory of the same name, but not of the same age.
+     * Rule 1: reads the directory and checks its creation time, because another cluster may use the same name.
      *
      * @return array<string, mixed>
      */
@@ -946,7 +960,7 @@ final class Run
         $members = $this->members();
         $people = $this->directory->people();
         $leavers = $this->withKeys($this->directory->leavers(), $links);
-        // The directory may have been replaced or restored between the pages.
+        // Read the directory again, because it may have been replaced or restored between the pages.
         $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
         $restored = in_array('restored', array_column($warnings, 'kind'), true);
         return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
@@ -974,7 +988,7 @@ final class Run
     }
 
     /**
-     * The list of inactive users has no keys, so they are asked for where rule 3 needs them.
+     * Fetches the leavers' external IDs that rule 3 needs, because the list of inactive users has none.
      *
      * @param list<Leaver> $leavers
      * @param array<Link> $links
@@ -1019,7 +1033,8 @@ final class Run
     }
 
     /**
-     * Rule 15: only Rollcall knows which users are this token's announcements. The next run repeats a failure.
+     * Rule 15: withdraws those of the users that Rollcall lists as this token's announcements. After a failure,
+     * the next run tries again.
      *
      * @param list<string> $ids
      */
@@ -1041,7 +1056,7 @@ final class Run
     }
 
     /**
-     * Rule 9: a frozen or full directory takes no users, so a later run announces the rest.
+     * Rule 9: announces the members. If the directory is frozen or full, a later run announces the rest.
      *
      * @param list<string> $logins
      */
@@ -1084,7 +1099,7 @@ final class Run
         return count(array_filter($steps, fn (Step $step): bool => isset($members[$step->login])));
     }
 
-    /** Rule 11: the mark commits first, so that it protects the login even if `changed` fails. */
+    /** Rule 11: marks the link as leaving first, so that the login is protected even if `changed` fails. */
     private function remove(string $login, Link $mark): bool
     {
         if (!$mark->equals($this->facts->linkOf($login)) && !$this->attempt(new Step(Action::Link, $login, $mark))) {
@@ -1115,7 +1130,10 @@ final class Run
         return ($keys[$active->id] ?? null) === $active->key;
     }
 
-    /** Rule 10: a failure holds up nobody else. The result is false if the step is left to the next run. */
+    /**
+     * Rule 10: runs a step, and only logs a failure, so that it holds up nobody else. The result is false if
+     * the step is left to the next run.
+     */
     private function attempt(Step $step): bool
     {
         if ($this->isOvertaken || ($step->action === Action::Create && $this->factsWithDomains()->domainsUnknown)) {
@@ -1161,7 +1179,7 @@ final class Run
         return $this->usesDomains ? [fn (?string $email): bool => $this->factsWithDomains()->owns($email)] : [];
     }
 
-    /** Rule 8: `create` may find a login by its email. If that is or was a member, it is somebody else's. */
+    /** Rule 8: calls `create`, and rejects a login that is or was a member, because that is somebody else's. */
     private function newLogin(Person $person): string
     {
         $login = $this->app->create($this->db->pdo(), $this->org, $person, ...$this->furtherArguments()) ?? '';
@@ -1203,7 +1221,7 @@ final class Store
 {
     /** When the connected directory was created, or '' without one. */
     public readonly string $directory;
-    /** It rises with each change of the links. */
+    /** The revision rises with each change of the links. */
     private int $revision;
     /** @var array<Link> by login */
     private array $links = [];
@@ -1286,8 +1304,8 @@ final class Store
     }
 
     /**
-     * A framework throws both if the commit fails and if a hook fails after it, so the rows decide.
-     * The revision alone would not do, because another job may have raised it.
+     * Checks the rows for the commit, because a framework also throws if a hook fails after it. The revision
+     * alone would not do, because another job may have raised it.
      */
     private function hasCommitted(string $login, Link $link): bool
     {
@@ -1305,9 +1323,9 @@ final class Store
     }
 
     /**
-     * Rule 13: if another job has written since this one read, this plan could readmit a leaver.
-     * The update notices that, and locks the customer until the commit. It comes before any read,
-     * because only then does SQLite wait for another writer instead of failing.
+     * Rule 13: raises the revision, which locks the customer until the commit. It fails if another job has
+     * written meanwhile, because this plan could then readmit a leaver. It comes before any read, because only
+     * then does SQLite wait for another writer instead of failing.
      */
     private function advance(): void
     {
@@ -1317,7 +1335,7 @@ final class Store
         }
     }
 
-    /** An upsert would overwrite another login's link if the column ignored case. This insert fails. */
+    /** Saves a link without an upsert, which would overwrite another login's link if the column ignored case. */
     private function save(string $login, Link $link): void
     {
         $sql = $this->hasLink($login)
@@ -1343,7 +1361,7 @@ final class Database
         }
     }
 
-    /** The result is never kept, because a framework replaces its PDO when it reconnects. */
+    /** Returns the current PDO. It is never cached, because a framework replaces it when it reconnects. */
     public function pdo(): PDO
     {
         return $this->db instanceof PDO ? $this->db : self::checked(($this->db)());
@@ -1383,8 +1401,8 @@ final class Database
         try {
             ($this->framework)($checkedWork);
         } catch (PDOException $error) {
-            // A PDO that lost its connection in a transaction refuses to begin another. The query throws
-            // the true cause instead, on which Laravel's queue worker ends, so that it is restarted.
+            // Run a query to throw the true cause, because a PDO that lost its connection in a transaction only
+            // refuses to begin another. On the true cause, Laravel's queue worker ends and is restarted.
             if ($error->getMessage() === 'There is already an active transaction') {
                 $this->query('SELECT 1');
             }
@@ -1463,7 +1481,7 @@ final class Directory
         return $this->http->request('POST', '/tokens', $body)['url'];
     }
 
-    /** A member whose email Rollcall already has, or refuses, just stays unmanaged. */
+    /** Adds a user for the member. A member whose email Rollcall already has, or refuses, just stays unmanaged. */
     public function announce(Member $member): void
     {
         $body = ['name' => trim($member->name) === '' ? $member->email : $member->name, 'email' => $member->email];
@@ -1529,7 +1547,8 @@ final class Directory
     /** @return list<Leaver> */
     public function leavers(): array
     {
-        // A withdrawn announcement is no leaver, and the notice that older events have expired has no user.
+        // Skip withdrawn announcements, which are no leavers, and the notice of expired events, which has no
+        // user.
         $userOf = fn (array $event): ?array =>
             empty($event['data']['withdrawn']) ? $event['data']['user'] ?? null : null;
         $deleted = array_filter($this->readPages("{$this->path}/events?type=user.deleted", 'events', $userOf));
@@ -1547,7 +1566,7 @@ final class Directory
         );
     }
 
-    /** Returns '' if the user has no key or is deleted. */
+    /** Returns '' if the user has no external ID or is deleted. */
     public function keyOf(string $id): string
     {
         $answer = $this->http->request('GET', "{$this->path}/access?id=" . rawurlencode($id), tolerated: [404]);
@@ -1592,7 +1611,7 @@ final class Directory
     }
 
     /**
-     * A page may be short or empty, so only `"more": false` ends a list.
+     * Reads a whole list. A page may be short or empty, so only `"more": false` ends a list.
      *
      * @template T
      * @param callable(array<string, mixed>): T $convert runs page by page, which saves memory
@@ -1638,7 +1657,8 @@ final class Http
             CURLOPT_RETURNTRANSFER => true,
             CURLOPT_USERAGENT => 'rollcall-mirror-php/' . VERSION,
         ]);
-        // libcurl ignores OpenSSL's variables, which name a private certificate authority. php.ini comes first.
+        // Pass on OpenSSL's variables for a private certificate authority, because libcurl ignores them.
+        // php.ini takes precedence.
         if (is_file((string) getenv('SSL_CERT_FILE')) && !ini_get('curl.cainfo') && !ini_get('openssl.cafile')) {
             curl_setopt($this->curl, CURLOPT_CAINFO, getenv('SSL_CERT_FILE'));
         }

@@ -54,7 +54,7 @@ final class Shop implements App
         return $login && mb_strtolower($login['email']) === $person->email ? (string) $login['id'] : null;
     }
 
-    /** The person is null for a leaver, and `roles` before going live. */
+    /** Writes the membership. The person is null for a leaver, and `roles` is null before going live. */
     public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
     {
         if ($person === null || value($db, 'SELECT id FROM logins WHERE id = ?', $login) === null) {

@@ -15,7 +15,8 @@ return new class extends Migration {
             $table->bigInteger('revision')->default(0);
         });
         $this->createIfMissing('rollcall_links', function (Blueprint $table): void {
-            // MySQL and MariaDB ignore case by default, but two logins may differ only in case.
+            // Use a binary collation, because MySQL and MariaDB ignore case, and two logins may differ only in
+            // case.
             $table->charset = 'utf8mb4';
             $table->collation = 'utf8mb4_bin';
             $table->id();

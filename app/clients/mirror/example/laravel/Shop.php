@@ -39,7 +39,7 @@ class Shop implements App
         return $login->verified && mb_strtolower($login->email) === $person->email ? (string) $login->id : null;
     }
 
-    /** The person is null for a leaver, and `roles` before going live. */
+    /** Writes the membership. The person is null for a leaver, and `roles` is null before going live. */
     public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
     {
         $membership = ['org' => $org, 'login_id' => $login];

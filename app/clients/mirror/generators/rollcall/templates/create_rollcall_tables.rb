@@ -35,7 +35,8 @@ class CreateRollcallTables < ActiveRecord::Migration[6.1]
     end
   end
 
-  # SQLite accepts `id serial` from the SQL of Rollcall 0.10.0, but Rails leaves that table out of schema.rb.
+  # Detects a table whose id has a type that Rails does not know. SQLite accepts `id serial` from the SQL of
+  # Rollcall 0.10.0, but Rails leaves that table out of schema.rb.
   def unknown_id_type? = connection.columns(:rollcall_links).any? { |column| column.sql_type == 'serial' }
 
   def rebuild_links
