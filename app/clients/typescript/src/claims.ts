@@ -4,12 +4,18 @@ import { KEY_CLAIM, lastingKey, text, type Claims } from './rules/identity.js';
 
 const PERSISTENT = 'urn:oasis:names:tc:SAML:2.0:nameid-format:persistent';
 const TRANSIENT = 'urn:oasis:names:tc:SAML:2.0:nameid-format:transient';
-/** The set-up page prescribes the first attribute, and Entra ID always sends the second. */
+/**
+ * The SAML attributes that may hold the external ID. The set-up page prescribes the first
+ * attribute, and Entra ID always sends the second.
+ */
 const KEY_ATTRIBUTES = [
   'externalId',
   'http://schemas.microsoft.com/identity/claims/objectidentifier',
 ];
-/** In OpenID Connect, Entra ID's key is `oid`, and that of most other providers is `sub`. */
+/**
+ * The claims that may hold the external ID. In OpenID Connect, Entra ID's external ID is `oid`, and
+ * that of most other providers is `sub`.
+ */
 const KEY_CLAIMS = ['externalId', 'oid', 'sub'];
 const EMAIL_ATTRIBUTES = [
   'email',
@@ -40,8 +46,9 @@ export type PolisProfile = {
   };
 };
 
+/** The options of `fromPolis`. */
 export type PolisOptions = {
-  /** What stands before `#tenant` in the issuer that `connect` gets. The default is `polis`. */
+  /** The part before `#tenant` in the issuer that you pass to `connect`. The default is `polis`. */
   issuer?: string;
   /** Your product. Name it if Polis also serves others, whose tenants may have the same names. */
   product?: string;
@@ -53,11 +60,13 @@ export type PolisOptions = {
  * Returns the claims of a sign-in through a broker, such as Auth0, Cognito, Keycloak or Polis.
  *
  * A broker has one issuer for all customers, and its subjects may follow a person's email. So the
- * issuer becomes `iss#connection`, which is what `connect` needs, and the key becomes the subject.
+ * issuer becomes `iss#connection`, which is what `connect` needs, and the external ID becomes the
+ * subject.
  *
  * @param claims The broker's verified claims, with `iss` and `email`.
  * @param connection The broker's verified name of the customer's connection.
- * @param key The value of the provider's key, wherever the broker puts it. It may be missing.
+ * @param key The value of the provider's external ID, wherever the broker puts it. It may be
+ *   missing.
  * @throws {TypeError} The issuer or the connection is missing.
  */
 export function fromBroker(claims: Claims, connection: string, key: unknown): Claims {
@@ -107,15 +116,17 @@ export function fromPolis(profile: PolisProfile, options: PolisOptions = {}): Cl
   if (product && requested.product !== product) throw new Refused('other_issuer');
   if (!usedOwnConnection(requested, connections)) throw new Refused('other_issuer');
 
-  // With `flattenRawClaims`, Polis puts the provider's attributes into the profile itself.
+  // Fall back on the profile itself, because `flattenRawClaims` makes Polis put the attributes
+  // there.
   const attributes: Claims = Object(profile.raw ?? profile);
   const key = firstOf(attributes, requested.protocol === 'oidc' ? KEY_CLAIMS : KEY_ATTRIBUTES);
   return fromBroker({ ...attributes, iss: issuer, email }, requested.tenant, key);
 }
 
 /**
- * Polis repeats the tenant that the browser has named, even if `client_id` or `idp_hint` has selected
- * another tenant's connection. If the provider began the sign-in, the tenant is the connection's.
+ * Returns true if the sign-in used one of the tenant's own connections. Polis repeats the tenant
+ * that the browser has named, even if `client_id` or `idp_hint` has selected another tenant's
+ * connection. If the provider began the sign-in, the tenant is the connection's.
  */
 function usedOwnConnection(requested: PolisProfile['requested'], own: readonly string[]): boolean {
   if (requested.isIdPFlow === true) return true;

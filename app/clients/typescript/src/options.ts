@@ -23,10 +23,13 @@ export type Group = {
   customer: string;
   /** The id by which `account.groups` names it. */
   id: string;
-  /** The provider's `externalId`, if it sends one. A group that is sent anew has the same key. */
+  /**
+   * The provider's `externalId`, if it sends one. A group that is sent anew has the same external
+   * ID.
+   */
   key: string | null;
   name: string;
-  /** False once the group is deleted. Keep the team, and reopen it if its key returns. */
+  /** False once the group is deleted. Keep the team, and reopen it if its external ID returns. */
   open: boolean;
 };
 
@@ -49,6 +52,7 @@ export type WarningKind =
   | 'unclaimed'
   | (string & {});
 
+/** The settings and callbacks of `Rollcall`. */
 export type Options<C> = ApiOptions & {
   /** The secret of a webhook endpoint that has `"sync": true`. */
   secret?: string;
@@ -62,9 +66,11 @@ export type Options<C> = ApiOptions & {
   provision?: boolean;
   /** Adds an account to the application and returns its id, or null to decline. `changed` follows. */
   create: Callback<C, Id | null>;
-  /** Ends all sessions of this account, which may still be open. With `tickets` it is optional. */
+  /**
+   * Ends all sessions of this account, which may still be active. With `tickets` it is optional.
+   */
   endSessions?: Callback<C>;
-  /** Copies those members of the account that the application needs. */
+  /** Copies the fields that the application needs from a new or changed account. */
   changed?: Callback<C>;
   /** Shows a warning to the customer's administrators, or removes it if `message` is null. */
   warning?: (connection: C, customer: string, kind: WarningKind, message: string | null) => unknown;
@@ -77,14 +83,15 @@ export type Options<C> = ApiOptions & {
    * is rolled back, so it holds up no deactivation. `catchUp` repeats it.
    */
   failed?: (error: unknown, subject: Account | Group) => unknown;
-  /** This option is the library's own. `Members` passes its `list` here. */
+  /** @internal `Members` passes its `list` here. */
   listMembers?: List<C>;
-  /** This option is the library's own. `Members` passes its `domains` here. */
+  /** @internal `Members` passes its `domains` here. */
   passesOwns?: boolean;
 };
 
 export function validateOptions<C>(options: Partial<Options<C>>): void {
-  // A script that only makes links or declares roles passes no callbacks at all.
+  // Check this only with `create`, because a script that only makes links or declares roles passes
+  // no callbacks.
   if (options.create && !options.endSessions && !options.tickets) {
     throw new TypeError('Pass `endSessions` or `tickets: true`, or leavers stay signed in.');
   }

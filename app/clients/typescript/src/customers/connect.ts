@@ -1,4 +1,4 @@
-// Connects a customer: prepares its directory, and gives each open account a user.
+// Connects a customer: prepares its directory, and gives each active account a user.
 import { catchUp, finishPostponed } from '../engine/catch-up.js';
 import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
@@ -21,10 +21,11 @@ export type SignIn = {
   claim?: string;
 };
 
+/** The options of `Rollcall.connect`. */
 export type ConnectOptions = SignIn & {
   /**
-   * Whether to release the directory's keys. By default, another tenant's issuer does so, and so does
-   * another provider if the directory is created anew.
+   * Whether to release the directory's external IDs. By default, another tenant's issuer does so,
+   * and so does another provider if the directory is created anew.
    */
   release?: boolean;
   /** The settings of a new directory, such as `default_role`. */
@@ -70,7 +71,8 @@ export async function connect<C>(
   const { step, directory } = await prepareDirectory(engine, customer, signIn, options);
   const accounts = await engine.write(customer, (writer) => record(writer, step, directory));
   if (!step.created && directory.provider !== step.provider) {
-    // It only preselects a choice on the set-up page, and a server of 0.7.0 may refuse it.
+    // Ignore a failure, because this only preselects a choice on the set-up page, and a server of
+    // 0.7.0 may refuse it.
     await engine.api.tryRequest('PATCH', pathOf(customer), { provider: step.provider });
   }
 
@@ -82,7 +84,8 @@ export async function connect<C>(
     if (obstacle) leftOut[id] = obstacle;
   }
 
-  // The customer may have gone live meanwhile. Under the lock, no webhook overtakes this answer.
+  // Read the status again, because the customer may have gone live meanwhile. The lock keeps
+  // webhooks from overtaking the answer.
   await engine.write(customer, async (writer) => {
     const { live, warnings } = await engine.api.request<Directory>('GET', pathOf(customer));
     if (live && (await awaitsGoingLive(engine, writer.customer))) return;
@@ -92,7 +95,10 @@ export async function connect<C>(
   return leftOut;
 }
 
-/** Ahead of that webhook, `Members` would create logins for the wrong keys of a rehearsal. */
+/**
+ * Returns true if `Members` has yet to receive the webhook `directory.live`. Until then its copy
+ * may have a rehearsal's wrong external IDs, so it must create no logins.
+ */
 async function awaitsGoingLive<C>(
   { api, options }: Engine<C>,
   customer: Customer,
@@ -118,7 +124,10 @@ async function record<C>(
   return accounts;
 }
 
-/** Creates the directory or releases its keys, if necessary. The step tells the rules of that. */
+/**
+ * Creates the directory or releases its external IDs, if necessary, and records that in the
+ * returned step.
+ */
 async function prepareDirectory<C>(
   engine: Engine<C>,
   customer: string,
@@ -137,7 +146,7 @@ async function prepareDirectory<C>(
     directory = await createDirectory(api, customer, options);
     step.created = true;
     step.sequence = await sequenceOf(api, customer);
-    // The accounts still have the keys of the former directory.
+    // Record a release, because the accounts still have the external IDs of the former directory.
     if (release) step.released = step.sequence;
   } else if (directory.match !== 'externalId') {
     throw new Error(`The directory ${customer} must match by externalId.`);
@@ -146,7 +155,8 @@ async function prepareDirectory<C>(
     step.released = await sequenceOf(api, customer);
   }
 
-  // Rollcall is asked after the tables were read, so only a restore makes its number the lower one.
+  // Detect a restore of Rollcall by its lower sequence number. Nothing else can cause that, because
+  // the tables were read before this request.
   const sequence = newest && (await sequenceOf(api, customer));
   if (sequence !== undefined && sequence < newest) step.rewound = sequence;
   return { step, directory };
@@ -156,7 +166,10 @@ export function findDirectory(api: Api, customer: string): Promise<Directory | n
   return api.request<Directory>('GET', pathOf(customer)).catch(unlessMissing);
 }
 
-/** Once a directory has been live, a `support` token relies on staff to release its keys. */
+/**
+ * Releases the directory's external IDs. A `support` token may not do so once the directory has
+ * been live, so the error then says what staff must do.
+ */
 async function releaseKeys(api: Api, known: Customer, directory: Directory): Promise<Directory> {
   const customer = known.name;
   try {
@@ -170,15 +183,16 @@ async function releaseKeys(api: Api, known: Customer, directory: Directory): Pro
   }
 }
 
-/** Returns true if the directory rehearses, and none of its users has a key. */
+/** Returns true if the directory rehearses, and none of its users has an external ID. */
 export async function isReleased(api: Api, customer: string, { live }: Status): Promise<boolean> {
   const path = `${pathOf(customer)}/scim/v2/Users?count=0&filter=externalId%20pr`;
   return !live && (await api.request<{ totalResults: number }>('GET', path)).totalResults === 0;
 }
 
 /**
- * Only a directory that was never live lets a `support` token list the members for going live.
- * A connected customer must not get this advice, because the deletion would remove its members.
+ * Returns the advice to delete the directory, because a `support` token can add members only to one
+ * that was never live. A connected customer must not get this advice, because the deletion would
+ * remove its members.
  */
 export function askToDelete(customer: string): string {
   return (
@@ -193,9 +207,13 @@ function askToRelease(customer: string): string {
   return `To begin a new rehearsal, have staff run \`${command}\`, and connect again.`;
 }
 
-/** A release revokes the provider's token, so another spelling of the issuer must not cause one. */
+/**
+ * Returns true if the new settings name another tenant, whose external IDs differ. Another spelling
+ * of the issuer does not count, because a release revokes the provider's token.
+ */
 export function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
-  // Behind a broker, another provider has the same issuer. A new directory has no token to lose.
+  // Compare the providers too, because they share one issuer behind a broker. A release is harmless
+  // here, since a new directory has no token to revoke.
   if (isNew && known.provider && known.provider !== step.provider) return true;
   if (!known.provider) return false;
   if (!isSameTenant(known, step)) return true;

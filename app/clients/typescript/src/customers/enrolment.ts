@@ -24,7 +24,10 @@ export async function enrolNewMembers<C>(
   }
 }
 
-/** This takes minutes at a large customer, so the accounts and `isLive` may change meanwhile. */
+/**
+ * Gives a customer's accounts their users. That takes minutes at a large customer, so the accounts
+ * and `isLive` may change meanwhile.
+ */
 export class Enrolment<C> {
   /** Rollcall has forbidden this token to add a user. */
   isForbidden = false;
@@ -44,7 +47,7 @@ export class Enrolment<C> {
     if (!account.email) return 'it has no address';
     if (account.claimants) return "it may be a leaver's";
 
-    // In a live directory, an added user would wait for whoever gets this email next.
+    // Add no user to a live directory, because whoever gets this email next would be matched to it.
     let obstacle = 'the directory is live';
     try {
       if (!this.isLive) return await this.#addUser(account);

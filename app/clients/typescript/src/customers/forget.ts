@@ -10,7 +10,10 @@ export function isUnknown(customer: Customer): boolean {
   return isDeepStrictEqual(customer, newCustomer(customer.name));
 }
 
-/** The rows go first, because the webhook of a deleted directory would close their accounts. */
+/**
+ * Deletes the customer's rows, and then its directory. In the other order, the webhook of the
+ * deletion would deactivate the accounts.
+ */
 export async function forget<C>(engine: Engine<C>, customer: string): Promise<boolean> {
   const path = `${pathOf(customer)}?confirm=${customer}`;
   await engine.write(customer, async ({ store, copy }) => {

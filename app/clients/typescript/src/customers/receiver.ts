@@ -13,7 +13,7 @@ import { matchesOf } from '../storage/scope.js';
 import { customerNames } from '../storage/store.js';
 import { isUnknown } from './forget.js';
 
-/** A `webhook.test` has no directory. */
+/** A message with the name of its directory, which a `webhook.test` lacks. */
 type Addressed = Message & { directory?: string };
 
 /** The directories with `after` < name ≤ `through` that a restored cluster has. */
@@ -24,7 +24,10 @@ export type Webhook =
   | { type: 'sync.directories'; data: Listing }
   | Addressed;
 
-/** Each customer is locked, read and saved once, however many messages a batch has. */
+/**
+ * Applies a webhook. Each customer is locked, read and saved once, however many messages a batch
+ * has.
+ */
 export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<void> {
   const began = performance.now();
   const messages = await unpack(engine, webhook);
@@ -35,7 +38,8 @@ export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<v
     const looksAhead = mayLeadQueue(own, options.provision);
     const leavers = looksAhead ? await fetchLeavers(api, customer, own) : [];
     const work = async (writer: Writer<C>): Promise<void> => {
-      // `Members` ignores an unknown customer, to whom taking the lock has just given a row.
+      // Delete the row that taking the lock has just created, because `Members` ignores unknown
+      // customers.
       if (options.listMembers && isUnknown(writer.customer)) return writer.store.deleteCustomer();
       writer.copy?.allowance.divide(customers.size);
       if (writer.copy) writer.copy.allowance.began = began;
@@ -84,7 +88,7 @@ function isEvent({ type }: { type: string }): boolean {
   return !type.startsWith('sync.') && type !== 'events.lost';
 }
 
-/** Reads together what the steps would read one by one. */
+/** Loads the records for all messages at once, so that each step needs no query of its own. */
 async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Promise<void> {
   const users = messages.filter(({ type }) => !type.startsWith('group.')).flatMap(usersOf);
   await store.preload(users.flatMap(matchesOf));
@@ -93,8 +97,8 @@ async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Prom
 }
 
 /**
- * Closes the people whom a rehearsal's sync has missed, and whose external IDs are their names.
- * Only the copy stores such an ID, so the rules would take them for withdrawn announcements.
+ * Deactivates the people whom a rehearsal's sync has missed, and whose external IDs are their
+ * names. Only the copy stores such an ID, so the rules would take them for withdrawn announcements.
  */
 async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Message): Promise<void> {
   if (!writer.app.listMembers || message.type !== 'sync.finished' || message.data.live) return;
@@ -109,7 +113,7 @@ async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Messa
 async function followUp<C>(writer: Writer<C>, copy: Copy<C>, { type }: Message): Promise<void> {
   const { customer, store } = writer;
   if (type === 'group.deleted') {
-    // The team closes now, because the next message may bring a group with the same key.
+    // Close the team now, because the next message may bring a group with the same external ID.
     await refreshTeams(writer, copy);
   } else if (customer.live && (type === 'directory.live' || type === 'sync.finished')) {
     const users = await copy.users.all();
@@ -123,7 +127,7 @@ export function usersOf(message: Message): User[] {
   return user ? [user] : [];
 }
 
-/** A page is decided user by user, which keeps each query small. */
+/** Splits a page of a sync into one message for each user, which keeps each query small. */
 function split(message: Message): Message[] {
   if (message.type !== 'sync.page' || message.data.users.length === 0) return [message];
   return message.data.users.map((person) => ({ ...message, data: { users: [person] } }));

@@ -2,7 +2,7 @@
 import { ApiError } from '../errors.js';
 import { pathOf, unlessMissing, type Api } from '../http/api.js';
 
-/** The name begins with `_`. An omitted member keeps its stored value. */
+/** A custom role. Its name begins with `_`. An omitted field keeps its stored value. */
 export type Role = { name: string; display_name?: string | null; description?: string | null };
 
 export async function declareRoles(
@@ -39,7 +39,8 @@ async function create(api: Api, path: string, role: Role): Promise<void> {
   try {
     await api.request('POST', path, role);
   } catch (error) {
-    // A 409 means that a limit is reached, or that another process has just created the role.
+    // Try an update after a 409, because another process may have just created the role. If the
+    // role is still missing, the 409 means that a limit is reached.
     if (!(error instanceof ApiError) || error.status !== 409) throw error;
     const updated = await api.request('PATCH', `${path}/${role.name}`, role).catch(unlessMissing);
     if (!updated) throw error;

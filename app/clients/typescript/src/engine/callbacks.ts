@@ -18,7 +18,10 @@ export class Callbacks<C> {
   failures = 0;
   readonly connection: C;
   readonly sql: Sql<C>;
-  /** A batch reports no error, because its repetition does. */
+  /**
+   * Whether a callback's error is reported instead of thrown. A batch throws, because it is then
+   * repeated one account at a time.
+   */
   readonly #isolates: boolean;
   readonly #store: Store<C>;
   #domains?: Domains;

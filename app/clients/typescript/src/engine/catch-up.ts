@@ -20,8 +20,9 @@ import type { Writer } from './writer.js';
 
 const REPEATED_PER_TRANSACTION = 100;
 /**
- * After a long transaction comes a pause, in which a waiting webhook gets the lock. A call that had
- * to wait pauses longer, or overlapping calls would pass the lock among themselves.
+ * A transaction that takes longer than this is followed by a pause, so that a waiting webhook gets
+ * the lock. A call that had to wait pauses longer, or overlapping calls would pass the lock among
+ * themselves.
  */
 const LONG_TRANSACTION_MS = 1000;
 const PAUSE_MS = 150;
@@ -29,7 +30,7 @@ const PAUSE_MS = 150;
 /** The ids of groups and accounts whose callbacks have failed, and of users without an account. */
 type Arrears = { groups: string[]; accounts: string[]; users: string[] };
 
-/** With nothing to do, this takes no lock, and reads one row. */
+/** Does one customer's pending work. If there is none, it takes no lock, and reads one row. */
 export async function catchUp<C>(
   engine: Engine<C>,
   customer: string,
@@ -38,14 +39,18 @@ export async function catchUp<C>(
   const pending = await engine.read(customer, (store) => findPending(store, engine.options));
   if (pending.length === 0) return;
   if (pending.includes('survey')) await survey(engine, customer);
-  // Another call may be emptying the queue, and would never end if this one filled it again.
+  // Requeue declined users only if the queue is empty. Another call may be emptying it, and would
+  // otherwise never end.
   if (asksDeclined && pending.includes('declined') && !pending.includes('unprovided')) {
     await inPortions(engine, customer, requeueDeclined);
   }
   if (keepsCopy(engine.options)) await inPortions(engine, customer, reconcile);
 }
 
-/** One customer's error must not hold up the others, so the first one is thrown at the end. */
+/**
+ * Does the pending work of all customers. It throws the first error only at the end, so that one
+ * customer cannot hold up the others.
+ */
 export async function catchUpAll<C>(engine: Engine<C>): Promise<void> {
   const errors: unknown[] = [];
   for (const customer of await engine.transaction(customerNames)) {
@@ -54,7 +59,7 @@ export async function catchUpAll<C>(engine: Engine<C>): Promise<void> {
   if (errors.length > 0) throw errors[0];
 }
 
-/** A new directory reuses ids, so the application must first hear the last of the old one. */
+/** Runs the postponed callbacks of the old directory, because a new directory reuses its ids. */
 export async function finishPostponed<C>(engine: Engine<C>, customer: string): Promise<void> {
   const pending = await engine.read(customer, (store) => pendingBacklogs(store, ['postponed']));
   if (pending.length > 0) await inPortions(engine, customer, reconcile);
@@ -80,7 +85,8 @@ async function findPending<C>(store: Store<C>, options: Options<C>): Promise<str
   if (options.provision) kinds.push('declined');
   const pending = await pendingBacklogs(store, kinds);
   const customer = await store.customer();
-  // A pause of `Members` removes no member, so failed callbacks wait for `connect`.
+  // Repeat no failed callbacks until `connect`, because `Members` removes nobody while the customer
+  // is disconnected.
   if (options.listMembers && !customer.connected) return pending;
   const { requested, done } = surveyOf(customer);
   return requested > done ? [...pending, 'survey'] : pending;
@@ -98,7 +104,7 @@ async function inPortions<C>(
     const portion = async (writer: Writer<C>): Promise<boolean> => {
       waitedMs = performance.now() - began;
       if (!writer.copy) return true;
-      writer.copy.allowance.began = began; // So overlapping calls share the time.
+      writer.copy.allowance.began = began; // Overlapping calls share one time limit.
       return work(writer, writer.copy);
     };
     if (await engine.write(customer, portion, 'catch_up')) return;
@@ -116,7 +122,7 @@ async function survey<C>(engine: Engine<C>, customer: string): Promise<void> {
   const write = <T>(work: (writer: Writer<C>) => Promise<T>): Promise<T> =>
     engine.write(customer, work, 'catch_up');
   const request = await write(async (writer) => writer.survey.begin(writer.customer));
-  // All of the customer's records are read here, so this takes no lock.
+  // Take no lock, because reading all of the customer's records may take long.
   const arrears = await engine.read(customer, (store) =>
     findArrears(store, keepsCopy(engine.options)),
   );
@@ -139,8 +145,10 @@ async function findArrears<C>(store: Store<C>, hasCopy: boolean): Promise<Arrear
   const accounts = await store.allAccounts();
   const groups = hasCopy ? await new Items<C, CopiedGroup>(store, 'group').all() : [];
   const copied = hasCopy ? await new Items<C, CopiedUser>(store, 'user').all() : [];
-  const users = copied.filter((one) => one.obstacle !== 'declined'); // Those have their own backlog.
-  // `reconcile` calls back for these accounts, and `failed` must not hear of them twice.
+  // Skip declined users, because they have their own backlog.
+  const users = copied.filter((one) => one.obstacle !== 'declined');
+  // Skip postponed accounts, because `reconcile` runs their callbacks, and a failure must not be
+  // reported twice.
   const postponed = new Set(hasCopy ? await waitingIds(store, 'postponed') : []);
   return {
     groups: groups.filter(isOwed).map(({ group }) => group.id),

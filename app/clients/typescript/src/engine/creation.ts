@@ -20,7 +20,8 @@ export async function create<C>(
   store: Store<C>,
   account: Account,
 ): Promise<Created | null> {
-  // A batch expects no decline, and is repeated after one. With `Members`, declines are ordinary.
+  // Skip the savepoint in a batch, which is repeated if `create` declines. `Members` keeps the
+  // savepoint, because it declines often.
   if (store.isBatch && !callbacks.app.listMembers) return callCreate(callbacks, store, account);
   try {
     return await callbacks.savepoint(() => callCreate(callbacks, store, account));
@@ -41,7 +42,8 @@ async function callCreate<C>(
   const id = String(result ?? '');
   if (!id) throw new TypeError('`create` must return the id of the new account, or null.');
 
-  // A `create` that finds accounts by email would give a leaver's account to a new person.
+  // Check that the id is free, because a `create` that finds accounts by email would give a
+  // leaver's account to a new person.
   if (app.listMembers) await store.preload(blockOf(id).map((one) => ['id', one]));
   const occupant = await store.occupant(id);
   if (app.listMembers && occupant && !mayTakeLogin(account, occupant)) throw new Declined();
@@ -54,7 +56,10 @@ async function callCreate<C>(
   return { id, isTaken: occupant !== undefined };
 }
 
-/** New logins mostly get consecutive numbers, so one read also checks the next joiners' ids. */
+/**
+ * Returns the ids to read together with this one. New logins mostly get consecutive numbers, so one
+ * read also checks the next joiners' ids.
+ */
 function blockOf(id: string): string[] {
   if (!/^[1-9][0-9]{0,14}$/.test(id)) return [id];
   const first = Number(id) - (Number(id) % IDS_PER_BLOCK);
@@ -68,7 +73,7 @@ export function vacatedId(): string {
 /** Frees the id of a removed account. A record that still knows its person gets another id. */
 export async function vacate<C>(store: Store<C>, removed: Account): Promise<void> {
   await store.delete(removed.id);
-  // A subject alone is dropped, because no erasure could ever reach that record.
+  // Drop a record that has only a subject, because no erasure could ever find it.
   const { user_id, user_key, entered_key, former_ids } = removed;
   const knowsPerson = [user_id, user_key, entered_key, ...former_ids].some(Boolean);
   if (knowsPerson) await store.save({ ...removed, id: vacatedId() });

@@ -57,7 +57,8 @@ export class Engine<C> {
     };
     if (this.open) return run(this.open.connection);
     if (!database.borrow) return database.transaction(run);
-    // Without a transaction, nothing must be rolled back, so a timeout ends the call at once.
+    // Read without a transaction, so that a timeout ends the call at once, with no rollback to wait
+    // for.
     return database.borrow((connection) => work(storeOf(this.#sql(connection), customer)));
   }
 
@@ -102,7 +103,7 @@ export class Engine<C> {
     const preview = await this.#answer(record, step, () => decide(record, accounts, step));
     if (preview.kind === 'failure') throw preview.error;
     if (preview.report && !isLocal(step)) await this.api.report(customer, preview.report);
-    // Only a session that `endSessions` must find needs the lock.
+    // Let `check` skip the lock, unless it may store a session that `endSessions` must find.
     const needsLock = step.do !== 'check' || (this.options.endSessions && (enter || this.open));
     if (!needsLock && !this.#mustWrite(accounts, preview)) {
       const account = this.present(accountOf(preview));
@@ -118,14 +119,15 @@ export class Engine<C> {
         entered = await enter?.(writer.connection, this.present(taken.account));
       return taken;
     });
-    // Both errors are thrown after the commit. A refusal may have closed an account, and during a
-    // lookup, the application's other requests may have written on SQLite's one connection.
+    // Throw only after the commit, so that no write is lost. A refused sign-in may have deactivated
+    // an account, and during a lookup, the application's other requests may have written on
+    // SQLite's one connection.
     if (outcome.kind === 'failure') throw outcome.error;
     const account = this.present(accountOf(outcome));
     return (enter ? entered : account) as T;
   }
 
-  /** Completes a record that is older than the copy with empty groups and an empty profile. */
+  /** Adds empty groups and an empty profile to a record that was stored before the copy existed. */
   present(account: Account): Account {
     return keepsCopy(this.options) ? { groups: [], profile: null, ...account } : account;
   }
@@ -183,7 +185,9 @@ export class Engine<C> {
   }
 }
 
-/** The application's own transaction must outlast a batch that fails. */
+/**
+ * Runs a batch in a savepoint, so that its failure does not abort the application's transaction.
+ */
 function runInSavepoint<C, T>(batch: Batch<C>, work: (store: Store<C>) => Promise<T>): Promise<T> {
   return batch.sql.savepoint(async () => {
     const result = await batch.run(work);
@@ -192,13 +196,16 @@ function runInSavepoint<C, T>(batch: Batch<C>, work: (store: Store<C>) => Promis
   });
 }
 
-/** Any event in the directory raises an answer's sequence number, which is not worth a write. */
+/**
+ * Returns true if only the accounts' sequence numbers differ. Any event in the directory raises
+ * them, so that is not worth a write.
+ */
 function changesOnlyStamps(before: Account[], { accounts, ended }: Outcome): boolean {
   const unstamped = (account: Account): Account => ({ ...account, stamp: 0 });
   return ended.length === 0 && isDeepStrictEqual(before.map(unstamped), accounts.map(unstamped));
 }
 
-/** Returns the account of a step, or throws its refusal. */
+/** Returns the account of a step, or throws `Refused`. */
 export function accountOf(outcome: Outcome): Account {
   if (outcome.kind === 'accepted') return outcome.account;
   throw outcome.kind === 'refused'

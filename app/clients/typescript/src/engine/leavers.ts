@@ -1,5 +1,5 @@
-// An act on a large group gives each member an event, and a later deactivation queues up behind all
-// of them. So a webhook that may be part of such a queue looks ahead for leavers.
+// Looks ahead for leavers when webhooks queue up. A change of a large group causes an event for
+// each member, and a later deactivation would wait behind all of them.
 import { pathOf, type Api } from '../http/api.js';
 import type { Message } from '../records.js';
 import type { Found, UserEvent } from '../rules/messages.js';
@@ -20,7 +20,8 @@ export function isLeaving(message: Message): boolean {
 /** Returns true if many events may wait behind these messages. */
 export function mayLeadQueue(messages: Message[], provision = false): boolean {
   if (messages.length >= LONG_BATCH) return true;
-  // A leaver loses its own groups and roles, and must not wait for a request.
+  // Do not look ahead if these messages have a leaver, because the request would delay that
+  // removal.
   if (!provision || messages.some(isLeaving)) return false;
   return EVENTS_OF_EACH_MEMBER.includes(messages[messages.length - 1].type);
 }
@@ -39,14 +40,19 @@ export async function fetchLeavers(
   return leaversAfter(messages[messages.length - 1].sequence, page?.events ?? []);
 }
 
-/** A page may also have `events.lost`, which names nobody. */
+/**
+ * Returns the leavers among the events after `applied`. It skips `events.lost`, which names nobody.
+ */
 export function leaversAfter(applied: number, events: UserEvent[]): Found[] {
   return events
     .filter((event) => event.sequence > applied && isLeaving(event))
     .map(({ data, sequence }) => ({ user: { ...data.user, active: false }, sequence }));
 }
 
-/** A webhook that closes a leaver leaves older work to the next webhook, or to `catchUp`. */
+/**
+ * Postpones older work to the next webhook or to `catchUp` if this webhook has a leaver, so that
+ * the removal commits sooner.
+ */
 export function putLeaversFirst<C>(
   { app, copy }: Writer<C>,
   messages: Message[],
@@ -58,12 +64,12 @@ export function putLeaversFirst<C>(
   copy.allowance.coversStored = !hasLeaver || messages.some(needsBacklogs);
 }
 
-/** Even at a small customer, these messages do their own work through the stored backlogs. */
+/** Returns true if the message is applied through the stored backlogs, even at a small customer. */
 function needsBacklogs(message: Message): boolean {
   return message.type === 'group.deleted' || concernsEverybody(message);
 }
 
-/** Closes their accounts ahead of their webhooks. The newest events come first. */
+/** Deactivates the leavers' accounts before their webhooks arrive. The newest events come first. */
 export async function closeLeavers<C>(writer: Writer<C>, leavers: Found[]): Promise<void> {
   await writer.store.preload(leavers.map(({ user }) => ['user_id', user.id]));
   for (const person of leavers) await writer.take({ do: 'leave', person });

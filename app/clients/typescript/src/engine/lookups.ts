@@ -35,8 +35,9 @@ export async function lookUp(
 }
 
 /**
- * An email may pass to a new person before the leaver's webhook has closed the leaver's invitation.
- * The leaver's password would then bind that invitation to the new person's user, and go on working.
+ * Returns true if the email belonged to another person, whose deactivation has not been applied
+ * yet. That leaver's password would otherwise bind the leaver's invitation to the new person's
+ * user, and go on working.
  */
 async function hasJustPassedOn(
   api: Api,

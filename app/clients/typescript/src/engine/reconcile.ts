@@ -41,7 +41,7 @@ export async function refreshByIds<C>(writer: Writer<C>, ids: string[]): Promise
   await refreshAll(writer, await writer.store.accounts(ids.map((id) => ['id', id])));
 }
 
-/** @param untold The users whose open accounts get `changed` even without a change. */
+/** @param untold The users whose active accounts get `changed` even without a change. */
 async function refreshAll<C>(
   writer: Writer<C>,
   accounts: Account[],
@@ -56,7 +56,9 @@ async function refreshAll<C>(
   }
 }
 
-/** With `Members`, `changed` would put back a member whom the application has just removed. */
+/**
+ * Finds the members whom the application has just removed, because `changed` would put them back.
+ */
 async function findRemoved<C>(writer: Writer<C>, accounts: Account[]): Promise<Set<Account>> {
   const { app, store, copy, customer } = writer;
   const removed = new Set<Account>();
@@ -109,7 +111,7 @@ export async function knownUsers<C>(copy: Copy<C>, userIds: string[]): Promise<C
   return users.filter((user) => user !== null);
 }
 
-/** Returns the ids of those users that may be due an account. The rules have the last word. */
+/** Returns the ids of those users that may need an account. The rules make the final decision. */
 export function withoutAccount(
   customer: Customer,
   users: CopiedUser[],

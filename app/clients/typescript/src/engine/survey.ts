@@ -5,7 +5,10 @@ import type { Account, Customer, Survey } from '../rules/records.js';
 
 const KEYS = ['entered_key', 'user_key', 'subject'] as const;
 
-/** Release 0.8.0 advances the customer's sequence number, and leaves that of `survey` behind. */
+/**
+ * Returns true if release 0.8.0 has applied a webhook. It advances the customer's sequence number,
+ * but not that of `survey`.
+ */
 export function isFromOlderRelease({ survey, sequence, issuer }: Customer): boolean {
   return survey ? survey.sequence !== sequence : sequence > 0 || issuer !== null;
 }
@@ -21,13 +24,16 @@ export function surveyOf(stored: Customer): Survey {
 /** What one transaction has to add to the customer's `survey`. */
 export class SurveyNotes {
   isRequested = false;
-  /** Undefined leaves the stored value as it is. */
+  /** The new value of `has_waiting`, or undefined to keep the stored one. */
   hasWaiting?: boolean;
   #done = 0;
   #hasFreedUser = false;
   #mayEndWait = false;
 
-  /** A survey finds out anew who waits. It makes its own request, and gets that request's number. */
+  /**
+   * Starts a survey, and returns the number of its request. It clears `hasWaiting`, because the
+   * survey determines that anew.
+   */
   begin(stored: Customer): number {
     this.isRequested = true;
     this.hasWaiting = false;
@@ -38,7 +44,7 @@ export class SurveyNotes {
     this.#done = request;
   }
 
-  /** Notes a change of an account that may make a user due another one. */
+  /** Notes a change of an account after which its user may need another account. */
   noteChange(old: Account | undefined, account: Account): void {
     if (!old?.user_id) {
       this.#mayEndWait ||= old !== undefined || !account.user_id;

@@ -14,7 +14,10 @@ import { create, vacate } from './creation.js';
 import { SurveyNotes, isFromOlderRelease } from './survey.js';
 import { newTicket } from './tickets.js';
 
-/** Without tickets only callbacks end access, so a webhook postpones none before this time. */
+/**
+ * Without tickets, a webhook runs callbacks for this long before it postpones any, because only
+ * callbacks end access then.
+ */
 const REMOVING_MS = 10_000;
 
 export class Writer<C> {
@@ -123,7 +126,10 @@ export class Writer<C> {
     await this.#write(old, account, false, !this.#failed.has(account.id));
   }
 
-  /** Asks `list` whether `changed` has removed each leaver, and taken each return back. */
+  /**
+   * Checks with `list` that `changed` has removed each leaver, and has added each returning person
+   * again.
+   */
   async checkRows(): Promise<void> {
     const ids = [...this.unchecked].sort();
     if (ids.length === 0) return;
@@ -139,7 +145,8 @@ export class Writer<C> {
     for (const { row, account } of pairs) {
       if (!account || account.removed || account.owed) continue;
       if (row && !isMember(account)) {
-        // Otherwise the row would pass for an invitation of the next person with its email.
+        // Schedule `changed` again, because the leaver's remaining row would look like an
+        // invitation of the next person with its email.
         await this.#oweChanged(account);
       } else if (!row && account.open && account.user_id) {
         await this.take({ do: 'remove', account: account.id, withholds: false });
@@ -199,7 +206,10 @@ export class Writer<C> {
     return due;
   }
 
-  /** A call that registers an account under a removed account's id means a new account. */
+  /**
+   * Loads the accounts that the step may concern. If the step registers a removed account's id,
+   * that id is freed first, because the caller means a new account.
+   */
   async #loadScope(step: Step): Promise<Account[]> {
     const accounts = await loadScope(this.store, this.customer, step);
     const registers = step.do === 'add' || step.do === 'bind' || step.do === 'exempt';
@@ -209,7 +219,7 @@ export class Writer<C> {
     return loadScope(this.store, this.customer, step);
   }
 
-  /** Makes room for a new account. The sessions of the id's former owner must not carry over. */
+  /** Frees an id for a new account, so that the sessions of its former owner do not carry over. */
   async #evict(id: string): Promise<void> {
     const occupant = await this.store.account(id);
     if (occupant?.removed) {
@@ -231,14 +241,15 @@ export class Writer<C> {
     const runsOwed = repeatsOwed || isChanged;
     const tells = !account.removed && ((account.owed && runsOwed) || isNews(old, account));
     const endsOwed = account.owed_ending && runsOwed && this.app.endSessions;
-    // A script without `changed` leaves the owed call to the application.
+    // Clear `owed`, except in a script without `changed`, which leaves that call to the
+    // application.
     if (tells && (this.app.changed || this.origin !== 'call')) delete account.owed;
     if (endsOwed) delete account.owed_ending;
     if (!isDeepStrictEqual(old, account)) await this.store.save(account);
 
     const hasFailed = tells && !(await this.#callChanged(account));
     if (hasFailed) {
-      // The application may still show rights that the person has lost, so the sessions end.
+      // End the sessions, because the application may still show rights that the person has lost.
       this.#failed.add(account.id);
       account.owed = true;
       delete account.ticket;
@@ -262,7 +273,10 @@ export class Writer<C> {
     await this.app.endSessions?.(this.connection, account);
   }
 
-  /** Outside `Members`, `changed` is optional. It may be new, so a sync gives it every account. */
+  /**
+   * Returns true if a sync calls `changed` for this account even without a change. Outside
+   * `Members` that callback is optional, so it may have been added since the account's last change.
+   */
   #repeatsChanged(step: Step, account: Account): boolean {
     if (step.do !== 'message' || step.type !== 'sync.page') return false;
     if (!this.app.changed || this.app.listMembers || account.removed) return false;
@@ -277,7 +291,10 @@ export class Writer<C> {
     return !account.groups || (userId !== null && this.copy.stale.has(userId));
   }
 
-  /** While a customer is not connected, its open accounts keep the groups that they had. */
+  /**
+   * Sets the account's groups and profile. While the customer is disconnected, active accounts keep
+   * the groups that they had.
+   */
   async #describe(account: Account, customer: Customer, step?: Step): Promise<void> {
     const kept = account.open && !account.removed ? (account.groups ?? []) : [];
     const userId = describingUser(account);
@@ -291,19 +308,24 @@ export class Writer<C> {
     if (!customer.connected && account.groups) {
       account.groups = kept;
     } else if (this.copy && !userId && step?.do === 'connect') {
-      // `connect` links the account in a later step. Its teams must not be empty meanwhile.
+      // Keep the account's teams for now, because `connect` links it to a user only in a later
+      // step.
       account.groups = await this.copy.groups.filterOpen(kept);
     }
   }
 
-  /** @param repeats Whether `warning`, which may be new, also gets the unchanged warnings. */
+  /**
+   * @param repeats Whether to pass unchanged warnings to `warning` too, since it may be newly
+   *   added.
+   */
   async #setCustomer(customer: Customer, repeats: boolean): Promise<void> {
     const before = this.customer.warnings;
     const after = customer.warnings;
     this.customer = customer;
     if (isDeepStrictEqual(before, after) && !(repeats && this.app.warning)) return;
 
-    // The callback may call the library, which reads and writes the customer's row.
+    // Save first, because the callback may call the library, which reads and writes the customer's
+    // row.
     await this.#saveCustomer();
     for (const kind of Object.keys({ ...before, ...after })) {
       if (before[kind] === after[kind] && !repeats) continue;
@@ -313,7 +335,10 @@ export class Writer<C> {
     this.#stored = this.customer;
   }
 
-  /** Release 0.7.0 cannot read `survey`, so only an application that needs `catchUp` adds it. */
+  /**
+   * Returns true if `survey` is to be stored. Release 0.7.0 cannot read that field, so only an
+   * application that needs `catchUp` gets it.
+   */
   #keepsSurvey(): boolean {
     if (this.customer.survey || this.origin === 'catch_up') return true;
     return this.origin === 'webhook' && Boolean(this.copy || this.app.failed);
@@ -322,7 +347,8 @@ export class Writer<C> {
   async #noteSurvey(): Promise<void> {
     if (!this.#keepsSurvey()) return;
     if (this.store.isShared) {
-      // A callback has called the library, which may have requested a survey.
+      // Read the customer again, because a callback has called the library, which may have
+      // requested a survey.
       const isUnchanged = isDeepStrictEqual(this.#stored, this.customer);
       this.#stored = await this.store.customer();
       if (isUnchanged) this.customer = this.#stored;
@@ -339,14 +365,19 @@ export class Writer<C> {
   }
 }
 
-/** An account gives up its user first, in case the application has a unique index on that. */
+/**
+ * Puts the accounts that lose a user first, in case the application has a unique index on user ids.
+ */
 function inOrderOfWriting(accounts: Account[]): Account[] {
   const unbound = accounts.filter((account) => !account.user_id);
   const bound = accounts.filter((account) => account.user_id);
   return [...unbound, ...bound];
 }
 
-/** An owed callback may be that of a return. */
+/**
+ * Returns true if the person may be leaving or returning. An owed callback counts, because it may
+ * be for a return.
+ */
 function leavesOrReturns(old: Account | undefined, account: Account): boolean {
   return old !== undefined && (old.owed || !old.open || !account.open);
 }
@@ -355,13 +386,16 @@ function isOwedCallback(account: Account): boolean {
   return Boolean(account.owed || account.owed_ending);
 }
 
-/** A new record without a user holds only what the application has just said. */
+/**
+ * Returns true if `changed` must be called. A new record without a user needs no call, because all
+ * its data came from the application.
+ */
 function isNews(old: Account | undefined, account: Account): boolean {
   if (!old) return account.user_id !== null;
   return !isDeepStrictEqual(visibleMembers(old), visibleMembers(account));
 }
 
-/** A change of one of these members calls `changed`. */
+/** Returns the fields whose change causes a call of `changed`. */
 function visibleMembers(account: Account): unknown[] {
   const { name, email, roles, open, guest, erased, user_id, groups = [], profile = null } = account;
   return [name, email, roles, open, guest, erased, user_id, groups, profile];

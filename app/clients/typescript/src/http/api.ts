@@ -9,7 +9,9 @@ import { parseJson } from './parse.js';
 export const DEFAULT_TIMEOUT_MS = 10_000;
 /** The longest pause before each retry of a GET. A person is waiting, so they are few and short. */
 const BACKOFF_MS = [50, 100, 200];
-/** A shorter token is a placeholder, and redacting it would garble ordinary words. */
+/**
+ * Shorter tokens are not redacted, because they are placeholders that may occur in ordinary words.
+ */
 const MIN_REDACTED_LENGTH = 8;
 
 /** How the library reaches Rollcall. */
@@ -45,7 +47,7 @@ type FetchResponse = {
 type Reply = { kind: 'reply'; status: number; headers: FetchResponse['headers']; body: string };
 type Failure = { kind: 'failure'; cause: unknown };
 
-/** The route works only once the cluster's upgrade is complete. */
+/** Thrown if a route is unavailable until the cluster's upgrade is complete. */
 export class OldFormat extends Unavailable {}
 
 /** Refuses a name that no directory can have, before anything is stored or sent. */
@@ -77,7 +79,9 @@ export class Api {
   #limitMs = Infinity;
   #retries = true;
 
-  /** The options are read at each request, so they may be getters. */
+  /**
+   * Keeps the options without copying them. They are read at each request, so they may be getters.
+   */
   constructor(options: ApiOptions) {
     this.#options = options;
   }
@@ -139,8 +143,9 @@ export class Api {
   }
 
   /**
-   * Looks up a user for another purpose than a sign-in. Rollcall takes a lookup by key or email as
-   * evidence that single sign-on works or fails, so these go by SCIM's search and the user's id.
+   * Looks up a user for another purpose than a sign-in. Rollcall takes a lookup by external ID or
+   * email as evidence that single sign-on works or fails, so these go by SCIM's search and the
+   * user's id.
    */
   async search(customer: string, by: string, value: string): Promise<Answer> {
     if (by === 'id' || by === 'userName') return this.access(customer, { [by]: value });
@@ -204,7 +209,8 @@ export class Api {
   }
 
   async #send(url: string, init: FetchInit): Promise<Reply | Failure> {
-    // Tracing and test tools replace the global function after this module has loaded.
+    // Look up `fetch` at each request, because tracing and test tools replace it after this module
+    // has loaded.
     const send = this.#options.fetch ?? fetch;
     try {
       const response = await send(url, init);
@@ -226,12 +232,13 @@ function validToken(given: string | undefined): string {
 
 /** Returns the time until the next attempt, or null for no retry. It consumes `backoff`. */
 function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null {
-  // A node has stopped, and the next attempt may reach another. Jitter spreads the clients.
+  // Retry, because a node may have stopped, and the next attempt may reach another. Jitter spreads
+  // the clients' retries.
   if (result.kind === 'failure' || [502, 504].includes(result.status)) {
     const longestMs = backoff.shift();
     return longestMs === undefined ? null : longestMs * (0.5 + Math.random() / 2);
   }
-  // Rollcall has not carried out the request, so a write can be repeated too.
+  // Retry even a write, because Rollcall has not carried out the request.
   if ([429, 503].includes(result.status) && !needsNewerFormat(result)) {
     const seconds = Number(result.headers.get('Retry-After'));
     return 1000 * (seconds > 1 ? seconds : 1);
@@ -250,7 +257,7 @@ function interpret(reply: Reply, token: string): object {
     throw new Unavailable(`Rollcall answered ${reply.status}.`);
   }
 
-  // A proxy's error may quote the request's headers.
+  // Redact the token, because a proxy's error may quote the request's headers.
   const answer = parseObject(reply.status >= 300 ? redact(reply.body, token) : reply.body);
   if (answer === null || isRedirect(reply)) {
     throw new Unavailable(redact(describeForeign(reply), token));
@@ -283,7 +290,7 @@ function describeForeign(reply: Reply): string {
   const server = reply.headers.get('Server') ?? 'unnamed';
   const answered = `A server (${server}) answered ${reply.status}`;
   if (isRedirect(reply)) {
-    // The query may hold a person's email.
+    // Drop the query, because it may hold a person's email.
     const [location] = (reply.headers.get('Location') ?? 'another URL').split('?');
     return `${answered} with a redirect to ${location}. Set \`url\` to Rollcall's final URL.`;
   }
@@ -294,7 +301,10 @@ function redact(text: string, token: string): string {
   return token.length < MIN_REDACTED_LENGTH ? text : text.replaceAll(token, '[token]');
 }
 
-/** Some HTTP clients attach the request to their errors. Such an error keeps only its message. */
+/**
+ * Reduces an error that contains the token to its message. Some HTTP clients attach the whole
+ * request to their errors.
+ */
 function safeCause(cause: unknown, token: string): unknown {
   const shown = inspect(cause, { depth: 8, maxStringLength: null });
   return redact(shown, token) === shown ? cause : new Error(redact(String(cause), token));

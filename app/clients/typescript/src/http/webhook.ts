@@ -43,7 +43,10 @@ function isRecent(timestamp: string): boolean {
   return Math.abs(Date.now() / 1000 - Number(timestamp)) <= TOLERANCE_S;
 }
 
-/** While a secret is being rotated, the header lists one signature for each secret. */
+/**
+ * Returns true if the header has the expected signature. While a secret is being rotated, the
+ * header lists one signature for each secret.
+ */
 function hasSignature(header: string, signature: string): boolean {
   const expected = Buffer.from(signature);
   return header

@@ -26,8 +26,8 @@ const USERS_PER_PAGE = 1000;
 export type Outdated = { user: User; accountIds: string[]; holderIds: string[] };
 
 /**
- * Searches without the lock. Unless the copy lacks events, it asks Rollcall only if the copy has an
- * outdated user.
+ * Finds the outdated announcements, without the lock. It sends a request only if the copy has an
+ * outdated user or lacks events.
  */
 export async function findOutdated<C>(
   engine: Engine<C>,
@@ -82,7 +82,7 @@ export async function unbindWithdrawn<C>(engine: Engine<C>, name: string): Promi
   }
 }
 
-/** A server before 0.11.0 has no announcements, and neither has a token that only reads. */
+/** Lists the announcements. It finds none at a server before 0.11.0, or with a read-only token. */
 async function listAnnouncements(api: Api, name: string): Promise<User[]> {
   const users: User[] = [];
   const first = `${pathOf(name)}/announcements?limit=${USERS_PER_PAGE}`;
@@ -99,7 +99,10 @@ async function listAnnouncements(api: Api, name: string): Promise<User[]> {
   return users;
 }
 
-/** A retired user stays outdated, because no member can have it. That repeats a failed deletion. */
+/**
+ * Selects the outdated announcements. They include all retired users, so that a failed deletion is
+ * repeated.
+ */
 function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated[] {
   const assigned = people.map(({ user }) => user).filter((user) => user.externalId);
   const assignedIds = new Set<string | null>(assigned.map(({ id }) => id));
@@ -162,7 +165,10 @@ async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string
   return outdated.map(({ user }) => user.id);
 }
 
-/** Keeps the ids of records without a login from `list`, which may cast each id to a number. */
+/**
+ * Reads these members. The ids of records without a login are not passed to `list`, because it may
+ * cast each id to a number.
+ */
 async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise<Pair[]> {
   const accounts = await store.accounts(ids.map((id) => ['id', id]));
   const logins = accounts.filter((account) => !isVacated(account)).map(({ id }) => id);
@@ -170,14 +176,17 @@ async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise
   return [...(await readPairs(app, store, logins)), ...vacated];
 }
 
-/** Returns false if the account is not an unassigned member's. */
+/** Unbinds an unassigned member from its announced user. Returns false for any other account. */
 async function unbind<C>(writer: Writer<C>, account: Account): Promise<boolean> {
   if (!mayBeAnnounced(account)) return false;
   await writer.take({ do: 'spare', account: account.id, email: account.email, people: [] });
   return true;
 }
 
-/** After a pause, an account asks for its former user again. */
+/**
+ * Returns the id of the account's present or last user, to which it returns when the customer
+ * reconnects.
+ */
 function lastUserOf(account: Account): string | null {
   return account.user_id ?? account.former_ids.at(-1) ?? null;
 }

@@ -1,7 +1,7 @@
 // Reads the body of a webhook, which anybody may have sent.
 import type { HeaderList } from '../http/webhook.js';
 
-/** Rollcall sends at most 1 MiB. */
+/** The largest body that is accepted. Rollcall sends at most 1 MiB. */
 const BODY_BYTES_MAX = 4 << 20;
 
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
@@ -31,7 +31,8 @@ export async function readBody(body: Chunks): Promise<Uint8Array | null> {
 
 export async function readNodeBody(request: NodeRequest): Promise<Uint8Array | null> {
   if (Buffer.isBuffer(request.body)) return request.body;
-  // A host that parses every body, such as Firebase, keeps the signed bytes in `rawBody`.
+  // Prefer `rawBody`, where a host that parses every body, such as Firebase, keeps the signed
+  // bytes.
   const { rawBody } = request;
   if (Buffer.isBuffer(rawBody)) return readBody([rawBody]);
   if (typeof rawBody === 'string' && rawBody) return readBody([Buffer.from(rawBody)]);

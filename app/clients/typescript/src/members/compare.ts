@@ -18,7 +18,7 @@ import { chunks } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
 
 const COMPARED_PER_TRANSACTION = 100;
-/** After one of these events, its user's former email may no longer find an invited member. */
+/** The events that can take an email away from a user, after which it matches no invited member. */
 const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 
 export class Comparison<C> {
@@ -51,16 +51,20 @@ export class Comparison<C> {
     const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
     const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
     for (const id of secondLoginsOf(accounts)) ids.add(id);
-    // Skip accounts that closed ahead of the webhook, because that hides an earlier removal.
+    // Skip accounts that were deactivated ahead of the webhook, because their state hides an
+    // earlier removal by the application.
     const current = accounts.filter((one) => one.open || one.stamp <= this.customer.sequence);
     const served = new Set(current.filter((one) => !one.removed).map((one) => one.user_id));
-    // A person without a member may have accepted an invitation, under an id that is not known yet.
+    // Compare all members if a person without a member loses an email. That person may have
+    // accepted an invitation, under an id that is not known yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
-    // Once the deletion has emptied the table, nothing shows whom the application had removed.
+    // Also compare all before the directory's deletion empties the table, because afterwards
+    // nothing shows whom the application had removed.
     const isDeleted = messages.some(({ type }) => type === 'directory.deleted');
     const needsAll = isDeleted || !this.customer.live || losing.some(({ id }) => !served.has(id));
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
-    // So may a person whose member the application has only just removed.
+    // Also compare all if the application has just removed that person's member, for the same
+    // reason: the person may have another login now.
     const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');
     const unserved = new Set(removed.map(({ account }) => account?.user_id));
     if (!needsAll && losing.some(({ id }) => unserved.has(id))) {
@@ -109,7 +113,9 @@ export class Comparison<C> {
     return [...new Set(holders.concat(account?.user_id ?? []))].sort();
   }
 
-  /** A person may have moved to another login, so the removals come first. */
+  /**
+   * Applies the differences. Removals come first, because a person may have moved to another login.
+   */
   async #apply(changed: Pair[]): Promise<void> {
     const ordered = [...changed.filter(({ row }) => !row), ...changed.filter(({ row }) => row)];
     for (const portion of chunks(ordered, COMPARED_PER_TRANSACTION)) {
@@ -129,7 +135,8 @@ export class Comparison<C> {
 
     for (const [index, pair] of pairs.entries()) {
       const change = changeOf(customer, pair);
-      // A change since the search waits for the next one, which reads the users that it needs.
+      // Leave a member who has changed since the search to the next comparison, which reads the
+      // users that it needs.
       if (change !== changeOf(this.customer, portion[index])) continue;
       const listed = await this.#listed(copy, pair);
       if (change === 'removed') await remove(writer, listed);
@@ -157,7 +164,10 @@ export class Comparison<C> {
   }
 }
 
-/** If the person has a second login, that one takes the removed member's place. */
+/**
+ * Records that the application has removed a member. If the person has a second login, that one
+ * takes the removed member's place.
+ */
 async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promise<void> {
   const seconds = secondLoginsOf((await writer.take({ do: 'remove', account })).accounts);
   for (const { id, row } of await readPairs(writer.app, writer.store, [...seconds].sort())) {
@@ -166,7 +176,7 @@ async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promis
   }
 }
 
-/** A member who has given up its user is matched anew. */
+/** Applies the rule `spare`, and matches the member anew if that has unbound it from its user. */
 async function spare<C>(writer: Writer<C>, pair: Pair, listed: Listed): Promise<void> {
   const { accounts } = await writer.take({ do: 'spare', ...listed });
   if (accounts.some(({ id, user_id }) => id === pair.id && !user_id))

@@ -20,7 +20,10 @@ export type Listing = {
   people: Map<string, Found>;
 };
 
-/** A job may call `status` for every customer, so the calls after an outage do not wait. */
+/**
+ * Reads directories for `status`. After an outage it briefly skips the requests, because a job may
+ * call `status` for every customer.
+ */
 export class DirectoryReader {
   #backoffUntil = 0;
 
@@ -41,7 +44,8 @@ export class DirectoryReader {
       await listPeople(get, people);
       return { live, warnings, people };
     } catch (error) {
-      // One customer's long list is no outage for the others.
+      // Assume an outage only if nobody was listed, because one customer's long list may time out
+      // too.
       const isOutage = error instanceof Unavailable && people.size === 0;
       if (isOutage) this.#backoffUntil = performance.now() + BACKOFF_MS;
       return null;
@@ -49,7 +53,10 @@ export class DirectoryReader {
   }
 }
 
-/** A restored directory may lack joiners, and show leavers as active. */
+/**
+ * Returns true if the directory was restored, so that it may lack joiners and show leavers as
+ * active.
+ */
 export function isRestored({ warnings = [] }: Directory): boolean {
   return warnings.some(({ kind }) => kind === 'restored');
 }
@@ -66,7 +73,10 @@ export async function listPeople(
   }
 }
 
-/** A person whose user was deleted may be back, as a new user with the same key. */
+/**
+ * Finds the account's person, also by external ID, because a deleted person may be back as a new
+ * user.
+ */
 export async function findPerson(
   api: Api,
   customer: string,

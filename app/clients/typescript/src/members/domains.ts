@@ -28,7 +28,9 @@ export async function requireDomains(api: Api): Promise<void> {
   );
 }
 
-/** @param known The row as the caller has read it. After a failed fetch, it still counts. */
+/**
+ * @param known The stored domains as the caller has read them. They stay valid if the fetch fails.
+ */
 export async function refreshDomains<C>(
   engine: Engine<C>,
   customer: string,
@@ -83,7 +85,10 @@ async function replaceNames<C>(
   return { names, added };
 }
 
-/** Searches without the lock, because later webhooks already see the new domains. */
+/**
+ * Queues `changed` for the members whom a new domain may allow to be renamed. The search takes no
+ * lock, because later webhooks already see the new domains.
+ */
 async function queueRenames<C>(
   engine: Engine<C>,
   customer: string,
@@ -115,9 +120,12 @@ function writeIfConnected<C, T>(
   });
 }
 
-/** Other members get no `changed`, because it would reset a role that was set by hand. */
+/**
+ * Returns true if a newly verified domain may allow this login's rename. Other members get no
+ * `changed`, because it would reset a role that was set by hand.
+ */
 function mayAllowRename({ names, added }: Domains, row: Row, email: string | null): boolean {
-  // `list` withholds the login's email, which may be in any domain.
+  // Check only the new email if `list` gives none for the login, whose domain is then unknown.
   if (!row.email) return covers(names, email);
   if (sameAddress(row.email, email)) return false;
   return covers(added, row.email) || covers(added, email);

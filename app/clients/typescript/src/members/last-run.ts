@@ -4,7 +4,7 @@ import { Items, NO_CUSTOMER } from '../storage/items.js';
 import { Store } from '../storage/store.js';
 
 const RECENT_MS = 5 * 60_000;
-/** A stored time that is younger stays, so that most idle runs write nothing. */
+/** The stored time is renewed only at this age, so that most idle runs write nothing. */
 const RENEWED_AFTER_MS = 2 * 60_000;
 
 type Run = { time_ms: number };
@@ -22,7 +22,10 @@ export async function hasRunRecently<C>(engine: Engine<C>): Promise<boolean> {
   return (await ageMs(engine)) < RECENT_MS;
 }
 
-/** A time far in the future counts as old, because a wrong clock has written it. */
+/**
+ * Returns the time since the last run. A time far in the future counts as old, because a wrong
+ * clock has written it.
+ */
 async function ageMs<C>(engine: Engine<C>): Promise<number> {
   const run = await engine.read(NO_CUSTOMER, (store) =>
     new Items<C, Run>(store, 'run').get('last'),

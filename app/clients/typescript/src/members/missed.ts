@@ -1,8 +1,9 @@
 // Makes up for events that the tables lack, and that no webhook will bring.
 //
 // Rollcall repeats no webhook that was acknowledged. So if the application's database is restored,
-// or loses commits in a failover, those events leave a gap. The timer then closes the leavers itself,
-// because an endpoint may be down or have no `sync`. It requests a sync for all other changes.
+// or loses commits in a failover, those events leave a gap. The reconciliation job then deactivates
+// the leavers itself, because an endpoint may be down or have no `sync`. It requests a sync for all
+// other changes.
 import { sequenceOf } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { pathOf, type Api } from '../http/api.js';
@@ -23,14 +24,17 @@ const LEAVING = ['user.deactivated', 'user.deleted'];
 /** @param newest The directory's sequence number. */
 export async function mendGaps<C>(engine: Engine<C>, name: string, newest: number): Promise<void> {
   const { api } = engine;
-  // Rollcall is asked first, so that the tables have each webhook that it counts as delivered.
+  // Ask Rollcall before reading the tables, so that they have each webhook that it counts as
+  // delivered.
   const isDelivered = await isAllDelivered(api, name);
   const { sequence } = await engine.read(name, (store) => store.customer());
   const { noted, mended } = await engine.read(name, readGaps);
-  // A restore of Rollcall with a wrong clock lowers the sequence number.
+  // Start again from 0 if the sequence number has fallen, as after a restore of Rollcall with a
+  // wrong clock.
   const through = mended !== null && mended <= newest ? mended : 0;
   const gaps = noted.filter(({ last }) => last > through);
-  // In a quiet directory, no later webhook shows that the newest events are missing.
+  // Check the newest events too, because in a quiet directory no later webhook shows that they are
+  // missing.
   const first = Math.max(sequence, through) + 1;
   if (first <= newest && (isDelivered || (await hasExpired(api, name, first)))) {
     gaps.push({ first, last: newest });
@@ -41,7 +45,8 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   if (mayHaveLeavers) await unbindWithdrawn(engine, name);
   if (isLoss) await matchUnmanaged(engine, name, gaps);
   const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
-  // An older release has noted no gaps, so there only a missed leaver shows a loss.
+  // Request a sync if events were lost. An older release recorded no gaps, so after it a missed
+  // leaver counts as a loss too.
   if (isLoss || (mended === null && hadLeavers)) await requestSync(api, name);
   if (!isLoss && noted.length === 0 && mended !== null) return;
   const reached = isLoss ? newest : Math.min(sequence, newest);
@@ -70,7 +75,7 @@ async function areExplained(
 ): Promise<boolean> {
   const received = gaps.map(({ last }) => last + 1).filter((sequence) => sequence <= applied);
   for (const types of (await endpointsOf(api, name)).map(selectionOf)) {
-    // An endpoint that gets no joiners belongs to another application.
+    // Skip an endpoint that gets no joiners, because it belongs to another application.
     if (!types.includes('user.created')) continue;
     const sent = await findEvents(api, name, types, startOf(gaps));
     if (isAnyIn(gaps, sent) || !received.every((sequence) => sent.has(sequence))) continue;
@@ -79,7 +84,10 @@ async function areExplained(
   return false;
 }
 
-/** Leaves out warnings, because one that follows a gap does not advance the sequence number. */
+/**
+ * Returns the endpoint's event types without warnings, because a warning that follows a gap does
+ * not advance the sequence number.
+ */
 function selectionOf({ types }: Endpoint): string[] {
   return (types ?? []).filter((type) => !type.startsWith('directory.warning'));
 }
@@ -129,7 +137,10 @@ async function matchUnmanaged<C>(engine: Engine<C>, name: string, gaps: Gap[]): 
   }
 }
 
-/** Closes the accounts of people whom the directory does not list. Returns true if it found any. */
+/**
+ * Deactivates the accounts of people whom the directory does not list. Returns true if it found
+ * any.
+ */
 async function closeUnlisted<C>(engine: Engine<C>, name: string, newest: number): Promise<boolean> {
   const people = new Map<string, Found>();
   await listPeople((path) => engine.api.request('GET', pathOf(name) + path), people);
@@ -177,7 +188,7 @@ async function confirmLeaver<C>(
   const sequence = await sequenceOf(api, customer);
   const answer = await findPerson(api, customer, id, externalId);
   if (!sequence || !hasLeft(answer)) return null;
-  // Leave such a member to the sync, which unbinds it.
+  // Skip a member whose announcement may have been withdrawn, because the sync will unbind it.
   if (!answer.user && !answer.live && (await mayBeWithdrawn(engine, account, id))) return null;
   const user = answer.user ?? { externalId, name, email };
   return { user: { ...user, id, active: false }, sequence };

@@ -25,7 +25,8 @@ export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Custom
   const pairs = await engine.read(name, (store) => readPairs(engine.options, store, null));
   const unlinked = pairs.filter(isUnlinked);
   if (unlinked.length === 0) return;
-  // No account follows an event in a pause, so the pause began after the newest stamp.
+  // Start at the accounts' newest sequence number, because they apply no event while the customer
+  // is disconnected.
   const start = pairs.reduce((newest, { account }) => Math.max(newest, account?.stamp ?? 0), 0);
   const copied = await engine.read(name, (store) => new Items<C, Found>(store, 'user').all());
   const holders = findHolders(known, [...copied, ...(await fetchMissed(engine.api, known, start))]);
@@ -70,7 +71,10 @@ function isUnlinked({ row, account }: Pair): boolean {
   return !account || account.removed || !isMember(account) || isKnownOnlyByEmail(account);
 }
 
-/** The copy lacks the emails of deleted and renamed users. Late webhooks will bring their own. */
+/**
+ * Fetches the former emails of deleted and renamed users, which the copy lacks. It skips the events
+ * whose webhooks are still to come.
+ */
 async function fetchMissed(api: Api, known: Customer, start: number): Promise<Found[]> {
   const first = `${pathOf(known.name)}/${NEWEST_CHANGES}`;
   let page = await api.request<EventPage>('GET', first);
@@ -116,7 +120,8 @@ async function reserve<C>(writer: Writer<C>, ids: string[], holders: Holders): P
     const people = holders.get(fold(row?.email));
     if (!row || !people) continue;
     if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
-    // Without its email, the account is still new to the comparison, which removes a sure leaver.
+    // Add the account without its email, so that the next comparison treats it as new, and removes
+    // it if it is certainly a leaver's.
     await writer.take({ do: 'add', account: id });
     await writer.take({ do: 'reserve', account: id, email: row.email, keep: row.keep, people });
   }

@@ -17,10 +17,13 @@ import { isRestored, listPeople } from './directory.js';
 
 /** All reports of a run share this time, because the next run's leavers may wait for its end. */
 const REPORTING_MS_PER_CALL = 60_000;
-/** A run reads about so many further members of customers whose directories have not changed. */
+/** About how many members a run recounts at customers whose directories have not changed. */
 const RECOUNTED_MEMBERS_PER_CALL = 5000;
 
-/** Without a report of a connected application, only `newest` is a number. */
+/**
+ * The report that Rollcall has stored. Until a connected application has sent one, only `newest` is
+ * a number.
+ */
 export type StoredReport = {
   newest: number;
   sequence: number | null;
@@ -38,7 +41,9 @@ type Tally = {
   doubtful: string[];
 };
 
-/** A customer's complete turn. With `hasChanged`, it may have outdated the counts. */
+/**
+ * A customer whom this run has served completely. With `hasChanged`, its counts may be outdated.
+ */
 type Turn = { name: string; stored: StoredReport; hasChanged: boolean };
 
 /** The reports of one call of `catchUp`. */
@@ -50,7 +55,7 @@ export class Reports<C> {
 
   constructor(readonly engine: Engine<C>) {}
 
-  /** Keeps the counts of a comparison. They can only show that no report is needed. */
+  /** Stores the counts of a comparison. They are used only to decide that no report is needed. */
   noteMembers(name: string, members: Pair[]): void {
     this.#tallies.set(name, tallyOf(members));
   }
@@ -176,11 +181,12 @@ function tallyOf(members: Pair[]): Tally {
   return tally;
 }
 
-/** Leaves out the members who have left, although their accounts are open. */
+/** Leaves out the members who have left, although their accounts are active. */
 function withoutMissed(members: Pair[], people: Map<string, Found>, newest: number): Pair[] {
   const keys = new Set([...people.values()].map(({ user }) => user.externalId));
   const hasLeft = (account: Account): boolean => {
-    // A newer stamp shows that the person was active after all events that the report covers.
+    // Keep a member with a newer stamp, because that person was active after all events that the
+    // report covers.
     if (!account.user_id || !isMember(account) || account.stamp > newest) return false;
     return !people.has(account.user_id) && !(account.user_key && keys.has(account.user_key));
   };

@@ -26,12 +26,16 @@ export type Waiting = {
   removed: boolean;
 };
 
-/** `status` sets every field. Two are optional, so that older code can still build this type. */
+/**
+ * The result of `Members.status`. Every field is set. Two are optional only so that older code can
+ * still build this type.
+ */
 export type MembersStatus = {
   state: 'off' | 'rehearsal' | 'live';
   provider: Provider | null;
   /** Messages for the customer's administrators. */
   warnings: string[];
+  /** The assigned people who are not members, and need an invitation. */
   waiting: Waiting[];
   /** The people whose webhook or callback is late, or has failed. They need no invitation. */
   pending: Waiting[];
@@ -39,7 +43,10 @@ export type MembersStatus = {
   unmanaged: string[];
   /** The ids of members who should have left or have other roles, or whose `changed` is owed. */
   failing: string[];
-  /** By member's id, the provider's email, if the login has neither that nor the userName. */
+  /**
+   * The provider's email for each member whose login has neither that email nor the userName, by
+   * the member's id.
+   */
   differing?: Record<string, string | null>;
   /** False if the directory could not be read. The other fields then say what webhooks have told. */
   checked?: boolean;
@@ -65,7 +72,7 @@ export async function readStatus<C>(
   };
   const customer = await engine.read(name, (store) => store.customer());
   if (!customer.connected) return status;
-  // The tables are read first. Otherwise a joiner would look like a member without a user.
+  // Read the tables before the directory, or a joiner would look like a member without a user.
   const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
   const listing = await reader.read(engine, name);
   const told = tables.copied.filter(({ user }) => user.active);
@@ -96,7 +103,8 @@ async function readTables<C>(
   const queued = await waitingIds(store, 'unprovided');
   const copied = await new Items<C, CopiedUser>(store, 'user').all();
   const first = await readPairs(app, store, null);
-  // Somebody who joins between the two reads of a pair seems removed, and so is read again.
+  // Read seemingly removed members again, because one who joins between the reads of the two tables
+  // looks removed.
   const ids = first.filter((pair) => changeOf(customer, pair) === 'removed').map(({ id }) => id);
   const again = await readPairs(app, store, ids);
   const pairs = new Map([...first, ...again].map((pair) => [pair.id, pair]));
@@ -126,7 +134,10 @@ function addMember(status: Required<MembersStatus>, pair: Pair, { people }: List
   }
 }
 
-/** In a rehearsal, the next comparison ends a match whose email the login has given up. */
+/**
+ * Returns true if the login no longer has the email by which a rehearsal matched it. The next
+ * comparison ends that match.
+ */
 function isStaleMatch({ row, account }: Pair): boolean {
   return Boolean(row && account && !account.user_key && hasMoved(account, row.email));
 }
@@ -157,7 +168,7 @@ function findOutside(customer: Customer, { people }: Listing, tables: Tables): [
   const emails = new Map(tables.copied.map(({ user }) => [user.id, user.email]));
   const served = new Set<string | null>();
   const withheld = new Set<string>();
-  /** By the hash of each email, the ids of its logins, with the user of each removed one. */
+  /** Maps each email's hash to the ids of its logins, and to the user of each removed login. */
   const holders = new Map<string, { id: string; own: string | null }[]>();
   for (const pair of tables.pairs) {
     const { id, row, account } = pair;
@@ -167,7 +178,7 @@ function findOutside(customer: Customer, { people }: Listing, tables: Tables): [
     if (row) served.add(account.user_id);
     else if (account.withheld || isJustRemoved) withheld.add(userId);
     if (isVacated(account)) continue;
-    // A removed account has no email of its own.
+    // Fall back on the user's email, because a removed account has no email of its own.
     const email = account.email ?? emails.get(userId);
     const own = account.removed || isJustRemoved ? userId : null;
     for (const hash of new Set([account.login_hash, email && hashEmail(customer.name, email)])) {

@@ -1,7 +1,6 @@
-// One call of `Members.catchUp`. It asks Rollcall last, so that an outage delays no callback.
-//
-// Of all that late webhooks will bring, it takes only the leavers. Binding or reopening an account
-// ahead of its events would make those look outdated.
+// One run of the reconciliation job, `Members.catchUp`. It asks Rollcall last, so that an outage
+// delays no callback. It applies only the deactivations ahead of late webhooks, because binding or
+// reactivating an account early would make its events look outdated.
 import { findDirectory, sequenceOf } from '../customers/connect.js';
 import { enrolNewMembers } from '../customers/enrolment.js';
 import { catchUp, finishRemovals } from '../engine/catch-up.js';
@@ -50,7 +49,10 @@ export class Timer<C> {
     readonly failed: (error: unknown, customer: string) => Promise<void>,
   ) {}
 
-  /** @param number The only customer to serve. If no customer has a number, it is a timer's count. */
+  /**
+   * @param number The only customer to serve. It is ignored if no customer has a numeric id,
+   *   because some schedulers pass a counter.
+   */
   serveAll(number: string | null): Promise<void> {
     const { engine } = this;
     return this.#attempt('', async () => {
@@ -106,7 +108,10 @@ export class Timer<C> {
     return Math.max(1 / ASKED_CUSTOMERS_PER_CALL, (performance.now() - began) / ASKING_MS_PER_CALL);
   }
 
-  /** Asks about customers with remaining leavers, because their turn may not count again. */
+  /**
+   * Asks Rollcall now about the customers with remaining leavers, because their regular turn may
+   * not recount the members.
+   */
   async #askOutOfTurn(): Promise<void> {
     let spent = 0;
     for (const name of this.reports?.withLeavers() ?? []) {
@@ -128,7 +133,8 @@ export class Timer<C> {
     const lacksEvents =
       newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
     if (lacksEvents || !live) await this.#reconcile(customer, newest, lacksEvents);
-    // Tables that are ahead of the directory ignore its events, and so can confirm nothing.
+    // Send no report without a comparison, or if the tables are ahead of the directory and so
+    // ignore its events.
     if (!stored || newest < sequence || this.#uncompared.has(name)) return;
     this.reports?.noteTurn({ name, stored, hasChanged: lacksEvents });
   }
@@ -144,7 +150,8 @@ export class Timer<C> {
     }
     this.#unansweredReports += 1;
     const newest = await sequenceOf(api.hasty(), name);
-    // A missing directory says nothing about the others' reports.
+    // Do not count a missing directory as an unanswered request, because other customers are
+    // unaffected.
     if (newest === undefined) this.#unansweredReports -= 1;
     return { newest };
   }
@@ -152,7 +159,8 @@ export class Timer<C> {
   async #reconcile(customer: Customer, newest: number, lacksEvents: boolean): Promise<void> {
     const { engine } = this;
     const { name, live, sequence } = customer;
-    // A member may have got `keep` or another email since the customer's last turn.
+    // Compare first, because a member may have got `keep` or another email since the customer's
+    // last turn.
     if (!this.#unlisted.has(name)) await this.#compare(name);
     const outdated = lacksEvents ? null : await this.#findOutdated(name, false);
     if (outdated?.length === 0 && this.#unlisted.get(name)?.length === 0) return;
@@ -173,7 +181,10 @@ export class Timer<C> {
     await enrolNewMembers(engine, name, this.#unlisted.get(name) ?? [], directory.was_live);
   }
 
-  /** Finds nothing after a failed comparison, which has already reported a broken `list`. */
+  /**
+   * Finds the outdated announcements, except after a failed comparison, which has already reported
+   * the broken `list`.
+   */
   async #findOutdated(name: string, lacksEvents: boolean): Promise<Outdated[]> {
     return this.#uncompared.has(name) ? [] : findOutdated(this.engine, name, lacksEvents);
   }
@@ -196,7 +207,9 @@ export class Timer<C> {
     }
   }
 
-  /** Returns those who have an open account, and have not returned since their events. */
+  /**
+   * Returns the leavers who still have an active account, and have not returned since their events.
+   */
   async #confirm(name: string, leavers: Found[]): Promise<Found[]> {
     const keys = new Map(leavers.map(({ user }) => [user.id, keyOf(user)]));
     const accounts = await this.engine.read(name, (store) =>
@@ -212,7 +225,10 @@ export class Timer<C> {
     return confirmed.map((one) => withLastDeparture(one, leavers));
   }
 
-  /** This follows all turns, so that no leaver waits for a list or for its joiners. */
+  /**
+   * Fetches the verified domains. It runs after all turns, so that neither a request nor the
+   * resulting joiners delay a leaver's removal.
+   */
   async #refreshDomains(): Promise<void> {
     let unanswered = 0;
     for (const [name, known] of this.#domains) {
@@ -235,7 +251,10 @@ export class Timer<C> {
     for (const turn of reports.due()) await this.#attempt(turn.name, () => reports.send(turn));
   }
 
-  /** A token that Rollcall refuses fails for every customer, and is reported only once. */
+  /**
+   * Runs the work, and reports its error. A refused token is reported only once, because it fails
+   * for every customer.
+   */
   async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     try {
       await work();
@@ -247,7 +266,10 @@ export class Timer<C> {
   }
 }
 
-/** A deleted person may have returned as a new user, and left again. The newest come first. */
+/**
+ * Gives the leaver the sequence number of that person's last departure, because a deleted person
+ * may have returned as a new user and left again. `leavers` has the newest first.
+ */
 function withLastDeparture(leaver: Found, leavers: Found[]): Found {
   const key = keyOf(leaver.user);
   const last = leavers.find(({ user }) => key && keyOf(user) === key) ?? leaver;

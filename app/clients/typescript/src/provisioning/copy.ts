@@ -38,9 +38,12 @@ export class Copy<C> {
   readonly users: Items<C, CopiedUser>;
   readonly groups: Groups<C>;
   readonly #memberships: Memberships<C>;
-  /** Under the customer's name, when the copied directory was created. */
+  /** The creation time of the copied directory, stored under the customer's name. */
   readonly #directory: Items<C, { created: string }>;
-  /** It has a limit only with `provision`, because other applications may run no `catchUp`. */
+  /**
+   * How much work this transaction may do. It is limited only with `provision`, because other
+   * applications may run no `catchUp`.
+   */
   readonly allowance: Allowance;
   /** Accounts whose records are up to date, but whose callbacks have not run yet. */
   readonly postponed: Backlog<C>;
@@ -115,7 +118,8 @@ export class Copy<C> {
     const user = await this.users.get(userId);
     account.profile = user?.profile ?? null;
     account.groups = await this.groups.filterOpen(await this.#memberships.groupsAbove([userId]));
-    // A rename can bind an invited member. Its event has no roles, and no sign-in brings them.
+    // Take missing roles from the copy, because a rename can bind an invited member, and its event
+    // has no roles.
     if (this.callbacks.app.listMembers) account.roles ??= user?.roles ?? null;
   }
 
@@ -175,10 +179,12 @@ export class Copy<C> {
     }
   }
 
-  /** An event has either the attributes or the roles, so the rest stays as it was. */
+  /**
+   * Merges a person into the stored user, because an event has either the attributes or the roles.
+   */
   async #putUser(person: Person, sequence: number): Promise<void> {
     const { user } = person;
-    // The older events of an erased user have only its id.
+    // Delete an erased user, which is recognised by events that have only its id.
     if (user.active === undefined) return this.deleteUser(user.id);
     const old = await this.users.get(user.id);
     this.users.put(user.id, {
@@ -195,7 +201,7 @@ export class Copy<C> {
     if (!resource) return old;
     const select = this.callbacks.app.profile ?? defaultProfile;
     try {
-      // The profile is compared with its stored form, so it takes that form at once.
+      // Convert the profile to JSON and back, because it will be compared with its stored form.
       return JSON.parse(JSON.stringify((await select(resource, this.store.name)) ?? null));
     } catch (error) {
       await this.callbacks.report(error, { ...newAccount(this.store.name, ''), user_id: user.id });
@@ -216,8 +222,9 @@ export class Copy<C> {
   }
 
   /**
-   * After a deletion, `connect` creates a new directory, and a restore may replace it with the old
-   * one. Only the age of its users shows that. `status` and the timer would ignore it otherwise.
+   * Clears the directory's stored creation time if a user is older than that. This happens when a
+   * restore replaces a new directory with the deleted one, which `status` and the reconciliation
+   * job would otherwise ignore.
    */
   async #noticeOlderDirectory({ resource }: Person): Promise<void> {
     const created = (resource?.meta as { created?: string } | undefined)?.created;
@@ -230,10 +237,12 @@ export class Copy<C> {
     for (const person of users) await this.#putUser(person, sequence);
     await this.groups.items.load(groups.map(({ group }) => group.id));
     for (const { group } of groups) await this.groups.put(group, sequence);
-    // The pages of users come first, and `changed` must name no group before its team exists.
+    // Create these users' teams now, because a sync sends users before groups, and `changed` must
+    // not name a group that has no team.
     const named = await this.#memberships.groupsAbove(users.map(({ user }) => user.id));
     await this.groups.introduce([...groups.map(({ group }) => group.id), ...named]);
-    // A sync mostly repeats what is known, which must not fill the backlog.
+    // Queue only new memberships, because a sync mostly repeats known ones, which would fill the
+    // backlog.
     for (const { member } of await this.#memberships.filterNew(members)) this.#touch(member);
     for (const membership of members) this.#memberships.add(membership, sequence);
   }

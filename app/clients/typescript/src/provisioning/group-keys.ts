@@ -1,14 +1,17 @@
-// An index that finds the groups with a key, so that closing a team reads no other group.
+// An index that finds the groups with an external ID, so that closing a team reads no other group.
 import { createHash } from 'node:crypto';
 import type { Group } from '../options.js';
 import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
 
-/** Release 0.8.0 wrote no index. The entry with this id says that it has been built. */
+/**
+ * The id of the entry that marks the index as built. It is needed because release 0.8.0 wrote no
+ * index.
+ */
 const BUILT = 'built';
 
 export class GroupKeys<C> {
-  /** Under the hash of each key, the groups that have or once had it. */
+  /** Under the hash of each external ID, the groups that have or once had it. */
   readonly #entries: Items<C, { ids: string[] }>;
 
   constructor(
@@ -24,7 +27,7 @@ export class GroupKeys<C> {
     if (!ids.includes(id)) this.#entries.put(hashOf(key), { ids: [...ids, id] });
   }
 
-  /** Returns the ids of the open groups with this key, and forgets the others. */
+  /** Returns the ids of the open groups with this external ID, and forgets the others. */
   async findOpen(key: string): Promise<string[]> {
     const ids = [];
     for (const id of await this.#idsOf(key)) {
@@ -36,7 +39,7 @@ export class GroupKeys<C> {
     return ids;
   }
 
-  /** The next use builds the index again. */
+  /** Deletes the index. The next use builds it again. */
   clear(): Promise<void> {
     return this.#entries.clear();
   }
@@ -59,7 +62,7 @@ export class GroupKeys<C> {
   }
 }
 
-/** A key may be too long for an index of PostgreSQL. */
+/** Hashes an external ID, which may otherwise be too long for an index of PostgreSQL. */
 function hashOf(key: string): string {
   return createHash('sha256').update(key).digest('hex');
 }

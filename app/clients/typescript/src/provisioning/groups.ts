@@ -23,8 +23,9 @@ export type CopiedGroup = {
   told: Group | null;
   sequence: number;
   /**
-   * Without the callback `group`, a group counts as told, so that accounts name it. This says that
-   * the callback has really run, and has missed nothing since. Rows of 0.10.0 lack it.
+   * True if the callback `group` has run for this group, and has missed no change since. `told`
+   * cannot show that, because it is also set when there is no such callback. Rows of 0.10.0 lack
+   * this field.
    */
   heard?: boolean;
 };
@@ -42,7 +43,7 @@ export class Groups<C> {
   readonly introduced = new Set<string>();
   /** The groups whose members this transaction has changed without the callback `group`. */
   readonly #missed = new Set<string>();
-  /** The keys whose last call in this transaction has closed a team. */
+  /** The external IDs whose last call in this transaction has closed a team. */
   readonly #closedKeys = new Set<string>();
   readonly #former: Items<C, CopiedGroup>;
   /** The ids of former teams that have failed to close, once this transaction has tried. */
@@ -62,7 +63,8 @@ export class Groups<C> {
   }
 
   async put({ id, externalId, displayName }: GroupSummary, sequence: number): Promise<void> {
-    // A new directory of the same name gives the same ids to other groups.
+    // First close a deleted group with this id, because a new directory of the same name gives the
+    // same ids to other groups.
     await this.#close(id);
     const key = externalId?.replaceAll('\0', '\ufffd') ?? null;
     const group = { customer: this.store.name, id, key, name: displayName, open: true };
@@ -120,7 +122,8 @@ export class Groups<C> {
   async tell(id: string): Promise<void> {
     const item = await this.items.get(id);
     if (!item || !isOwed(item) || !this.isConnected()) return;
-    // A script without callbacks may have connected the customer, and left former teams open.
+    // Close the former teams first, because a script without callbacks may have connected the
+    // customer, and left former teams open.
     if (!item.told && (await this.closeFormer()).has(id)) return;
     if (!item.group.open) return this.closing.add(id);
     if (!(await this.#call(item.group))) return;
@@ -130,7 +133,9 @@ export class Groups<C> {
     else if (heard && !item.heard) this.introduced.add(id);
   }
 
-  /** Tells a callback that was added later of those groups that it may have missed. */
+  /**
+   * Calls `group` for those groups that it may have missed because the application added it later.
+   */
   async introduce(ids: string[]): Promise<void> {
     if (!this.callbacks.app.group) return;
     await this.items.load(ids);
@@ -144,14 +149,15 @@ export class Groups<C> {
     if (!this.callbacks.app.group) this.#missed.add(id);
   }
 
-  /** Call this only once all accounts are up to date. */
+  /** Closes the teams of deleted groups. Call it only once all accounts are up to date. */
   async closeDeleted(): Promise<void> {
     for (const id of await this.closing.take()) await this.#close(id);
   }
 
   /**
-   * A sync brings a group that was sent anew before it deletes the old one. An application that finds
-   * teams by key has then closed the new team, so it hears of that one again.
+   * Calls `group` again for open groups whose external ID has just closed a team. A sync brings a
+   * recreated group before it deletes the old one, so an application that finds teams by external
+   * ID has closed the new team.
    */
   async reopenByKey(): Promise<void> {
     for (const key of [...this.#closedKeys]) {
@@ -181,7 +187,9 @@ export class Groups<C> {
     return open;
   }
 
-  /** The call stays owed if it fails, and accounts go on naming the group. */
+  /**
+   * Calls `group` again. If that fails, the call stays owed, and accounts go on naming the group.
+   */
   async #tellAgain(item: CopiedGroup): Promise<void> {
     this.items.put(item.group.id, { ...item, told: { ...item.group, open: false } });
     await this.tell(item.group.id);

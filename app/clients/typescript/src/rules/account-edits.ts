@@ -7,7 +7,10 @@ import { sameIssuer, usesIssuer } from './issuers.js';
 import type { Account } from './records.js';
 import { accepted, refused, type Details, type Verdict } from './steps.js';
 
-/** An application may repeat this call, which must not undo what the directory has said. */
+/**
+ * Registers an account. It leaves a bound or erased one unchanged, so that a repeated call cannot
+ * undo the directory's changes.
+ */
 export function add(draft: Draft, id: string, details: Details): Verdict {
   if (invitesMember(draft, id, details)) return refused('exists');
   const account = draft.findOrCreate(id);
@@ -25,7 +28,8 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
   if (details.open === false) draft.close(account);
   if (details.open) setOpen(account);
 
-  // Once an account has a stamp, the library knows its binding better than the application does.
+  // Accept `user_id` only for an account without a stamp, because afterwards the library's binding
+  // is the newer one.
   if (details.user_id && !account.stamp) {
     const user = { id: details.user_id };
     const displaced = draft.boundTo(user);
@@ -37,7 +41,10 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
   return accepted(account);
 }
 
-/** The key finds the account even if a new app registration or a broker changes the subject. */
+/**
+ * Stores the external ID, which finds the account even if a new app registration or a broker
+ * changes the subject.
+ */
 function addKey(draft: Draft, account: Account, details: Details): void {
   const { customer } = draft;
   const { issuer = null } = details;
@@ -50,9 +57,12 @@ function addKey(draft: Draft, account: Account, details: Details): void {
   if (isOfTenant) account.entered_key = spell(customer.provider, key);
 }
 
-/** Nothing would bind a second account of a member, until a new person gets that email. */
+/**
+ * Returns true if a member already has the invited email. Such a second account would stay unbound
+ * until a new person gets that email.
+ */
 function invitesMember(draft: Draft, id: string, details: Details): boolean {
-  if (draft.features.members) return false; // `Members` closes it when that member leaves.
+  if (draft.features.members) return false; // `Members` deactivates it when that member leaves.
   if (!draft.features.provision || !draft.customer.live) return false;
   if (!isNewInvitation(draft.withId(id), details)) return false;
   const members = draft.accounts.filter((account) => account.open && account.user_id);
@@ -70,7 +80,7 @@ export function bind(draft: Draft, id: string, userId: string): Verdict {
   const answer = draft.ask('id', userId);
   if (!answer.user) return refused(answer.reason);
 
-  // Nothing may lead this person's next sign-in back to another account.
+  // Remove this person's identity from other accounts, so that the next sign-in finds this one.
   const key = keyOf(answer.user);
   const displaced = draft.boundTo(answer.user);
   for (const other of draft.accounts) {
@@ -87,7 +97,10 @@ export function bind(draft: Draft, id: string, userId: string): Verdict {
   return accepted(account);
 }
 
-/** The ids of its users stay, so that a restore of Rollcall does not bring the person back. */
+/**
+ * Erases the account's personal data. The ids of its users stay, so that a restore of Rollcall does
+ * not bring the person back.
+ */
 export function erase(draft: Draft, account: Account): Account {
   const userIds = [account.user_id, ...account.former_ids];
   draft.customer.deleted = draft.customer.deleted.filter((user) => !userIds.includes(user.id));

@@ -14,7 +14,8 @@ export const NOBODY = '0';
 export function check(draft: Draft, id: string, local?: boolean): Verdict {
   const known = draft.withId(id);
   if (known?.removed) return refused('no_account');
-  // A mistyped customer, or lost tables, would otherwise admit everybody.
+  // Refuse an unknown account, because a mistyped customer or lost tables would otherwise admit
+  // everybody.
   if (!known && draft.features.tickets) return refused('no_account');
   const account = known ?? draft.create(id);
   if (local && account.user_id) return decideLocally(account);
@@ -24,12 +25,14 @@ export function check(draft: Draft, id: string, local?: boolean): Verdict {
   return decideByAnswer(draft, account, found ?? answer);
 }
 
-/** During an outage, the last known state of a bound account counts. */
+/** Decides by the account's last known state, for use during an outage. */
 export function decideLocally(account: Account): Verdict {
   return account.open ? accepted(account) : refused('inactive');
 }
 
-/** Returns null for an account to which the directory does not apply. */
+/**
+ * Looks up the account's user. Returns null for an account to which the directory does not apply.
+ */
 export function askForOwnUser(draft: Draft, account: Account): Answer | null {
   if (account.guest || !draft.customer.connected) return null;
   return draft.ask('id', account.user_id ?? NOBODY);
@@ -51,8 +54,9 @@ export function refuseClosed(user: User): Verdict {
 }
 
 /**
- * The account may have been added after its user's last event, or the event of its new user may
- * still be on its way. This binds it as that user's next event would, and returns the user.
+ * Looks for an unbound account's user, binds it as its next event would, and returns it. The
+ * account may have been added after the user's last event, or a new user's event may still be on
+ * its way.
  */
 function seekUser(draft: Draft, account: Account): Found | null {
   for (const [by, value] of lookupsFor(draft.customer, account)) {
@@ -69,7 +73,8 @@ function lookupsFor(customer: Customer, account: Account): [Parameter, string][]
   const subjectIsKey = customer.claim === 'sub' && usesIssuer(customer, account.issuer);
   const key = account.entered_key ?? account.user_key ?? (subjectIsKey ? account.subject : null);
   if (key) return [['externalId', key]];
-  // An account that has had a user may be a leaver's, whose email has passed to another person.
+  // Search by email only for an invitation. An account that has had a user may be a leaver's, whose
+  // email has passed to another person.
   if (!isInvitation(account) || account.stamp || !account.email) return [];
   return [
     ['email', account.email],

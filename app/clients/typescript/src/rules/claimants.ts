@@ -1,5 +1,5 @@
-// In a pause, `Members` does not see when a login is invited. If a leaver has had its email, the
-// login may be that leaver's, and so no other person gets it.
+// Reserves logins that may be leavers'. While a customer is disconnected, `Members` does not see
+// when a login is invited. If a leaver has had its email, no other person may get it.
 import { hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashKey } from './identity.js';
@@ -7,7 +7,7 @@ import { closeSecondLogin, isKnownOnlyByEmail, note } from './logins.js';
 import type { User } from './messages.js';
 import type { Listed } from './steps.js';
 
-/** Notes the step's people as those whose login this may be. */
+/** Records the step's people as the possible owners of this login. */
 export function reserve(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isKnownOnlyByEmail(account)) return;
@@ -17,7 +17,8 @@ export function reserve(draft: Draft, step: Listed): void {
 }
 
 /**
- * Once the email's new holder leaves too, the login is a leaver's, whoever owns it.
+ * Deactivates a reserved login. Once the email's new holder leaves too, the login is a leaver's,
+ * whoever owns it.
  *
  * @param user The user before it left.
  */

@@ -44,7 +44,10 @@ function rewind({ customer, accounts }: Draft, sequence: number): void {
   }
 }
 
-/** Only now are the issuers known, and how the provider spells a key. */
+/**
+ * Keeps the external IDs from `add` that belong to the customer's issuers, in the provider's
+ * spelling. Neither is known before `connect`.
+ */
 function keepAddedKeys({ accounts }: Draft, step: Connect): void {
   for (const account of accounts) {
     const key = usesIssuer(step, account.issuer) ? account.entered_key : null;
@@ -53,14 +56,20 @@ function keepAddedKeys({ accounts }: Draft, step: Connect): void {
   }
 }
 
-/** Behind a broker's one issuer, a new provider may give the same people new subjects. */
+/**
+ * Marks all subjects as a former provider's, because behind a broker's one issuer, a new provider
+ * may give the same people new subjects.
+ */
 function markSubjectsAsFormer({ accounts }: Draft, step: Connect): void {
   for (const account of accounts) {
     if (usesIssuer(step, account.issuer)) account.issuer = FORMER + account.issuer;
   }
 }
 
-/** A new provider may give the former provider's keys to other people. */
+/**
+ * Clears the stored external IDs, because a new provider may give the former provider's external
+ * IDs to other people.
+ */
 function forgetKeys({ customer, accounts }: Draft): void {
   customer.deleted = [];
   for (const account of accounts) {
@@ -68,12 +77,13 @@ function forgetKeys({ customer, accounts }: Draft): void {
     account.user_key = null;
     delete account.lost_id;
     delete account.claimants;
-    // An owner whom `changed` would not remove gets a new start with the new provider.
+    // Stop retrying the removal of an owner whom `changed` would not remove, because the new
+    // provider decides anew.
     if (account.keep && !account.open) delete account.owed;
   }
 }
 
-/** Takes the directory's status. Once it is live, no session may remain that no user stands for. */
+/** Applies the directory's status. Once it is live, the sessions of people without a user end. */
 export function settle(draft: Draft, { live, warnings }: Status): void {
   if (warnings) {
     const standing = Object.fromEntries(warnings.map((one) => [one.kind, one.message]));
@@ -91,7 +101,10 @@ export function settle(draft: Draft, { live, warnings }: Status): void {
   }
 }
 
-/** With `forgetsRoles`, a later rehearsal does not undo the roles that are given by hand meanwhile. */
+/**
+ * Unlinks the customer's accounts. `forgetsRoles` also clears their roles, so that a later
+ * rehearsal does not undo those that are given by hand meanwhile.
+ */
 export function disconnect(draft: Draft, forgetsRoles = false): void {
   const { customer, accounts } = draft;
   resumeUnassigned(draft);
@@ -105,12 +118,16 @@ export function disconnect(draft: Draft, forgetsRoles = false): void {
   }
 }
 
-/** Nobody can be deactivated in a deleted directory, so only guests stay signed in. */
+/**
+ * Ends all sessions except those of guests, because a deleted directory can no longer deactivate
+ * anybody.
+ */
 export function deleteDirectory(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!draft.customer.connected || account.guest) continue;
-    if (!account.open && awaitsUser(account)) continue; // Ending its sessions would end its wait.
-    // A restore must not bring back a member whom the application has removed.
+    if (!account.open && awaitsUser(account)) continue; // It must go on waiting for a user.
+    // Keep `withheld`, so that a restore does not bring back a member whom the application has
+    // removed.
     const { withheld } = account;
     if (account.user_id) draft.close(account);
     if (withheld) account.withheld = true;
@@ -119,13 +136,19 @@ export function deleteDirectory(draft: Draft): void {
   forgetDirectory(draft);
 }
 
-/** A restore from an older backup has lost the directory. Nobody has left, so no account closes. */
+/**
+ * Handles a directory that a restore from an older backup has lost. It deactivates no account,
+ * because nobody has left.
+ */
 export function loseDirectory(draft: Draft): void {
   forgetDirectory(draft);
   if (draft.customer.connected) draft.customer.warnings.directory_lost = LOST;
 }
 
-/** A new directory of the same name gives the same ids to other people. */
+/**
+ * Clears the directory's status and user ids, because a new directory of the same name gives the
+ * same ids to other people.
+ */
 function forgetDirectory(draft: Draft): void {
   const { customer, accounts } = draft;
   customer.deleted = [];

@@ -19,7 +19,10 @@ import { accepted, type Outcome, type Step, type Verdict } from './steps.js';
 
 const DONE: Verdict = { kind: 'done' };
 
-/** Changes no argument. `accounts` may omit those that the step cannot concern. */
+/**
+ * Returns the outcome of a step, and changes no argument. `accounts` may omit those that the step
+ * cannot concern.
+ */
 export function decide(customer: Customer, accounts: Account[], step: Step): Outcome {
   const draft = new Draft(customer, accounts, step.answers ?? {}, step);
   try {

@@ -1,12 +1,18 @@
-// A person whom `create` declines looks provisioned at the provider, so the customer gets a warning.
+// Warns the customer of people whom `create` declines, because the provider shows them as
+// provisioned.
 import type { Draft } from './draft.js';
 import type { User } from './messages.js';
 
-/** The id of the user completes this kind, so that each warning ends by itself. */
+/**
+ * The prefix of a warning's kind. The user's id follows, so that each warning can end separately.
+ */
 const DECLINED = 'declined:';
 const WARNINGS_MAX = 20;
 
-/** Further people get their warnings when earlier ones end, because `catchUp` asks again. */
+/**
+ * Adds a warning, up to a limit. Further people get theirs when earlier ones end, because `catchUp`
+ * asks again.
+ */
 export function warnOfDeclined({ customer }: Draft, user: User): void {
   const others = Object.keys(customer.warnings).filter((kind) => kind.startsWith(DECLINED));
   if (others.length >= WARNINGS_MAX) return;

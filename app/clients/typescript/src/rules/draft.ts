@@ -8,7 +8,9 @@ export class Unanswered {
   constructor(readonly query: Record<string, string>) {}
 }
 
-/** The copies are shallow, so a rule replaces a list in a record and never edits it. */
+/**
+ * Holds shallow copies of the records, so a rule must replace a list in a record and never edit it.
+ */
 export class Draft {
   readonly customer: Customer;
   readonly accounts: Account[];
@@ -39,7 +41,7 @@ export class Draft {
     throw new Unanswered(hint ? { [by]: value, hint } : { [by]: value });
   }
 
-  /** Returns a matching account, and prefers an open one. A removed account comes last. */
+  /** Returns a matching account, and prefers an active one. A removed account comes last. */
   find(matches: (account: Account) => boolean): Account | undefined {
     const found = this.accounts.filter(matches);
     const present = found.filter((account) => !account.removed);

@@ -24,9 +24,10 @@ import type { Account, Customer } from './records.js';
 import { currentAccountOf, replaceRemoved, successorOf } from './removal.js';
 import type { Parameter } from './steps.js';
 
-/** A repeated or late message must not undo a newer one. */
+/** Returns true for a repeated or late message, which must not undo a newer one. */
 export function isOutdated(customer: Customer, { type, sequence }: Message): boolean {
-  // A message of a sync has the sequence number of the event before it.
+  // Accept an equal number from a sync, because its messages have the number of the preceding
+  // event.
   if (type.startsWith('sync.')) return sequence < sequenceBeforeWarnings(customer);
   return sequence <= customer.sequence;
 }
@@ -51,13 +52,15 @@ export function receive(draft: Draft, message: Message): void {
 }
 
 /**
- * A second endpoint may bring a warning while earlier messages still wait at the first. Those must
- * not look outdated, so a warning's number is stored only if it is the next one.
+ * Advances the customer's sequence number. A second endpoint may bring a warning while earlier
+ * messages still wait at the first. Those must not look outdated, so a warning's number is stored
+ * only if it is the next one.
  */
 function advance({ customer, features }: Draft, { type, sequence }: Message): void {
   if (type === 'directory.warning' || type === 'directory.warning_ended') {
     if (sequence !== customer.sequence + 1) return;
-    // Without these options, release 0.7.0 may share the tables. It rejects new fields.
+    // Store the field only with these options. Without them, release 0.7.0 may share the tables,
+    // and it rejects new fields.
     if (features.tickets || features.provision) {
       customer.trailing_warnings = { first: sequenceBeforeWarnings(customer) + 1, last: sequence };
     }
@@ -68,7 +71,10 @@ function advance({ customer, features }: Draft, { type, sequence }: Message): vo
   }
 }
 
-/** A sync uses up no numbers, so even a warning with the next number may have overtaken it. */
+/**
+ * Returns the customer's sequence number before the latest warnings. A sync has no numbers of its
+ * own, so those warnings may have overtaken it.
+ */
 function sequenceBeforeWarnings({ sequence, trailing_warnings: trailing }: Customer): number {
   return trailing?.last === sequence ? trailing.first - 1 : sequence;
 }
@@ -108,7 +114,8 @@ function apply(draft: Draft, message: Message): void {
     case 'sync.finished': {
       const wasOvertaken = sequence < draft.customer.sequence;
       closeMissing(draft, message.data.from, message.data.live);
-      // The sync may stand for a lost `directory.live`, which only provisioning can notice.
+      // Check whether the sync replaces a lost `directory.live`. Only provisioning stores enough to
+      // tell.
       const wasRehearsal = Boolean(draft.features.provision) && !draft.customer.live;
       if (message.data.live) suspendUnassigned(draft, wasRehearsal);
       settle(draft, wasOvertaken ? { live: message.data.live } : message.data);
@@ -127,22 +134,28 @@ function apply(draft: Draft, message: Message): void {
   }
 }
 
-/** Nobody has left if an announcement is withdrawn, so its account only loses the user. */
+/**
+ * Unbinds the account of a withdrawn announcement without deactivating it, because nobody has left.
+ */
 function unbindAnnounced(account?: Account): void {
   if (!account?.user_id || !mayBeAnnounced(account)) return;
   setUserId(account, null);
   account.stamp = 0;
 }
 
-/** A removal outlasts its directory only for a restore. A new directory assigns people anew. */
+/**
+ * Lets provisioning replace a removed account again, because a new directory assigns people anew.
+ * `withheld` was kept only in case the old directory is restored.
+ */
 function endWithholding(draft: Draft, user: User): void {
   const account = findAccount(draft, user);
   if (account && !account.open) delete account.withheld;
 }
 
 /**
- * After a restore, only the provider's own write may reopen a leaver. A release of keys and the
- * erasure of a manager also update users: one leaves no key, the other changes only an extension.
+ * Tells the provider's own writes from side effects. After a restore, only the provider's own write
+ * may reactivate a leaver. A release of external IDs and the erasure of a manager also update
+ * users: one leaves no external ID, the other changes only an extension.
  */
 export function evidenceOf({ type, data }: UserEvent): Evidence {
   if (type === 'user.created' || type === 'user.reactivated') return 'write';
@@ -167,14 +180,14 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
       update(draft, replaceRemoved(draft, account, user), person, evidence);
     }
   } else if (!user.active) {
-    // A sign-in has already shown that the person is back, but older sessions must still end.
+    // End the older sessions, although a sign-in has already shown that the person is back.
     draft.endSessions(account);
   }
   noteSecondLogins(draft, user);
 }
 
 /**
- * Closes a leaver ahead of the webhook. With the event's number, later events still apply.
+ * Deactivates a leaver ahead of the webhook. With the event's number, later events still apply.
  *
  * @param wasMissed The customer's sequence number may have passed the event without applying it.
  */
@@ -187,7 +200,10 @@ export function leave(draft: Draft, person: Found, wasMissed = false): void {
   update(draft, account, { ...person, user }, 'state');
 }
 
-/** Going live may follow a release of keys before any comparison has spared an owner. */
+/**
+ * Unbinds a member with `keep` whom going live would deactivate, and returns true if it did. Going
+ * live may follow a release of external IDs before any comparison has unbound that member.
+ */
 function spareIfKept(account: Account, { user, sequence }: Found): boolean {
   const isUnassigned = user.userName && !user.externalId && !user.active;
   if (!isUnassigned || !account.keep || !account.open) return false;
@@ -198,7 +214,10 @@ function spareIfKept(account: Account, { user, sequence }: Found): boolean {
   return true;
 }
 
-/** A former provider's key may be another person's key at the present provider. */
+/**
+ * Drops a former provider's external ID from the user, because it may be another person's at the
+ * present provider.
+ */
 function withPresentKey(customer: Customer, user: User, sequence: number): User {
   return sequence > customer.released ? user : { ...user, externalId: null };
 }
@@ -209,8 +228,8 @@ function isInvitedAgain(draft: Draft, account: Account, user: User): boolean {
 }
 
 /**
- * A person may be invited after being provisioned, and leave before using the invitation. It is
- * bound now, so that it closes. Otherwise the next person with that email would get it.
+ * Binds a leaver's unused invitation, so that it is deactivated too. Otherwise the next person with
+ * that email would get it.
  *
  * @param before The user before it left.
  */
@@ -226,7 +245,10 @@ function bindInvitationOfLeaver(draft: Draft, before: User, sequence: number): v
   }
 }
 
-/** The key comes before the binding, so a person who is provisioned anew keeps the account. */
+/**
+ * Finds the user's account. It tries the external ID before the binding, so that a person who is
+ * provisioned anew keeps the account.
+ */
 export function findAccount(draft: Draft, user: User): Account | undefined {
   const key = user.externalId;
   if (!key) return draft.boundTo(user);
@@ -239,7 +261,10 @@ export function findAccount(draft: Draft, user: User): Account | undefined {
   return account?.removed ? (currentAccountOf(draft, user) ?? account) : account;
 }
 
-/** One person's NameID, such as a staff number, may equal another person's key. */
+/**
+ * Returns true if the account's subject is this external ID, unless a sign-in has shown another
+ * one. One person's NameID, such as a staff number, may equal another person's external ID.
+ */
 function hasKeyAsSubject(customer: Customer, account: Account, key: string): boolean {
   if (customer.claim !== 'sub' || enteredWithAnotherKey(account, key)) return false;
   return hasSubject(customer, account, customer.issuer, key);
@@ -251,12 +276,13 @@ export function needsUser(customer: Customer, account: Account): boolean {
 }
 
 /**
- * Offers an unbound account the user that `connect` has added or found for it. A user with a key
- * may be another person, so the rules of events decide whose it is.
+ * Offers an unbound account the user that `connect` has added or found for it. A user with an
+ * external ID may be another person, so the rules of events decide whose it is.
  */
 export function offer(draft: Draft, account: Account, by: Parameter, value: string): Account {
   const answer = draft.ask(by, value);
-  // The application may have closed, erased or exempted the account since `connect` began.
+  // Check again, because the application may have deactivated, erased or exempted the account since
+  // `connect` began.
   if (!needsUser(draft.customer, account)) return account;
   if (!answer.user) {
     if (by === 'id') closeIfDeleted(draft, account, answer.sequence);
@@ -264,7 +290,8 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
   }
 
   const { user } = answer;
-  // While webhooks are due, the name may have passed from this member to a new person.
+  // Do not match by name while webhooks are outstanding, because the name may have passed from this
+  // member to a new person.
   const isAhead = answer.sequence > draft.customer.sequence;
   if (draft.features.members && by !== 'id' && user.externalId && isAhead) return account;
   if (!findAccount(draft, user) && mayBeItsOwn(draft, user, by)) attach(draft, account, user);
@@ -273,18 +300,23 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
 }
 
 /**
- * An id leads to the account's former or new user, but a name may lead to a leaver. `Members` takes
- * no deactivated user without a key, which would remove a member who was kept.
+ * Returns true if the user may be bound to the account. A lookup by id finds the account's own
+ * user, but one by name may find a leaver. `Members` takes no deactivated user without an external
+ * ID, because that would remove a member who was kept.
  */
 function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Parameter): boolean {
   if (features.members) return externalId ? by === 'id' : Boolean(active);
   return !externalId && (by === 'id' || Boolean(active));
 }
 
-/** `Members` sees no sign-in that it could refuse, so a member whose user is gone must close. */
+/**
+ * Deactivates a member whose user was deleted, because `Members` sees no sign-in that it could
+ * refuse.
+ */
 function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   if (!draft.features.members || !wasFollowed(draft.customer, account)) return;
-  // The person may be back as a new user. A key that was a name is not stored.
+  // Look for the person, who may be back as a new user. Fall back on the userName, because an
+  // external ID that equals a name is not stored.
   let answer: Answer = { reason: 'no_user' };
   if (account.user_key) answer = draft.ask('externalId', account.user_key);
   else if (account.email) answer = draft.ask('userName', account.email);
@@ -303,8 +335,9 @@ export function wasFollowed(customer: Customer, account: Account): boolean {
 }
 
 /**
- * A user whom a whole sync has not mentioned was deleted while events were lost. In a rehearsal of
- * `Members`, that may have been a withdrawal.
+ * Deactivates the accounts whose users a whole sync has not mentioned, because those were deleted
+ * while events were lost. In a rehearsal of `Members`, such a user may be only a withdrawn
+ * announcement.
  */
 function closeMissing(draft: Draft, syncStart: number, isLive: boolean): void {
   for (const account of draft.accounts) {
@@ -327,7 +360,9 @@ function eraseUser(draft: Draft, user: User, sequence: number): void {
   if (account) erase(draft, account);
 }
 
-/** Erasing an old user must not take the account from a person who has returned since. */
+/**
+ * Returns true if the account is still in use, so that erasing a former user must leave it alone.
+ */
 function isInUse(account: Account): boolean {
   return account.guest || (account.open && account.user_id !== null);
 }

@@ -5,15 +5,20 @@ import { sameIssuer } from './issuers.js';
 import type { User } from './messages.js';
 import type { Account, Customer } from './records.js';
 
-/** The id of the closed account completes this kind, so that each warning ends by itself. */
+/**
+ * The prefix of a warning's kind. The deactivated account's id follows, so that each warning can
+ * end separately.
+ */
 const SECOND_ACCOUNT = 'second_account:';
 const SECOND_ACCOUNTS_KEPT = 100;
 
 /**
- * An account that was added after `connect` has no user that going live could deactivate. Since
- * `check` now refuses it, it closes until a user is bound to it, and `changed` tells the application.
+ * Deactivates the accounts without a user until they get one, so that `changed` tells the
+ * application that `check` now refuses them. They were added after `connect`, so going live had no
+ * user to deactivate.
  *
- * @param hasJustGoneLive Otherwise only accounts in use close, and later invitations stay open.
+ * @param hasJustGoneLive If false, only accounts in use are deactivated, and later invitations stay
+ *   active.
  */
 export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void {
   if (draft.features.members) return; // `Members` keeps them as unmanaged.
@@ -27,7 +32,7 @@ export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void 
   }
 }
 
-/** Only a live directory demands a user. */
+/** Reactivates the accounts that only lacked a user, because only a live directory requires one. */
 export function resumeUnassigned(draft: Draft): void {
   for (const account of draft.accounts) {
     if (awaitsUser(account)) setOpen(account);
@@ -35,8 +40,9 @@ export function resumeUnassigned(draft: Draft): void {
 }
 
 /**
- * A forgotten person who is assigned later gets a new user, exactly as a new person with that email
- * would. Only the customer can tell them apart, so the new account causes a warning.
+ * Warns that a new account may be a person's second one. A person who is assigned only after going
+ * live gets a new user, as a new person with that email would. Only the customer can tell them
+ * apart.
  */
 export function warnOfSecondAccount(draft: Draft, created: Account, user: User): void {
   if (draft.features.members) return; // `Members` lists such a person as waiting.
@@ -61,7 +67,7 @@ function isClosedAndKept(account: Account): boolean {
 }
 
 function mayOwn(account: Account, created: Account, user: User): boolean {
-  // The same subject would have found this account.
+  // Skip an account with another subject at the same issuer, because it is another person's.
   if (account.subject && created.subject && sameIssuer(account.issuer, created.issuer))
     return false;
   return hasNameOf(account, user) && !enteredWithAnotherKey(account, user.externalId);
@@ -77,7 +83,7 @@ export function endWarningAbout(draft: Draft, account: Account): void {
   delete draft.customer.warnings[SECOND_ACCOUNT + account.id];
 }
 
-/** Ends the warnings about accounts that this decision has reopened, removed or erased. */
+/** Ends the warnings about accounts that this decision has reactivated, removed or erased. */
 export function endSettledWarnings(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!isClosedAndKept(account)) endWarningAbout(draft, account);

@@ -1,5 +1,5 @@
-// Guests are exempt from the directory. But a contractor may later be hired and provisioned. When
-// that user leaves, the guest account must close too, or its password would go on working.
+// Deactivates guests who were later provisioned and have left, such as a contractor who was hired.
+// Guests are otherwise exempt from the directory, so the password would go on working.
 import { keyOf, setOpen, setUserId } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameAddress, type Identity } from './identity.js';
@@ -19,8 +19,8 @@ export function exempt(account: Account): Account {
 }
 
 /**
- * Notes a user who is provisioned with a guest's email, and closes the guest when that user leaves.
- * The email alone does not bind the account, because the user may be another person.
+ * Notes a user who is provisioned with a guest's email, and deactivates the guest when that user
+ * leaves. The email alone does not bind the account, because the user may be another person.
  *
  * @param owner The account that the user has, if any.
  */
@@ -33,7 +33,7 @@ export function watchGuests(draft: Draft, user: User, sequence: number, owner?: 
       stopWatching(guest);
     } else if (user.active) {
       guest.namesake = user.id;
-      guest.user_key = keyOf(user); // The key finds the guest after the user is renamed.
+      guest.user_key = keyOf(user); // The external ID finds the guest after the user is renamed.
       guest.stamp = sequence;
     } else {
       stopWatching(guest);
@@ -47,10 +47,10 @@ function isNamesake(guest: Account, user: User): boolean {
   return Boolean(user.active && user.externalId) && sameAddress(guest.email, user.email);
 }
 
-/** Returns true if a key or a subject shows that the user is not the guest's owner. */
+/** Returns true if an external ID or a subject shows that the user is not the guest's owner. */
 function isAnotherPerson(customer: Customer, guest: Account, owner?: Account): boolean {
   if (guest.entered_key) return true;
-  // With several issuers, one person may have several subjects.
+  // Compare subjects only at a single issuer, because one person may have a subject at each.
   if (!guest.subject || customer.aliases || !sameIssuer(guest.issuer, customer.issuer)) {
     return false;
   }
@@ -63,8 +63,9 @@ export function stopWatching(guest: Account): void {
 }
 
 /**
- * A guest may be provisioned under another email, and deleted before its next sign-in. Only the key
- * of that sign-in can then show that the guest has left, so the keys of deleted users are kept.
+ * Keeps the external ID of a deleted user. A guest may be provisioned under another email, and
+ * deleted before its next sign-in. Only that sign-in's external ID can then show that the guest has
+ * left.
  */
 export function rememberDeletedUser(draft: Draft, user: User, sequence: number): void {
   const { customer } = draft;
@@ -75,7 +76,10 @@ export function rememberDeletedUser(draft: Draft, user: User, sequence: number):
   customer.deleted = [...customer.deleted, { id: user.id, key }].slice(-DELETED_USERS_KEPT);
 }
 
-/** Closes a guest whose first sign-in with a key has the key of a deleted user. */
+/**
+ * Deactivates a guest whose first sign-in with an external ID has the external ID of a deleted
+ * user.
+ */
 export function closeGuestOfDeletedUser(
   draft: Draft,
   account: Account,

@@ -1,7 +1,10 @@
 // What the claims of a sign-in say about a person.
 import { createHash } from 'node:crypto';
 
-/** The claim that equals each provider's key. With null, the customer adds a claim and names it. */
+/**
+ * The claim that equals each provider's external ID. With null, the customer adds a claim and names
+ * it.
+ */
 export const CLAIMS = {
   okta: 'sub',
   entra: 'oid',
@@ -16,10 +19,18 @@ export const CLAIMS = {
   other: null,
 };
 
-/** `fromBroker` and `fromSaml` put the key into this claim, whatever the provider calls it. */
+/**
+ * `fromBroker` and `fromSaml` put the external ID into this claim, whatever the provider calls it.
+ */
 export const KEY_CLAIM = 'rollcall_key';
 
+/**
+ * The name of an identity provider (IdP).
+ *
+ * @useDeclaredType
+ */
 export type Provider = keyof typeof CLAIMS;
+/** The verified claims of a sign-in, such as those of an ID token. */
 export type Claims = Readonly<Record<string, unknown>>;
 
 export type Identity = {
@@ -29,7 +40,7 @@ export type Identity = {
   key: string | null;
   /** The email, if it can be trusted. */
   address: string | null;
-  /** Any email, by which Rollcall can explain a key that finds nobody. */
+  /** Any email, by which Rollcall can explain an external ID that finds nobody. */
   hint: string | null;
   /** If Google is the issuer, the account belongs to no organisation that owns its email. */
   lacksDomain: boolean;
@@ -63,7 +74,10 @@ export function lastingSubject(subject: Text): string | null {
   return subject && !subject.includes('@') ? subject : null;
 }
 
-/** Returns null for a key that is one of these names, because a name passes to other people. */
+/**
+ * Returns null for an external ID that is one of these names, because a name passes to other
+ * people.
+ */
 export function lastingKey(key: Text, ...names: Text[]): string | null {
   if (!key) return null;
   for (const name of names) {
@@ -89,7 +103,8 @@ export function spell(provider: Provider | null, key: string): string {
 function readKey(provider: Provider | null, claim: string, claims: Claims): string | null {
   if (claim !== 'sub' || !(KEY_CLAIM in claims))
     return text(claims[claim]) ?? text(claims[KEY_CLAIM]);
-  // A persistent NameID is the key at authentik, but Okta fills it with the user's name.
+  // Use a persistent NameID as the external ID, as authentik does. Skip Okta's, because it is the
+  // user's name.
   const nameId = provider === 'okta' ? null : lastingSubject(text(claims.sub));
   return text(claims[KEY_CLAIM]) ?? nameId;
 }
@@ -113,7 +128,7 @@ export function identify(
   };
 }
 
-/** A hash recognises a key, and leaves none to read after an erasure. */
+/** Hashes an external ID, so that it can be recognised later but not read after an erasure. */
 export function hashKey(customer: string, key?: string | null): string {
   const text = `${customer} ${key ?? ''}`;
   return createHash('sha256').update(text).digest('hex');

@@ -4,14 +4,20 @@ import type { Account, Customer } from './records.js';
 
 export const GOOGLE = 'https://accounts.google.com';
 
-/** Marks the issuer of a former provider's subject, which finds its account but excludes nobody. */
+/**
+ * The prefix for the issuer of a former provider's subject. Such a subject still finds its account,
+ * but does not keep another subject from it.
+ */
 export const FORMER = 'former:';
 
 export function sameIssuer(one: string | null, other: string | null): boolean {
   return one !== null && other !== null && normalise(one) === normalise(other);
 }
 
-/** Other differences count, because issuers that look alike may belong to different tenants. */
+/**
+ * Removes a trailing slash, and unifies Google's two spellings. Other differences stay, because
+ * issuers that look alike may belong to different tenants.
+ */
 function normalise(issuer: string): string {
   const withoutSlash = issuer.replace(/\/(?=#|$)/, '');
   return withoutSlash === 'accounts.google.com' ? GOOGLE : withoutSlash;
@@ -28,7 +34,10 @@ export function usesIssuer(tenant: Tenant, issuer: string | null): boolean {
   return issuersOf(tenant).some((own) => sameIssuer(own, issuer));
 }
 
-/** A subject counts at all of the customer's issuers, since they mostly give the same ones. */
+/**
+ * Returns true if the account has this subject at any of the customer's issuers, since they mostly
+ * give a person the same one.
+ */
 export function hasSubject(
   customer: Customer,
   account: Account,
@@ -41,10 +50,16 @@ export function hasSubject(
   return sameIssuer(own, issuer) || (usesIssuer(customer, own) && usesIssuer(customer, issuer));
 }
 
-/** The SAML issuers of Okta and PingOne. Those of OneLogin and Google have the word in their path. */
+/**
+ * Recognises a SAML issuer: Okta's and PingOne's by their URLs, and OneLogin's and Google's by
+ * `saml` in the path.
+ */
 const SAML = /\/\/www\.okta\.com\/|\/\/auth\.pingone\.[a-z.]+\/[^/]+$|\/saml/;
 
-/** In SAML the key is an attribute beside the NameID, although the claim is still `sub`. */
+/**
+ * Returns true if each sign-in's subject is its external ID. That is false in SAML, where the
+ * external ID is a separate attribute although the claim is still `sub`.
+ */
 export function allSubjectsAreKeys(customer: Customer): boolean {
   if (customer.claim !== 'sub' || customer.aliases) return false;
   return !issuersOf(customer).some((issuer) => SAML.test(issuer));
@@ -61,7 +76,9 @@ const OKTA = /^https:\/\/([^/#]+)(?:\/oauth2\/[^/#]+)?$/;
 const OKTA_HOST = /\.(?:okta|oktapreview|okta-emea)\.com$/;
 const SHARED_BY_OKTA_TENANTS = 'www.okta.com';
 
-/** Returns true if the new settings still name the same people, whose keys then stay valid. */
+/**
+ * Returns true if the new settings still name the same people, whose external IDs then stay valid.
+ */
 export function isSameTenant(before: Tenant, after: Tenant): boolean {
   if (!before.issuer || !after.issuer) return before.provider === after.provider;
   const known = issuersOf(before).map((issuer) => tenantOf(issuer, before));

@@ -7,7 +7,7 @@ import type { User } from './messages.js';
 import type { Account } from './records.js';
 import type { Listed } from './steps.js';
 
-/** A hash recognises an email that comes again, and leaves none to read after an erasure. */
+/** Hashes an email, so that it can be recognised later but not read after an erasure. */
 export function hashEmail(customer: string, email: string): string {
   const text = `${customer} ${fold(email)}`;
   return createHash('sha256').update(text).digest('hex');
@@ -19,7 +19,10 @@ export function hasMoved(account: Account, email: string | null): boolean {
   return !isNoted && fold(account.email) !== fold(email);
 }
 
-/** A member with `keep` whom the provider has never sent may be only a contractor. */
+/**
+ * Returns true if the member has `keep` and was provisioned. One whom the provider has never
+ * provisioned may be only a contractor.
+ */
 export function isOwner(account: Account): boolean {
   return Boolean(account.keep && (account.user_id || account.user_key));
 }
@@ -39,7 +42,10 @@ export function isKnownOnlyByEmail(account: Account): boolean {
   return awaitsUser(account) && !hasKey && !account.guest && !account.removed;
 }
 
-/** A provider may rename a person before leaving, so the account remembers the second logins. */
+/**
+ * Records a person's second logins in the account, because the email no longer finds them after a
+ * rename.
+ */
 export function noteSecondLogins(draft: Draft, user: User): void {
   const own = user.active && user.externalId && draft.boundTo(user);
   if (!draft.features.members || !own) return;
@@ -54,11 +60,15 @@ export function secondLoginsOf(accounts: Account[]): Set<string> {
   return new Set(accounts.flatMap((account) => account.second_logins ?? []));
 }
 
-/** Second logins leave with their person, unless they have `keep` or the email has passed on. */
+/**
+ * Deactivates a leaver's second logins, unless they have `keep` or their email is now another
+ * person's.
+ */
 export function closeSecondLogins(draft: Draft, before: Account[]): void {
   for (const [index, old] of before.entries()) {
     const own = draft.accounts[index];
-    // The timer may have closed the account before late webhooks showed a second login.
+    // Include an account that the reconciliation job has already deactivated, because late webhooks
+    // may have shown a second login since.
     const isLeaving = own.leaver && (old.open || own.stamp === draft.customer.sequence);
     if (!isLeaving || !own.second_logins) continue;
     for (const login of own.second_logins.flatMap((id) => draft.withId(id) ?? [])) {
@@ -69,13 +79,19 @@ export function closeSecondLogins(draft: Draft, before: Account[]): void {
   }
 }
 
-/** Release 0.9.0 noted only a userName, so without a note the members' emails decide. */
+/**
+ * Returns true if the second login belongs to the owner of `own`. Release 0.9.0 did not always
+ * store `user_name_of`, so without it the members' emails decide.
+ */
 function belongsTo({ accounts }: Draft, login: Account, own: Account): boolean {
   if (login.user_name_of) return [own.user_id, ...own.former_ids].includes(login.user_name_of);
   return !accounts.some((one) => one.open && one.user_id && sameAddress(one.email, login.email));
 }
 
-/** No erasure would find this account, so it keeps neither name nor email. */
+/**
+ * Deactivates a second login, and clears its name and email, because no erasure would find this
+ * account.
+ */
 export function closeSecondLogin(draft: Draft, account: Account): void {
   draft.close(account);
   account.name = null;

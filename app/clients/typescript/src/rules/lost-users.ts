@@ -1,13 +1,17 @@
-// A deleted directory may come back from a backup, with the same users. A key then finds its account
-// again. But an erased account has no key, and a key that is a name is not stored. Without the id of
-// its lost user, such a member would stay out, and such a leaver would get a new account.
+// A deleted directory may come back from a backup, with the same users. An external ID then finds
+// its account again. But an erased account has no external ID, and an external ID that is a name is
+// not stored. Without the id of its lost user, such a member would stay out, and such a leaver
+// would get a new account.
 import { attach, hasNameOf, keyOf, RESTORE_GAP } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashEmail } from './logins.js';
 import type { Found, User } from './messages.js';
 import type { Account } from './records.js';
 
-/** Release 0.7.0 rejects new fields, so without provisioning only an erasure justifies one. */
+/**
+ * Stores the user's id in `lost_id`. Without provisioning it does so only for an erased account,
+ * because release 0.7.0 rejects new fields.
+ */
 export function rememberLostUser(draft: Draft, account: Account): void {
   const userId = account.user_id ?? account.former_ids.at(-1);
   if (userId && (draft.features.provision || account.erased)) account.lost_id = userId;
@@ -21,23 +25,31 @@ export function rebindLostUser(draft: Draft, person: Found): void {
   const account = known ?? findErased(draft, person);
   if (!account || draft.find((one) => one !== account && hasTakenOver(one, user))) return;
   if (account.user_id !== user.id) {
-    // Any ids that the account has now are of a directory that the restore has replaced.
+    // Drop the account's present user ids, because they are of a directory that the restore has
+    // replaced.
     account.user_id = null;
     account.former_ids = [user.id];
     attach(draft, account, user);
   }
   delete account.lost_id;
-  // The id alone keeps the user out. If the provider writes that user, it gets a new account.
+  // Mark an account that only the id has matched as removed, which keeps the user out. If the
+  // provider writes that user, it gets a new account.
   if (!known) account.removed = true;
 }
 
-/** An erasure may have left nothing but the id. */
+/**
+ * Finds a restored user's erased account by `lost_id`, because the erasure may have left nothing
+ * else.
+ */
 function findErased(draft: Draft, { user, confirmed = true }: Found): Account | undefined {
   if (confirmed || draft.boundTo(user)) return undefined;
   return draft.find((one) => one.erased && one.lost_id === user.id);
 }
 
-/** A new directory gives the same id to another person, so the key or the email must agree. */
+/**
+ * Returns true if this is the account's lost user. The external ID or the email must agree too,
+ * because a new directory gives the same id to another person.
+ */
 function hasLost(account: Account, user: User): boolean {
   if (account.lost_id !== user.id || account.guest) return false;
   if (account.user_key) return account.user_key === user.externalId;
@@ -47,7 +59,7 @@ function hasLost(account: Account, user: User): boolean {
   return hasNameOf(account, user) || isOfLogin;
 }
 
-/** The person may have got another account since the deletion. */
+/** Returns true if the person has got this account since the directory was deleted. */
 function hasTakenOver(account: Account, user: User): boolean {
   if (account.user_key) return account.user_key === keyOf(user);
   return account.user_id === user.id && hasNameOf(account, user);

@@ -1,6 +1,6 @@
 // What Rollcall sends: the answers of /access, and the messages of webhooks.
 
-/** An erased user has only its id. */
+/** A user of the directory. An erased one has only its id. */
 export type User = {
   id: string;
   active?: boolean;

@@ -10,8 +10,9 @@ import type { Account, Customer } from './records.js';
 import { replaceRemoved, successorOf } from './removal.js';
 
 /**
- * Before the directory is live its keys may be wrong, and people would get second accounts. A user
- * that is not confirmed may be a leaver whom a restore has brought back.
+ * Returns true if the person should get an account now. Before the directory is live its external
+ * IDs may be wrong, and people would get second accounts. A user that is not confirmed may be a
+ * leaver whom a restore has brought back.
  */
 export function isDueAnAccount(customer: Customer, person: Found): boolean {
   const { user, sequence, confirmed = true } = person;
@@ -21,10 +22,12 @@ export function isDueAnAccount(customer: Customer, person: Found): boolean {
 
 /** Gives the person an account, unless one exists or may exist. */
 export function provide(draft: Draft, person: Found): void {
-  // If `create` declines again, this decision is dropped, and the warning stays.
+  // End the warning already. If `create` declines again, this decision is dropped, and the warning
+  // stays.
   endDeclinedWarning(draft, person.user.id);
   const known = findAccount(draft, person.user);
-  // The user's last event may have come in a pause.
+  // Bind a known account now, because its user's last event may have come while the customer was
+  // disconnected.
   const isFollowed = draft.features.members && draft.customer.connected && person.user.active;
   if (isFollowed && known && !known.user_id) follow(draft, person, 'state');
   if (!isDueAnAccount(draft.customer, person)) return;
@@ -49,7 +52,10 @@ function provideAgain(draft: Draft, removed: Account, person: Found): void {
   }
 }
 
-/** Only a sign-in can show whether a guest or an older account with this email is the user's. */
+/**
+ * Returns true if a guest or an older account with this email may be the user's. Only a sign-in can
+ * show whether it is.
+ */
 function mayHaveAccount(draft: Draft, user: User): boolean {
   const unbound = draft.accounts.filter(awaitsUser);
   return unbound.some((account) => hasNameOf(account, user) || account.namesake === user.id);

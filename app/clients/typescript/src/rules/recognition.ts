@@ -8,10 +8,10 @@ import type { Account, Customer } from './records.js';
 import { currentAccountOf } from './removal.js';
 
 /**
- * A provider matches users by email, so a new person can take over a leaver's user. What earlier
- * sign-ins have proved therefore comes before the binding, and the email comes last.
+ * Finds the account by earlier sign-ins, then by its binding, and last by email. Sign-ins come
+ * first because a provider matches users by email, so a new person can take over a leaver's user.
  *
- * @param key The sign-in's key, unless that is only a name.
+ * @param key The sign-in's external ID, unless that is only a name.
  */
 export function findAccountOfUser(
   draft: Draft,
@@ -60,24 +60,28 @@ export function isKnownBySubject(
   );
 }
 
-/** A leaver can keep a private Google account whose verified email is still the company's. */
+/**
+ * Returns true for a private Google account. A leaver can keep one whose verified email is still
+ * the company's.
+ */
 export function isPrivateGoogleAccount(customer: Customer, who: Identity): boolean {
   const isCustomerOfGoogle = customer.connected && usesIssuer(customer, GOOGLE);
   return isCustomerOfGoogle && sameIssuer(who.issuer, GOOGLE) && who.lacksDomain;
 }
 
 /**
- * Some brokers derive the subject from the email, so a new person has the leaver's subject. The key
- * tells them apart, but only if the directory has confirmed it: the claim may have been a wrong one.
+ * Returns true if the account has another external ID, which the directory has confirmed. Some
+ * brokers derive the subject from the email, so only the external ID tells a new person from a
+ * leaver. An unconfirmed one may come from a wrong claim.
  */
 function hasAnotherProvenKey(account: Account, key: string | null): boolean {
   return enteredWithAnotherKey(account, key) && account.entered_key === account.user_key;
 }
 
 /**
- * One person may have a subject at each issuer, so across issuers only the key shows another. The
- * key also decides if the sign-in has no subject, since `fromSaml` drops NameIDs that the
- * application may have stored earlier.
+ * Returns true if the account is another person's. At the same issuer, the subject decides.
+ * Otherwise the external ID does, because a person may have a subject at each issuer, and
+ * `fromSaml` drops NameIDs that the application may have stored earlier.
  */
 function excludes(account: Account, who: Identity, key: string | null): boolean {
   if (key && !who.subject) return enteredWithAnotherKey(account, key);

@@ -1,10 +1,10 @@
-// The records that the library stores. Members are spelt as in the tables and in cases.json.
+// The records that the library stores. Fields are spelt as in the tables and in cases.json.
 import type { Provider } from './identity.js';
 
 /** Attributes of a user, as the option `profile` selects them. */
 export type Profile = Record<string, unknown>;
 
-/** One person's membership of one customer. These members are the application's to read. */
+/** One person's membership of one customer. The application may read these fields. */
 export type Member = {
   /** The name of the customer's directory. */
   customer: string;
@@ -26,7 +26,7 @@ export type Member = {
   ticket?: string;
   /** With provisioning, the sorted ids of its groups, including those that contain them. */
   groups?: string[];
-  /** With provisioning, the attributes of its user. A closed or unbound account has none. */
+  /** With provisioning, the attributes of its user. A deactivated or unbound account has none. */
   profile?: Profile | null;
   /** Provisioning has created the account, before any sign-in. */
   provided?: boolean;
@@ -34,7 +34,7 @@ export type Member = {
   previous_id?: string;
 };
 
-/** What the rules remember about an account. An application should not rely on these members. */
+/** What the rules remember about an account. An application should not rely on these fields. */
 type History = {
   /** The ids of the users to which it was bound before, oldest first. */
   former_ids: string[];
@@ -42,13 +42,16 @@ type History = {
   issuer: string | null;
   /** The subject of the last sign-in. */
   subject: string | null;
-  /** The key of the last sign-in. */
+  /** The external ID of the last sign-in. */
   entered_key: string | null;
-  /** The key of its user, who may be a new person with the same email. */
+  /** The external ID of its user, who may be a new person with the same email. */
   user_key: string | null;
   /** The directory's sequence number at the time of the newest data. */
   stamp: number;
-  /** If open, it may have a session whose sign-in found no user. If closed, it only lacks a user. */
+  /**
+   * An active account may have a session whose sign-in found no user. A deactivated one only lacks
+   * a user.
+   */
   unproven: boolean;
   /** `left` after a deactivation, and `restored` if a backup of Rollcall has undone that. */
   leaver: 'left' | 'restored' | null;
@@ -72,13 +75,20 @@ type History = {
   user_name_of?: string;
   /** With `Members`, the ids of further members that have had this person's email or userName. */
   second_logins?: string[];
-  /** With `Members`, the hashed keys of those who had this unlinked login's email in a pause. */
+  /**
+   * With `Members`, the hashed external IDs of those who had this unlinked login's email while the
+   * customer was disconnected.
+   */
   claimants?: string[];
   /** With provisioning, the id of its user in a directory that was deleted or lost. */
   lost_id?: string;
 };
 
-/** Optional members are stored only while a feature uses them, since 0.7.0 cannot read them. */
+/**
+ * An account, as calls and callbacks give it. {@link Member} lists the fields to read.
+ *
+ * Optional fields are stored only while a feature uses them, since 0.7.0 cannot read them.
+ */
 export type Account = Member & History;
 
 export type Customer = {
@@ -88,11 +98,11 @@ export type Customer = {
   /** Further issuers of the same tenant. */
   aliases?: string[];
   provider: Provider | null;
-  /** The claim of a sign-in that equals the user's key (`externalId`). */
+  /** The claim of a sign-in that equals the user's `externalId`. */
   claim: string | null;
   /** The sequence number of the last message that was applied. */
   sequence: number;
-  /** Messages up to this sequence number have the keys of a former provider. */
+  /** Messages up to this sequence number have the external IDs of a former provider. */
   released: number;
   /** The message of each standing warning, by its kind. */
   warnings: Record<string, string>;

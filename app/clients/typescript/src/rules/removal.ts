@@ -12,7 +12,7 @@ export function remove(draft: Draft, account: Account, withholds = true): Accoun
   draft.endSessions(account);
   account.removed = true;
   account.previous_id = account.id;
-  // Without this, the user's next event would bring the member back.
+  // Set `withheld`, because the user's next event would otherwise bring the member back.
   const isPaused = draft.features.members && account.former_ids.length > 0 && account.stamp;
   const hasUser = account.user_id || isPaused;
   if (withholds && account.open && hasUser) account.withheld = true;
@@ -25,8 +25,8 @@ export function remove(draft: Draft, account: Account, withholds = true): Accoun
 }
 
 /**
- * Returns the account that the user has now. An old key or subject may still lead to a removed
- * record, which must not take the user from that account.
+ * Returns the account that the user has now. An old external ID or subject may still lead to a
+ * removed record, which must not take the user from that account.
  */
 export function currentAccountOf(draft: Draft, user: User): Account | undefined {
   const key = user.externalId;

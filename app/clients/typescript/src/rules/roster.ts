@@ -1,5 +1,6 @@
-// With `Members`, the application reports no invitation. The library finds a new row in the table of
-// members, perhaps minutes later, and its id is a login's, which may have been a member before.
+// Handles new rows in the application's table of members. `Members` is not told of invitations, so
+// it finds such a row perhaps minutes later. Its id is a login's, which may have been a member
+// before.
 import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { follow } from './events.js';
@@ -10,21 +11,25 @@ import { provide } from './provisioning.js';
 import type { Account } from './records.js';
 import { accepted, refused, type Listed, type Verdict } from './steps.js';
 
-/** A login that a member has or had goes to no other person, unless the application invites it. */
+/**
+ * Returns true if the login is that of the same person's removed account. Another person gets a
+ * member's login only if the application invites it.
+ */
 export function mayTakeLogin(account: Account, holder: Account): boolean {
   const hasSameKey = holder.user_key !== null && holder.user_key === account.user_key;
   return Boolean(holder.removed) && (holder.user_id === account.user_id || hasSameKey);
 }
 
 /**
- * A former member is in the table again. If the provider manages that person, `changed` repeats its
- * word, and so removes a leaver. A refusal means that the login needs a new account.
+ * Handles a former member who is in the table again. If the provider manages that person, `changed`
+ * is called again, and so removes a leaver. The step is refused if the login needs a new account.
  */
 export function restore(draft: Draft, step: Listed): Verdict {
   const account = draft.withId(step.account);
   if (!account) return refused('no_account');
   if (step.email && hasMoved(account, step.email)) delete account.claimants;
-  // An email that the login has given up must not lead its next holder there.
+  // Clear an email that the login no longer has, so that its next holder is not matched to this
+  // login.
   if (awaitsUser(account) && !sameAddress(account.email, step.email)) account.email = null;
   const own = ownPerson(account, step);
   const waiting = holdersOfEmail(draft, step).filter((person) => isWaiting(draft, person));
@@ -62,8 +67,8 @@ export function match(draft: Draft, step: Listed): void {
 }
 
 /**
- * A member who gets `keep` or another email gives up a user without a key. Going live would
- * deactivate that user, and whoever gets the former email would take it.
+ * Unbinds a member who gets `keep` or another email from a user without an external ID. Going live
+ * would deactivate that user, and whoever gets the former email would take it.
  */
 export function spare(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
@@ -74,7 +79,10 @@ export function spare(draft: Draft, step: Listed): void {
   if (hasMoved(account, step.email)) account.former_ids = [];
 }
 
-/** A removed member's record may close ahead of its webhook, while the copy is still active. */
+/**
+ * Returns the person as inactive if the removed account was deactivated ahead of its webhook,
+ * because the copy still shows an active user.
+ */
 function withEarlyDeparture(draft: Draft, person: Found): Found {
   const bound = draft.boundTo(person.user);
   if (bound?.removed && bound.leaver && bound.stamp > person.sequence) {
@@ -84,8 +92,9 @@ function withEarlyDeparture(draft: Draft, person: Found): Found {
 }
 
 /**
- * A leaver who had another login keeps that one, and returns with it. If several leavers have the
- * email, the login could be that of any, so none returns with it.
+ * Deactivates a new member who has a leaver's email. A leaver who had another login keeps that one,
+ * and returns with it. If several leavers have the email, the login could be that of any, so none
+ * returns with it.
  */
 function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
   const [leaver] = leavers;
@@ -98,10 +107,13 @@ function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
   }
 }
 
-/** A member who was merely forgotten at going live has never had a key, and may be invited again. */
+/**
+ * Returns true if the provider decides on this member. One who was merely unassigned at going live
+ * has never had an external ID, and may be invited again.
+ */
 function isManaged(account: Account, own?: Found): boolean {
   if (account.open) return account.user_id !== null;
-  if (account.erased) return true; // The erasure has taken the key.
+  if (account.erased) return true; // The erasure has taken the external ID.
   return Boolean(account.leaver && (account.user_key || own?.user.externalId));
 }
 
@@ -109,7 +121,7 @@ function ownPerson(account: Account, { people }: Listed): Found | undefined {
   return people.find(({ user }) => user.id === account.user_id);
 }
 
-/** Returns the people whom the present provider has sent with the member's email. */
+/** Returns the people whom the present provider has provisioned with the member's email. */
 function holdersOfEmail({ customer }: Draft, { people, email }: Listed): Found[] {
   return people
     .filter(({ user, sequence }) => user.externalId && sequence > customer.released)

@@ -22,7 +22,8 @@ export function admit(draft: Draft, claims: Claims, local?: boolean): Verdict {
   const { customer } = draft;
   const who = identify(customer.provider, customer.claim, claims);
   if (!customer.connected) return admitWithoutUser(draft, who, null, 'no_account');
-  // Another issuer may have given the same key to another person.
+  // Skip the lookup for another issuer, which may have given the same external ID to another
+  // person.
   if (!usesIssuer(customer, who.issuer)) return admitWithoutLookup(draft, who, 'other_issuer');
   if (!who.key) return admitWithoutLookup(draft, who, 'no_claim');
   if (customer.claim === 'email' && isPrivateGoogleAccount(customer, who)) {
@@ -35,14 +36,18 @@ export function admit(draft: Draft, claims: Claims, local?: boolean): Verdict {
   const answer = askForKey(draft, who.key, who.hint);
   const key = lastingKey(who.key, who.hint);
   if (!answer.user) return admitWithoutUser(draft, who, key, answer.reason);
-  // Rollcall also finds a user by a secondary email, which may be a shared mailbox.
+  // Require the main email, because Rollcall also finds a user by a secondary one, which may be a
+  // shared mailbox.
   if (customer.claim === 'email' && !sameAddress(who.key, answer.user.email)) {
     return admitWithoutUser(draft, who, key, 'no_user');
   }
   return admitUser(draft, who, key && keyOf(answer.user), answer);
 }
 
-/** A person who signed in before the directory was live may never have been assigned. */
+/**
+ * Returns true if both the account's last sign-in and its user have this external ID. A sign-in
+ * alone is not enough, because unassigned people can sign in before the directory is live.
+ */
 function isProvenBy(account: Account, key: string | null): boolean {
   const isBound = account.user_id !== null && !account.removed;
   return isBound && account.entered_key === key && account.user_key === key;
@@ -69,13 +74,19 @@ function admitUser(draft: Draft, who: Identity, key: string | null, answer: Foun
   return accepted(account);
 }
 
-/** A restore of Rollcall may bring back a former user of an erased person, whose keys are gone. */
+/**
+ * Finds an erased account by its former user ids, because a restore of Rollcall may bring such a
+ * user back, and the erasure has left no external ID.
+ */
 function findErased(draft: Draft, { user, confirmed = true }: Found): Account | undefined {
   if (confirmed) return undefined;
   return draft.find((account) => account.erased && account.former_ids.includes(user.id));
 }
 
-/** An erasure of the person's new account would not reach what an older record knows. */
+/**
+ * Clears the person's identity from removed records, because an erasure of the new account would
+ * not reach them.
+ */
 function forgetRemoved(draft: Draft, who: Identity, key: string | null): void {
   for (const account of draft.accounts) {
     if (account.removed && isKnownBySubject(draft.customer, account, who, key)) {
@@ -85,8 +96,8 @@ function forgetRemoved(draft: Draft, who: Identity, key: string | null): void {
 }
 
 /**
- * Rollcall would never hear of this sign-in, although all like it fail once the directory is live.
- * So it is reported, unless it is a guest's, who may use any issuer.
+ * Decides a sign-in that cannot be looked up, and reports it to Rollcall, because all like it will
+ * fail once the directory is live. A guest's is not reported, since guests may use any issuer.
  */
 function admitWithoutLookup(draft: Draft, who: Identity, missed: Report['missed']): Verdict {
   if (!findAccountWithoutUser(draft, who, null)?.guest) {
@@ -96,8 +107,8 @@ function admitWithoutLookup(draft: Draft, who: Identity, missed: Report['missed'
 }
 
 /**
- * Until a directory is live, people whom the provider has not sent must go on working. So must
- * guests at any time. Everybody else is refused for the given reason.
+ * Admits a person without a user if the directory is not live yet, or if the person is a guest.
+ * Everybody else is refused for the given reason.
  */
 function admitWithoutUser(
   draft: Draft,
@@ -113,10 +124,12 @@ function admitWithoutUser(
   closeGuestOfDeletedUser(draft, account, who, key);
   const verdict = decideByAnswer(draft, account, answer);
   if (verdict.kind === 'refused') return verdict;
-  // The answer may have shown that the account's user has given up this email.
+  // Find the account again, because the answer may have shown that the account's user has given up
+  // this email.
   if (findAccountWithoutUser(draft, who, key) !== account) return refused(reason);
 
-  // Before the first `connect`, only the account's issuer says whose key `add` has stored.
+  // Before the first `connect`, keep the external ID from `add` only if the issuer stays the same,
+  // because nothing else says which provider it is from.
   const keepsKey = draft.customer.issuer !== null || sameIssuer(account.issuer, who.issuer);
   rememberSignIn(account, who, key ?? (keepsKey ? account.entered_key : null));
   account.unproven = true;
@@ -132,7 +145,10 @@ function explainUnknown(draft: Draft, who: Identity, reason: Reason): Detail | u
   return !draft.find(mayBeTheirs) && takesNewcomers(draft, who, reason) ? 'newcomer' : undefined;
 }
 
-/** Once the directory is live, only the provider adds people. */
+/**
+ * Returns true if the application may add this person itself. Once the directory is live, only the
+ * provider adds people.
+ */
 function takesNewcomers(draft: Draft, who: Identity, reason: Reason): boolean {
   if (!draft.customer.connected) return true;
   if (reason === 'other_issuer') return false;

@@ -5,14 +5,16 @@ import type { Account, Customer } from './records.js';
 
 /** What the application knows of an account that it made itself. */
 export type Details = {
-  /** A verified email. Whoever the provider sends with this email gets the account. */
+  /** A verified email. Whoever the provider provisions with this email gets the account. */
   email?: string | null;
   name?: string | null;
   /** The issuer of the last sign-in. */
   issuer?: string | null;
   /** The subject of the last sign-in. It needs `issuer`. */
   subject?: string | null;
-  /** The provider's key from the last sign-in, such as Entra ID's `oid`. It needs `issuer`. */
+  /**
+   * The provider's external ID from the last sign-in, such as Entra ID's `oid`. It needs `issuer`.
+   */
   key?: string | null;
   /** The user to which the application has bound the account itself. */
   user_id?: string | null;
@@ -40,7 +42,7 @@ export type Connect = {
   created?: boolean;
   /** Messages up to this sequence number count as applied. */
   sequence?: number;
-  /** The directory's keys were released at this sequence number. */
+  /** The directory's external IDs were released at this sequence number. */
   released?: number;
   /** A restore has lowered the directory's sequence number to this one. */
   rewound?: number;
@@ -79,10 +81,10 @@ export type Step = { answers?: Answers } & Features &
  * Why a person is refused.
  *
  * - `inactive`: the user is deactivated.
- * - `no_user`: no user has the key, or the account has no user.
+ * - `no_user`: no user has the external ID, or the account has no user.
  * - `no_account`: the account is removed or unknown, or none fits at an unconnected customer.
- * - `closed`: the account is unlinked and closed.
- * - `unconfirmed`: the account was closed before a restore.
+ * - `closed`: the account is unlinked and deactivated.
+ * - `unconfirmed`: the account was deactivated before a restore.
  * - `no_claim`, `other_issuer`: the sign-in lacks the claim or the issuer that `connect` named.
  * - `ambiguous`: several users have the email.
  * - `no_directory`: the directory was deleted or lost.

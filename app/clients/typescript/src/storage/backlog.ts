@@ -22,7 +22,10 @@ export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]):
   return rows.map((row) => row.kind);
 }
 
-/** Avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items. */
+/**
+ * Returns the customers without a backlog. It avoids NOT EXISTS, which PostgreSQL may turn into a
+ * scan of all items.
+ */
 export async function customersWithoutBacklog<C>(
   sql: Sql<C>,
   names: string[],
@@ -41,7 +44,7 @@ export function waitingIds<C>(store: Store<C>, kind: BacklogKind): Promise<strin
   return store.sql.column(`SELECT id ${OF_KIND}`, store.name, kind);
 }
 
-/** Notes that the customer has postponed removals, so that one lookup finds all such. */
+/** Marks the customer as having postponed removals, so that one lookup finds all such customers. */
 export function markUnfinished<C>({ sql, name }: Store<C>): Promise<void> {
   return sql.insertEach(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, name]]);
 }
@@ -68,7 +71,7 @@ export class Allowance {
     return performance.now() - this.began;
   }
 
-  /** The customers of one webhook share its allowance. */
+  /** Divides the allowance among the customers of one webhook. */
   divide(customers: number): void {
     this.left = Math.floor(this.left / customers);
   }
@@ -97,7 +100,7 @@ export class Backlog<C> {
     readonly allowance = new Allowance(),
   ) {}
 
-  /** Most backlogs are empty. One statement finds that out, and `take` then needs none. */
+  /** Finds the empty backlogs with one statement, so that `take` needs no statement for them. */
   static async probe<C>(store: Store<C>, backlogs: Backlog<C>[]): Promise<void> {
     const kinds = backlogs.map((backlog) => backlog.kind);
     const pending = await pendingBacklogs(store, kinds);

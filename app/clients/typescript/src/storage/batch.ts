@@ -17,7 +17,10 @@ export function batchOn<C>(connection: C): Batch<C> | undefined {
   return batches.get(Object(connection)) as Batch<C> | undefined;
 }
 
-/** A callback that calls the library gets its batch, because the table lacks the latest saves. */
+/**
+ * Returns a store for the customer. A callback that calls the library gets its batch, because the
+ * table lacks the latest saves.
+ */
 export function storeOf<C>(sql: Sql<C>, customer: string): Store<C> {
   const batch = batchOn(sql.connection);
   return batch?.name === customer ? batch : new Store(sql, customer);
@@ -32,7 +35,10 @@ export class Batch<C> extends Store<C> {
   #hasLock = false;
   #hasNestedWrite = false;
 
-  /** A repetition cannot mend an error before the lock, and must not follow a failed rollback. */
+  /**
+   * Returns true if the failed work may be repeated on a plain store. That is useless after an
+   * error before the lock, and unsafe after a failed rollback.
+   */
   get isRepeatable(): boolean {
     return this.#hasLock && !this.sql.hasFailedRollback;
   }
@@ -50,7 +56,10 @@ export class Batch<C> extends Store<C> {
     }
   }
 
-  /** A callback may not write, because it could roll that back without the cache knowing. */
+  /**
+   * Locks the customer, but refuses a write from a callback, which could roll it back without the
+   * cache knowing.
+   */
   override async lockCustomer(willSave?: boolean): Promise<Customer> {
     if (this.#hasLock) {
       this.#hasNestedWrite = true;

@@ -13,7 +13,10 @@ export type Domains = {
   added: string[];
 };
 
-/** Folds only ASCII, because `toLowerCase` would turn the Kelvin sign into a k. */
+/**
+ * Returns true if the email's domain is one of the names. It folds only ASCII, because
+ * `toLowerCase` would turn the Kelvin sign into a k.
+ */
 export function covers(names: string[], email: string | null | undefined): boolean {
   const folded = fold(email) ?? '';
   const at = folded.indexOf('@');

@@ -5,7 +5,7 @@ import type { Store } from './store.js';
 /** The sequence numbers of consecutive events that were not applied. */
 export type Gap = { first: number; last: number };
 
-/** One item has this id, and begins at 0. The timer has made up for the gaps that it covers. */
+/** The id of the item that records up to which event the reconciliation job has mended the gaps. */
 const MENDED = 'mended';
 
 export type Gaps = {
@@ -29,7 +29,8 @@ export function noteGaps<C>(store: Store<C>, gaps: Gap[]): Promise<void> {
 /** Deletes the gaps up to this sequence number. The caller holds the customer's lock. */
 export async function noteMended<C>(store: Store<C>, sequence: number): Promise<void> {
   const items = new Items<C, Gap>(store, 'gap');
-  // A gap lies ahead of the customer only if `connect` has accepted a lower sequence number.
+  // Also delete gaps beyond the customer's sequence number, which remain if `connect` has lowered
+  // it.
   const applied = (await store.customer()).sequence;
   await items.deleteWhere(({ last }) => last <= sequence || last > applied);
   items.put(MENDED, { first: 0, last: sequence });

@@ -52,7 +52,10 @@ export class Items<C, T> {
     await this.store.sql.run(`DELETE ${OF_KIND} AND id = ?`, this.store.name, this.kind, id);
   }
 
-  /** If many items match, writing the others anew takes fewer statements. */
+  /**
+   * Deletes the matching items. If there are many, it deletes all and writes the others anew, which
+   * takes fewer statements.
+   */
   async deleteWhere(matches: (item: T) => boolean): Promise<void> {
     await this.flush();
     const rows = await this.store.sql.rows(

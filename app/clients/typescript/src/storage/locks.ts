@@ -36,9 +36,9 @@ export async function lockCustomer<C>(
 
   const [free] = await sql.rows(`${LOCK} SKIP LOCKED`, name);
   const row = free ?? (await waitForCustomer(sql, name));
-  // Under REPEATABLE READ, the next holder of the lock would not see this transaction's session.
-  // Writing the row makes that holder fail instead. It is written once a transaction, because every
-  // further version of the row would slow down the transaction's later calls.
+  // Write the row, so that the lock's next holder fails under REPEATABLE READ instead of missing
+  // this transaction's session. Write it only once, because each version of the row slows down the
+  // transaction's later calls.
   if (!willSave && row.written !== name) await sql.run(WRITE, name);
   return row.data;
 }
@@ -47,7 +47,7 @@ async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<str
   try {
     return await withLockTimeout(sql, async () => {
       for (;;) {
-        // The lock comes first, because an INSERT would wait without a place in its queue.
+        // Try the lock before the INSERT, which would wait without a place in the lock's queue.
         const [row] = await sql.rows(LOCK, name);
         if (row) return row;
         await sql.run(INSERT, name);
@@ -66,7 +66,8 @@ async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<str
  * is `statement_timeout`, because `lock_timeout` begins again whenever the lock changes hands.
  */
 export function withLockTimeout<C, T>(sql: Sql<C>, work: () => Promise<T>): Promise<T> {
-  // Overlapping calls in one transaction would take each other's limit for the application's own.
+  // Run overlapping calls of one transaction in turn, because each would mistake the other's limit
+  // for the application's own.
   return inTurn(Object(sql.connection), () => runWithLimit(sql, work));
 }
 

@@ -10,7 +10,10 @@ const UPSERT = `
   INSERT INTO rollcall_memberships (customer, group_id, member_id, stamp) VALUES {rows}
   ON CONFLICT (member_id, customer, group_id) DO UPDATE SET stamp = excluded.stamp`;
 
-/** Additions are collected, and written before the next other statement or by `flush`. */
+/**
+ * A customer's group memberships. Additions are collected, and written before the next other
+ * statement or by `flush`.
+ */
 export class Memberships<C> {
   readonly #unsaved = new Map<string, string[]>();
   /** The direct groups of the members that were read. */
@@ -94,7 +97,7 @@ export class Memberships<C> {
     const { sql, name } = this.store;
     const query = `SELECT group_id, member_id ${OF_CUSTOMER}`;
     if (column === 'member_id') return rowsByIds(sql, query, [name], column, ids);
-    // Groups differ widely in size, so each gets its own plan.
+    // Query each group separately, because groups differ widely in size and need different plans.
     const lists = ids.map((id) => [name, id]);
     return sql.rowsOfEach(`${query} AND ${column} = ?`, lists);
   }
@@ -105,12 +108,15 @@ export class Memberships<C> {
   }
 }
 
-/** Rollcall numbers its users, and puts a `g` before the number of a group. */
+/** Returns true for a group's id, which is a `g` and a number. A user's id is only a number. */
 export function isGroupId(id: string): boolean {
   return id.startsWith('g');
 }
 
-/** Searches breadth first, so that each level needs only one query. */
+/**
+ * Returns all ids that can be reached from the given ones. It searches breadth first, so that each
+ * level needs only one query.
+ */
 async function reachable(
   start: string[],
   next: (level: string[]) => Promise<string[]>,

@@ -9,7 +9,9 @@ import type { Store } from './store.js';
 export type Row = {
   /** The id of the login. It must never be reused. */
   id: Id;
-  /** A verified email, or null. Whoever the provider sends with it is taken for this member. */
+  /**
+   * A verified email, or null. Whoever the provider provisions with it is taken for this member.
+   */
   email: string | null;
   name?: string | null;
   /** Going live does not remove this member. The provider takes over once it assigns the person. */
@@ -23,7 +25,7 @@ export type List<C> = (
   ids: string[] | null,
 ) => Row[] | Promise<Row[]>;
 
-/** What each side has under one id. */
+/** The application's row and the library's account that have the same id. */
 export type Pair = { id: string; row?: Row; account?: Account };
 
 /** Calls `list`, and returns the rows by their ids. */
@@ -33,7 +35,7 @@ export async function readRows<C>(
   ids: string[] | null,
 ): Promise<Map<string, Row>> {
   const rows = await app.listMembers?.(store.sql.connection, store.name, ids);
-  // A malformed result would look as if the application had removed everybody.
+  // Reject a malformed result, because it would look as if the application had removed everybody.
   if (!Array.isArray(rows) || !rows.every(isRow)) {
     throw new TypeError(
       '`list` must return an array of rows, each with an `id`, and with an `email` that is text or null.',
@@ -60,7 +62,7 @@ export function changeOf(
   customer: Customer,
   { row, account }: Pair,
 ): 'added' | 'removed' | 'spared' | 'edited' | null {
-  // While `changed` is owed, the table is merely behind the account.
+  // Report no change while `changed` is owed, because the table is then merely behind the account.
   if (account?.owed) return null;
   if (!account || account.removed || !isMember(account)) return row ? 'added' : null;
   if (!row) return 'removed';
@@ -79,7 +81,10 @@ function isNoted(account: Account, { email, keep }: Row): boolean {
   return !email || account.login_hash === hashEmail(account.customer, email);
 }
 
-/** With an issuer, going live refuses an unmanaged member's sign-in, but leaves the membership. */
+/**
+ * Returns true if the account should have a row in the table of members. That includes an unmanaged
+ * member whose sign-ins are refused since going live.
+ */
 export function isMember(account: Account): boolean {
   return account.open || account.unproven;
 }

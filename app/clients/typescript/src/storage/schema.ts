@@ -26,8 +26,8 @@ export const TABLES = [
 ];
 
 /**
- * To PostgreSQL's planner a new customer seems to have one row, so any index on `customer` looks
- * as good as the right one. A partial index can serve only the lookups of its own column.
+ * The indexes are partial, so that each can serve only the lookups of its own column. PostgreSQL
+ * expects one row for a new customer, and would otherwise choose any index on `customer`.
  */
 export const INDEXES = INDEXED.map((column) =>
   index(

@@ -70,7 +70,10 @@ async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Pr
   }
 }
 
-/** This search may read all accounts, so it runs only for a restored user without one. */
+/**
+ * Adds the erased accounts of restored users. The search may read all accounts, so it runs only for
+ * a restored user without one.
+ */
 async function withErased<C>(store: Store<C>, loaded: Account[], step: Step): Promise<Account[]> {
   const accounts = new Map(loaded.map((account) => [account.id, account]));
   for (const answer of Object.values(step.answers ?? {})) {

@@ -12,11 +12,17 @@ export type Match = [column: (typeof INDEXED)[number] | 'id', value: string | nu
 /** A match with its value as the table has it. */
 type Lookup = { column: string; value: string };
 
-/** An entry of a PostgreSQL index holds 2,704 bytes, including the customer's name. */
+/**
+ * The longest value that is indexed as it is. An entry of a PostgreSQL index holds 2,704 bytes,
+ * including the customer's name.
+ */
 const INDEXED_BYTES_MAX = 2600;
 
 const IDS_PER_STATEMENT = 100;
-/** PostgreSQL plans each lookup of a UNION. Beyond this number, a statement a column is faster. */
+/**
+ * The most lookups in one UNION. PostgreSQL plans each of them, so beyond this number one statement
+ * for each column is faster.
+ */
 const UNITED_LOOKUPS_MAX = 24;
 
 // The subquery hides the name from PostgreSQL's planner. It would expect one row for a new
@@ -125,7 +131,7 @@ export class Store<C> {
     const lookups: Lookup[] = [];
     for (const [column, value] of matches) {
       if (!value) continue;
-      // Release 0.7.0 stored a long value itself, if the database took it.
+      // Look for both the hash and the value, because release 0.7.0 stored long values unhashed.
       for (const form of new Set([indexable(value), value])) {
         if (form.includes('\0') && !(await this.sql.isSqlite())) continue;
         lookups.push({ column, value: form });
@@ -142,7 +148,7 @@ export class Store<C> {
     return this.#selectByColumn('user_id', userIds);
   }
 
-  /** Returns at least the accounts that have this user as theirs, a former one, or a namesake. */
+  /** Returns at least the accounts that have this user in `user_id`, `former_ids` or `namesake`. */
   async accountsThatKnow(userId: string): Promise<Account[]> {
     await this.flush();
     const customer = this.name;
@@ -235,13 +241,16 @@ export function inOrder(accounts: Account[]): Account[] {
 }
 
 export function indexedColumns(account: Account): Match[] {
-  // A restored user must find its account.
+  // Index `lost_id` too, so that a restored user finds its account.
   const userId = account.user_id ?? account.lost_id ?? null;
   const values = { ...account, user_id: userId, address: fold(account.email) };
   return INDEXED.map((column) => [column, values[column]]);
 }
 
-/** A key that PostgreSQL refuses would block the customer's webhooks, so its hash is indexed. */
+/**
+ * Replaces a value that PostgreSQL cannot index by its hash, because the error would block the
+ * customer's webhooks.
+ */
 function indexable(value: string): string {
   const fits = !value.includes('\0') && Buffer.byteLength(value) <= INDEXED_BYTES_MAX;
   return fits ? value : createHash('sha256').update(value).digest('hex');

@@ -2,7 +2,10 @@
 // blocked customer would take the whole pool, and stop all other customers.
 import { LockTimeout } from './locks.js';
 
-/** One call holds the lock, and one waits in the database, which also times the wait. */
+/**
+ * The most calls of one customer that get a connection: one holds the lock, and one waits in the
+ * database, which times the wait.
+ */
 const RUNNING_MAX = 2;
 
 type Waiter = { resolve: () => void; reject: (error: Error) => void };
@@ -11,7 +14,10 @@ type Queue = { running: number; waiting: Waiter[] };
 export class Turns {
   readonly #queues = new Map<string, Queue>();
 
-  /** Urgent work skips the queue, so that a flood of sign-ins cannot delay a deactivation. */
+  /**
+   * Runs the work when its turn comes. Urgent work skips the queue, so that a flood of sign-ins
+   * cannot delay a deactivation.
+   */
   async take<T>(customer: string, work: () => Promise<T>, isUrgent: boolean): Promise<T> {
     const queue = this.#queues.get(customer) ?? { running: 0, waiting: [] };
     this.#queues.set(customer, queue);
@@ -27,7 +33,8 @@ export class Turns {
     try {
       return await work();
     } catch (error) {
-      // The calls behind this one wait for the same lock, and would time out one after another.
+      // Fail the queued calls too, because they wait for the same lock, and would time out one
+      // after another.
       if (error instanceof Error && error.cause instanceof LockTimeout) {
         for (const waiter of queue.waiting.splice(0)) waiter.reject(error);
       }

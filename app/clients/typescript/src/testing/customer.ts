@@ -8,6 +8,7 @@ const LABEL = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?';
 const DOMAIN = new RegExp(`^(${LABEL}\\.)+${LABEL}$`);
 const DOMAIN_BYTES_MAX = 200;
 
+/** What the provider sends about a person. */
 export type PersonDetails = {
   /** The email, which is also the `userName`. */
   email: string;
@@ -19,6 +20,7 @@ export type PersonDetails = {
 
 /** A connected customer. Lookups show each change at once, and its webhooks wait for `deliver`. */
 export class FakeCustomer {
+  /** @internal */
   constructor(
     private readonly directory: Directory,
     private readonly issuer: string,
@@ -46,7 +48,7 @@ export class FakeCustomer {
    * Provisions a person, who gets the user of an older account with this email, or a new one.
    *
    * @param details.key The provider's `externalId`. The default is a random UUID.
-   * @throws {Error} A user has this key, or an active person has this email.
+   * @throws {Error} A user has this external ID, or an active person has this email.
    */
   join(details: PersonDetails & { key?: string }): FakePerson {
     const { directory } = this;
@@ -76,12 +78,13 @@ export class FakeCustomer {
 
 /** A person whom the provider has provisioned. */
 export class FakePerson {
+  /** @internal */
   constructor(
-    /** This member is the fake's own. */
+    /** @internal Only the fake itself uses this field. */
     readonly directory: Directory,
     /** The `user_id` of the person's account. */
     readonly id: string,
-    /** The claims of the person's sign-in, for `admit`. `sub` and `oid` have the key. */
+    /** The claims of the person's sign-in, for `admit`. `sub` and `oid` have the external ID. */
     public claims: { iss: string; sub: string; oid: string; email: string },
   ) {}
 
@@ -104,7 +107,7 @@ export class FakePerson {
     this.#update({ active: true, userName: this.directory.user(this.id).email });
   }
 
-  /** Deletes the user. The person can `join` again with the same key. */
+  /** Deletes the user. The person can `join` again with the same external ID. */
   delete(): void {
     this.directory.deleteUser(this.id);
   }
@@ -115,10 +118,11 @@ export class FakePerson {
   }
 }
 
-/** A group that the provider has sent. */
+/** A group that the provider has provisioned. */
 export class FakeGroup {
+  /** @internal */
   constructor(
-    /** This member is the fake's own. */
+    /** @internal Only the fake itself uses this field. */
     readonly directory: Directory,
     /** The id by which `account.groups` names the group. */
     readonly id: string,
@@ -152,7 +156,7 @@ export class FakeGroup {
     this.directory.updateRoles();
   }
 
-  /** Deletes the group. The next group with its key gets its roles. */
+  /** Deletes the group. The next group with its external ID gets its roles. */
   delete(): void {
     this.directory.deleteGroup(this.id);
     this.directory.updateRoles();

@@ -17,7 +17,7 @@ export type Settings = { name: string; leavers_lose_groups?: boolean; default_ro
 export type StoredGroup = { summary: GroupSummary; members: Set<string>; roles: string[] };
 export type Lookup = 'id' | 'externalId' | 'userName' | 'email';
 
-/** Rollcall orders members by the number in their id, and a user before a group. */
+/** Orders members as Rollcall does: by the number in their id, and a user before a group. */
 function byId(first: string, second: string): number {
   const number = (id: string): number => Number(id.replace('g', ''));
   return number(first) - number(second) || first.localeCompare(second);
@@ -38,7 +38,7 @@ export class Directory {
   report: object = {};
   live = false;
   readonly #groups = new Map<string, StoredGroup>();
-  /** Deleted groups by key. The next group with that key gets their roles. */
+  /** Deleted groups by external ID. The next group with that external ID gets their roles. */
   readonly #deletedGroups = new Map<string | null, StoredGroup>();
   #rolesHaveBegun = false;
   #lastUserId = 0;
@@ -227,7 +227,7 @@ export class Directory {
     for (const group of this.#groupsOf(member)) this.removeMember(group.summary.id, member);
   }
 
-  /** A leaver or an announcement is renamed when another person needs the name. */
+  /** Renames a leaver or an announcement whose userName another person needs. */
   #freeUserName(userName: string, forId?: string): void {
     const [holder] = this.find('userName', userName);
     if (!holder || holder.id === forId) return;

@@ -1,3 +1,8 @@
-// A fake of Rollcall's server for an application's unit tests. See docs/guides/example.md.
+/**
+ * A fake of Rollcall's server for an application's unit tests. See docs/guides/example.md.
+ *
+ * @module
+ * @mergeModuleWith <project>
+ */
 export type { FakeCustomer, FakeGroup, FakePerson, PersonDetails } from './customer.js';
 export { FakeServer, type Receiver } from './server.js';

@@ -1,4 +1,4 @@
-// Answers the library's requests, with those members of Rollcall's responses that it reads.
+// Answers the library's requests, with those fields of Rollcall's responses that it reads.
 import type { Role } from '../customers/roles.js';
 import { Directory, type Lookup, type Settings } from './directory.js';
 import { summaryOf, type StoredUser } from './users.js';
@@ -69,7 +69,10 @@ export function respond(directories: Map<string, Directory>, request: Request): 
   return unsupported(request);
 }
 
-/** The library would turn a 501 into `Unavailable`, and drop the explanation. */
+/**
+ * Answers an unsupported request with 400, because the library would turn a 501 into `Unavailable`,
+ * and drop the explanation.
+ */
 function unsupported({ method, url }: Request): Reply {
   const detail = `The fake does not support ${method} ${url.pathname}${url.search}. Test this with a real node.`;
   return [400, { detail }];

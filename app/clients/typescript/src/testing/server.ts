@@ -61,7 +61,7 @@ export class FakeServer {
   }
 
   #respond(method: string, url: string, body = '{}'): Reply {
-    // The library retries most other failures, which would slow the tests down.
+    // Answer 500, because the library retries most other failures, which would slow the tests down.
     if (this.down) return [500, {}];
     return respond(this.#directories, { method, url: new URL(url), body: JSON.parse(body) });
   }

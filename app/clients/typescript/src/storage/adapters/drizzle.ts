@@ -33,7 +33,8 @@ export function drizzle<Transaction extends Executor>(
 ): Database<Transaction> {
   async function borrow<T>(work: (connection: Transaction) => Promise<T>): Promise<T> {
     prepare(db);
-    // A borrowed connection only reads, which the database does with the methods of a transaction.
+    // Pass `db` itself as the connection, because the work only reads, and `db` has a transaction's
+    // methods for that.
     const read = (): Promise<T> => work(db as Executor as Transaction);
     return driverOf(db) === POSTGRES_JS ? readFromPool(read) : read();
   }
@@ -69,7 +70,7 @@ function prepare(db: Executor): unknown {
   return session?.client;
 }
 
-/** Drizzle's own name of a class survives a minifier. */
+/** Returns the driver's name as Drizzle records it, because a minifier may rename the class. */
 function driverOf(db: Executor): string {
   return Object(db).session?.constructor[Symbol.for('drizzle:entityKind')] ?? '';
 }
@@ -85,8 +86,8 @@ function transactionThrough<Transaction, T>(
   const standIn = Object.create(session, { client: { value: client } });
   const view = Object.create(primary, { session: { value: standIn } });
 
-  // An application's proxy may bind `transaction` to the real database, which bypasses the view.
-  // So the real session leads to the stand-in too, until the call has returned its promise.
+  // Redirect the real session to the stand-in too, until the call has returned its promise. An
+  // application's proxy may bind `transaction` to the real database, which bypasses the view.
   const own = Object.getOwnPropertyDescriptor(session, 'transaction');
   session.transaction = session.transaction.bind(standIn);
   try {
@@ -98,8 +99,9 @@ function transactionThrough<Transaction, T>(
 }
 
 /**
- * Before 1.0, Drizzle ignores its connection's errors, never releases it if BEGIN fails, and releases
- * it in an open transaction if ROLLBACK fails. So the adapter does the releasing.
+ * Runs a transaction on a connection that the adapter releases itself. Before 1.0, Drizzle ignores
+ * its connection's errors, never releases it if BEGIN fails, and releases it in an open transaction
+ * if ROLLBACK fails.
  */
 async function transactionOnPool<Transaction, T>(
   db: DrizzleDatabase<Transaction>,
@@ -145,18 +147,21 @@ async function transactionOnPool<Transaction, T>(
 }
 
 async function execute(connection: Executor, sql: string, params: Values): Promise<unknown[]> {
-  // Drizzle's tag `sql` would need an import. `execute` only calls `toQuery` on its result.
+  // Imitate the result of Drizzle's tag `sql`, to avoid an import. `execute` only calls its
+  // `toQuery`.
   const statement = { toQuery: () => ({ sql: numberParameters(sql), params }) };
   const result = await connection.execute({ getSQL: () => statement });
   const rows = driverOf(connection) === POSTGRES_JS ? result : Object(result).rows;
   if (!Array.isArray(rows)) throw new TypeError(WRONG_DRIVER);
-  // After a connection broke amid its rows, the next result of postgres.js 3 begins with holes.
+  // Drop the holes that postgres.js 3 leaves in the next result after a connection broke amid its
+  // rows.
   return Object.values(rows);
 }
 
 /**
- * postgres.js fails a transaction after any error outside its own savepoints. Callbacks keep the
- * connection that they have, so its statements are redirected to the savepoint meanwhile.
+ * Runs the work in a savepoint of postgres.js, which otherwise fails the transaction after any
+ * error. Callbacks keep the connection that they have, so its statements are redirected to the
+ * savepoint meanwhile.
  */
 async function contain<T>(connection: Executor, work: () => Promise<T>): Promise<T> {
   if (driverOf(connection) !== POSTGRES_JS) return work();

@@ -27,7 +27,8 @@ export function knex<Db extends KnexDatabase>(db: Db): Database<Db> {
     try {
       return await db.transaction((open) => work(open as Db), config);
     } catch (error) {
-      // After a timeout in the client, the transaction may be open, and must not reach the pool.
+      // Roll back or close the connection, because a timeout in the client may leave a transaction
+      // open, which must not reach the pool.
       await connection.query('ROLLBACK').catch(() => connection.end());
       throw error;
     } finally {

@@ -53,7 +53,7 @@ export function kysely<Db extends KyselyDatabase>(db: Db): Database<Db> {
 
 async function query(db: KyselyDatabase, text: string, parameters: Values): Promise<unknown[]> {
   const sql = numberParameters(text);
-  // This is the result of Kysely's `CompiledQuery.raw`, which would need an import.
+  // Build the result of Kysely's `CompiledQuery.raw` here, to avoid an import.
   const compiled = {
     sql,
     parameters,
@@ -64,8 +64,8 @@ async function query(db: KyselyDatabase, text: string, parameters: Values): Prom
 }
 
 /**
- * After a timeout in the client, the transaction may still be open. Kysely cannot close one
- * connection, so the ROLLBACK is repeated until it arrives or the connection is lost.
+ * Repeats ROLLBACK until it arrives or the connection is lost. A timeout in the client may leave
+ * the transaction open, and Kysely cannot close a single connection.
  */
 async function rollBack(connection: KyselyDatabase): Promise<void> {
   try {

@@ -8,8 +8,8 @@ export interface ErrorSource {
 const guarded = new WeakSet<ErrorSource>();
 
 /**
- * A lost connection emits `error`, which ends the process if nobody listens. The listener has
- * nothing to do, because the queries fail too, and the pool discards the connection.
+ * Listens for `error`, because a lost connection would otherwise end the process. The listener has
+ * nothing to do, since the queries fail too, and the pool discards the connection.
  */
 export function guard(source: ErrorSource): void {
   if (guarded.has(source)) return;

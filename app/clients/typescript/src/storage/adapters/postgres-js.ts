@@ -32,7 +32,8 @@ export class Fence implements PostgresJs {
       return this.#stallIfLost(work(this.#fenced(scope)));
     };
     try {
-      // The driver rejects this once the socket has closed, without waiting for the work.
+      // Watch for a lost connection here, because the driver rejects this promise once the socket
+      // has closed, without waiting for the work.
       return await this.pool.begin(run).catch((error) => {
         if (hasBegun || !mayBeStale(error)) throw error;
         return this.pool.begin(run);
@@ -70,14 +71,18 @@ export class Fence implements PostgresJs {
         }
       };
       savepoint((scope) => this.#stallIfLost(run(scope))).then(resolve, (error) => {
-        // The work's own error may be about another connection, such as one to a mail server.
+        // Skip the work's own error, because it may be about another connection, such as one to a
+        // mail server.
         if (error !== errorOfWork) this.#notice(error);
         reject(error);
       });
     });
   }
 
-  /** The driver sends COMMIT or ROLLBACK when the work ends, so after a loss it must never end. */
+  /**
+   * Never settles if the connection is lost, because the driver would then send COMMIT or ROLLBACK
+   * on it.
+   */
   #stallIfLost<T>(work: Promise<T>): Promise<T> {
     return work.finally(() => this.#loss && new Promise(() => {}));
   }
@@ -93,15 +98,18 @@ export async function readFromPool<T>(read: () => Promise<T>): Promise<T> {
   try {
     return await read().catch((error) => (mayBeStale(error) ? read() : Promise.reject(error)));
   } catch (error) {
-    // Version 3 reports a socket's error before it has seen the socket close, and would never answer
-    // a query that is sent in between. Node.js emits `close` between these two turns of its loop.
+    // Wait two turns of the event loop, so that Node.js emits `close`. Version 3 reports a socket's
+    // error before that, and would never answer a query that is sent in between.
     await setImmediate();
     await setImmediate();
     throw error;
   }
 }
 
-/** Version 3 keeps the error of a terminated backend, and fails the next connection's first query. */
+/**
+ * Returns true if the error may be an earlier connection's. Version 3 keeps the error of a
+ * terminated backend, and fails the next connection's first query.
+ */
 function mayBeStale(error: unknown): boolean {
   return hasSqlState(error, '57P01');
 }

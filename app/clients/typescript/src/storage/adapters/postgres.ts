@@ -21,19 +21,29 @@ export interface PostgresClient extends ErrorSource {
 
 export interface Pool<C> extends ErrorSource {
   connect(): Promise<C>;
-  /** TypeScript pairs overloads from the last one, so it infers `C` only if both of `pg` are here. */
+  /**
+   * Repeats the second overload of `pg`, because TypeScript pairs overloads from the last one, and
+   * could not infer `C` otherwise.
+   */
   connect(callback: never): void;
 }
 
-// At a stricter level, every transaction that has waited for a customer's lock would fail.
+// Use READ COMMITTED, because at a stricter level every transaction that has waited for a
+// customer's lock would fail.
 const BEGIN = 'BEGIN ISOLATION LEVEL READ COMMITTED';
 
 /** The read of `valid` is prepared, because PostgreSQL takes longer to plan it than to run it. */
 const READ_ACCOUNT = lookupBy('id');
-/** Processes may share a session through a pooler, so another text needs another name. */
+/**
+ * Change this name whenever the statement changes, because processes may share a session through a
+ * pooler.
+ */
 const PREPARED = { name: 'rollcall_account_1', text: numberParameters(READ_ACCOUNT) };
 
-/** Behind a pooler, a prepared statement may be missing, exist already, or be refused. */
+/**
+ * The error codes of a prepared statement that is missing, exists already, or is refused, as
+ * happens behind a pooler.
+ */
 const POOLER_STATES = ['26000', '42P05', '0A000', '08P01'];
 
 interface PreparingClient {
@@ -47,7 +57,10 @@ interface PreparingClient {
  */
 export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C>): Database<C> {
   guard(pool);
-  /** These connections have no transaction, which a failed statement would abort. */
+  /**
+   * The connections that are lent for reads. They have no transaction that a failed statement could
+   * abort.
+   */
   const borrowed = new WeakSet<C>();
   let prepares = true;
 
@@ -58,7 +71,10 @@ export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C
     return client;
   }
 
-  /** After a timeout in the client, the connection may still be busy with the failed read. */
+  /**
+   * Lends a connection for reads. It is closed after an error, because it may still be busy with a
+   * read that timed out in the client.
+   */
   async function borrow<T>(work: (client: C) => Promise<T>): Promise<T> {
     const client = await connect();
     let isBroken = false;
@@ -75,8 +91,8 @@ export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C
   }
 
   /**
-   * If BEGIN, COMMIT or ROLLBACK fails, the transaction may be open. In the pool, it would take in
-   * the application's next writes, and never commit them.
+   * Runs a transaction, and closes the connection if BEGIN, COMMIT or ROLLBACK fails. In the pool,
+   * a transaction that is still open would swallow the application's next writes.
    */
   async function transaction<T>(work: (client: C) => Promise<T>): Promise<T> {
     const client = await connect();
@@ -109,12 +125,18 @@ export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C
   return withBorrow<C>(borrow, { dialect: 'postgres', verifiesCommit: true, transaction, query });
 }
 
-/** Another driver may imitate `pg` only as far as `PostgresClient` demands. */
+/**
+ * Returns true for a real client of `pg`. Another driver may offer only what `PostgresClient`
+ * demands.
+ */
 function isOfPg(client: object): client is PreparingClient {
   return 'escapeIdentifier' in client;
 }
 
-/** A `TypeError` comes from an application's wrapper of `query` that expects a string. */
+/**
+ * Returns true if the error shows that prepared statements do not work here. A `TypeError` comes
+ * from an application's wrapper of `query` that expects a string.
+ */
 function forbidsPreparing(error: unknown): boolean {
   return error instanceof TypeError || POOLER_STATES.some((state) => hasSqlState(error, state));
 }
@@ -132,7 +154,10 @@ export function numberParameters(sql: string): string {
   return sql.replace(/\?/g, () => `$${++count}`);
 }
 
-/** After a failed statement, PostgreSQL answers COMMIT by rolling back, and reports no error. */
+/**
+ * Sends BEGIN, COMMIT or ROLLBACK. It throws if COMMIT rolls back, because PostgreSQL does that
+ * without an error after a failed statement.
+ */
 async function controlTransaction(client: PostgresClient, sql: string): Promise<void> {
   const { command } = await client.query(sql);
   if (sql === 'COMMIT' && command === 'ROLLBACK') {

@@ -15,7 +15,10 @@ type Transact<C> = <T>(work: Work<C, T>, options: object) => Promise<T>;
 export type PrismaTransaction<Client> = RawQueries &
   Omit<Client, '$connect' | '$disconnect' | '$extends' | '$on' | '$transaction' | '$use'>;
 
-/** Prisma's defaults of 2 and 5 seconds are too short for a webhook that creates 100 accounts. */
+/**
+ * Raise the time limits, because Prisma's 2 and 5 seconds are too short for a webhook that creates
+ * 100 accounts.
+ */
 const LIMITS = { maxWait: 30_000, timeout: 120_000 };
 
 /**
@@ -52,8 +55,9 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
   }
 
   /**
-   * Prisma 6 never releases a connection of `pg` whose COMMIT or ROLLBACK has failed. So the pool
-   * must notice a lost one by itself, and a deferred constraint must fail before the COMMIT.
+   * Runs a transaction without leaking its connection. Prisma 6 never releases a connection of `pg`
+   * whose COMMIT or ROLLBACK has failed. So the pool must notice a lost one by itself, and a
+   * deferred constraint must fail before the COMMIT.
    */
   async function withoutLeaks<T>(work: Work<Connection, T>): Promise<Work<Connection, T>> {
     if (Object(client)._engineConfig?.adapter?.adapterName !== '@prisma/adapter-pg') return work;
@@ -91,8 +95,9 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
 }
 
 /**
- * Raw queries ignore the option `schema` of `@prisma/adapter-pg`. Applications with different schemas
- * would share a second set of tables in `public`, and admit each other's accounts.
+ * Throws if the tables would be created in the wrong schema. Raw queries ignore the option `schema`
+ * of `@prisma/adapter-pg`. Applications with different schemas would share a second set of tables
+ * in `public`, and admit each other's accounts.
  */
 async function checkSchema(connection: RawQueries): Promise<void> {
   const places = (await connection.$queryRawUnsafe(PLACES)) as Place[];
@@ -104,7 +109,7 @@ async function checkSchema(connection: RawQueries): Promise<void> {
     "Name this application's schema, even if it is public, for a role of its own: " +
     'ALTER ROLE name SET search_path = schema.';
   if (others.length === places.length) throw new Error(message);
-  // An application that already runs on the second set must keep starting.
+  // Only warn, so that an application that already uses the misplaced tables still starts.
   if (others.some((place) => !place.isMigrated)) {
     process.emitWarning(`${message} First move its rows of the tables rollcall_* there.`);
   }

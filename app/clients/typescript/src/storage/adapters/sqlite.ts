@@ -15,7 +15,7 @@ export type SqliteConnection = { exec(sql: string): unknown } & (
  */
 export function sqlite<C extends SqliteConnection>(db: C): Database<C> {
   const run = (sql: string): unknown => db.exec(sql);
-  // There is only one connection, so its users take turns.
+  // Run the calls one after another, because there is only one connection.
   return withBorrow<C>((work) => inTurn(db, () => work(db)), {
     dialect: 'sqlite',
     verifiesCommit: true,
