@@ -294,6 +294,16 @@ def page_text(page: str, blocks: Iterable[str]) -> str:
     return head + "".join(f"\n{block.strip()}\n" for block in blocks if block.strip())
 
 
+def update_page(name: str, blocks: Iterable[str], check: bool) -> None:
+    """Writes a page of the reference. With `check`, it only exits if the page is stale."""
+    page = f"docs/reference/{name}.md"
+    text = page_text(page, blocks)
+    if not check:
+        (ROOT / page).write_text(text, "utf-8")
+    elif text != read(page):
+        sys.exit(f"{page} differs from its source: run `make reference`")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", type=Path, help="the folder of the built programs")
@@ -303,12 +313,7 @@ def main() -> None:
     ctl_help = help_of(arguments.programs, "rollcallctl all")
     for name, blocks in [("routes", route_index()), ("settings", settings(helps)),
                          ("commands", commands(ctl_help, helps)), ("alerts", alerts())]:
-        page = f"docs/reference/{name}.md"
-        text = page_text(page, blocks)
-        if not arguments.check:
-            (ROOT / page).write_text(text, "utf-8")
-        elif text != read(page):
-            sys.exit(f"{page} differs from its source: run `make reference`")
+        update_page(name, blocks, arguments.check)
 
 
 if __name__ == "__main__":
