@@ -42,8 +42,7 @@ class Story:
         self.ask("GET", "/directories/missing/access?id=1")
         self.ask("GET", f"{self.root}/access?missed=no_claim")
         self.ask("PATCH", self.root, {"provider": "entra"})
-        for email in [*EMAILS[:5], "no email"]:
-            self.ask("POST", f"{self.root}/users", {"name": "Older", "email": email})
+        self.announce()
         self.declare_role()
         actions = [self.join, self.change, self.leave, self.rejoin, self.delete, self.rename,
                    self.delete_group, self.remove, self.declare_role,
@@ -62,8 +61,18 @@ class Story:
             self.ask("GET", self.root)
             self.ask("GET", f"{self.root}/access-list")
 
-    def ask(self, method: str, path: str, body: Object | None = None) -> None:
-        answer = request(method, path, body, self.application)
+    def announce(self) -> None:
+        """Only the users of a `support` token, which the guides use, are announcements."""
+        support = _token(role="support")
+        for email in [*EMAILS[:6], "no email"]:
+            self.ask("POST", f"{self.root}/users", {"name": "Older", "email": email}, support)
+        self.ask("POST", f"{self.root}/users", {"name": EMAILS[6], "email": EMAILS[6]}, support)
+        for user in 5, 6, 6:
+            self.ask("DELETE", f"{self.root}/announcements/{user}", token=support)
+
+    def ask(self, method: str, path: str, body: Object | None = None,
+            token: Object | None = None) -> None:
+        answer = request(method, path, body, token or self.application)
         self.append({"request": [method, path, body]}, [answer.status, answer.json])
 
     def record(self, target: str | None, call: str, *values: object, result: str | None = None,

@@ -129,10 +129,11 @@ export class Directory {
 
   withdraw(id: string): void {
     const user = { ...summaryOf(this.user(id)), userName: `user-${id}`, email: null };
-    if (user.name?.includes('@')) user.name = user.userName;
+    if (user.name?.includes('@')) user.name = '';
+    const resource = { id, userName: user.userName, displayName: user.name, active: true };
     this.announcements.delete(id);
     this.users.delete(id);
-    this.#emit('user.deleted', { user, withdrawn: true });
+    this.#emit('user.deleted', { user, resource, withdrawn: true });
   }
 
   eraseUser(id: string): void {
