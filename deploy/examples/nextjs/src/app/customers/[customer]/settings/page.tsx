@@ -17,7 +17,7 @@ const STATES = {
 
 export default async function Settings({ params, searchParams }: SettingsProps) {
   const { id, name } = await requireAdmin((await params).customer);
-  // Catch up after the set-up page, so that a new domain's people need not wait for the timer.
+  // Catch up after the set-up page, so that a new domain's people need not wait for the job.
   if ('returned' in (await searchParams)) await members.catchUp(id);
   const status = await members.status(id);
   const { state, checked, warnings, waiting, pending, unmanaged, failing, differing = {} } = status;
