@@ -208,11 +208,11 @@ Test(access_log, has_a_path_only_as_far_as_it_is_part_of_a_route, .timeout = 60)
         &stack, 0, NULL,
         "cd $D; jq -r '.paths | keys[]' \"$ROOT/app/openapi.json\" | "
         "sed 's/{directory}/acme/; s/{id}/7/; s/{type}/not-found/; "
-        "s/{group}/g7/; s/{role}//; s/{kind}/quota/' >routes; "
+        "s/{group}/g7/; s/{role}//; s/{domain}.*//; s/{kind}/quota/' >routes; "
         "printf '%s\\n' {,/directories/acme}/scim/v2{,/Users/7,/Groups/g7/,/.search,"
         "/ServiceProviderConfig,/Schemas,/ResourceTypes/User} >>routes; "
         "printf '%s\\n' {,/directories/acme}{,/users,/tokens,/directories,/problems,/roles,"
-        "/scim,/scim/v2,/scim/v2/{users,Users,Groups,Schemas,Users/7}}"
+        "/domains,/scim,/scim/v2,/scim/v2/{users,Users,Groups,Schemas,Users/7}}"
         "/{Zelda,zelda.x,7.zelda,rcd_5ec2e7,users-zelda.x/users} /zelda /users/zelda "
         ">wrong; for path in $(cat routes wrong); do curl -so /dev/null localhost:$P$path; "
         "done; curl -sX DELETE localhost:$P/tokens/rcd_5ec2e7");
