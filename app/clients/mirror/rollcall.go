@@ -351,7 +351,7 @@ func (d *decision) matchByLink() {
 }
 
 // Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
-// person who is no member takes the free member with that email, or else with that userName.
+// person who is not a member takes the free member with that email, or else with that userName.
 func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	free := map[string]string{}
 	for _, login := range d.logins {
@@ -834,7 +834,7 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 	}
 	r.status.Differing = p.differing
 	for _, next := range p.steps {
-		// Rule 10: a long run ends early, because the next leaver waits for it.
+		// Rule 10: end a long run early, because it delays the next run's removals.
 		if next.action != actionRemove && (r.isLate() || !r.attempt(ctx, next)) {
 			r.noteUnfinished(next)
 		}

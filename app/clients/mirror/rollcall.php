@@ -397,7 +397,7 @@ final class Matching
 
     /**
      * Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
-     * person who is no member takes the free member with that email, or else with that userName.
+     * person who is not a member takes the free member with that email, or else with that userName.
      *
      * @param callable(Person): string $addressOf
      */
@@ -1023,7 +1023,7 @@ final class Run
         }
         $this->status->differing = $plan->differing;
         foreach (array_diff_key($plan->steps, $removals) as $step) {
-            // Rule 10: a long run ends early, because the next leaver waits for it.
+            // Rule 10: end a long run early, because it delays the next run's removals.
             if ($this->isLate() || !$this->attempt($step)) {
                 $this->noteUnfinished($step);
             }

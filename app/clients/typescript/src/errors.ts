@@ -37,7 +37,7 @@ export class Refused extends Error {
     this.reason = reason as Reason;
   }
 
-  /** Returns true if this is the cause. */
+  /** Returns true if the error has this reason. */
   hasReason(reason: Reason | MemberReason): boolean {
     return this.reason === reason;
   }

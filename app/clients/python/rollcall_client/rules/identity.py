@@ -44,7 +44,7 @@ class Identity:
     key: str | None
     #: The email, if it can be trusted.
     address: str | None
-    #: Any email, by which Rollcall can explain an external ID that finds nobody.
+    #: The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID.
     hint: str | None
     #: At Google, True means that the account belongs to no organisation that owns its email.
     lacks_domain: bool

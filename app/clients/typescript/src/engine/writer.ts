@@ -179,7 +179,7 @@ export class Writer<C> {
   }
 
   /**
-   * Returns the accounts whose callbacks the allowance covers. The others are saved here, which voids
+   * Returns the accounts whose callbacks fit this transaction. The rest are saved here, which voids
    * their tickets at once, and later transactions run their callbacks.
    */
   async #postponeExcess(

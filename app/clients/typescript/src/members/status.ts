@@ -16,7 +16,7 @@ import type { DirectoryReader, Listing } from './directory.js';
 
 const NO_OWNER = 'The last owner is gone. Ask support to name another.';
 
-/** An assigned person who is no member. */
+/** An assigned person who is not a member. */
 export type Waiting = {
   name: string | null;
   email: string | null;
@@ -149,7 +149,7 @@ function isBehind(account: Account, person: Found | undefined, isChecked: boolea
   return !person || !isDeepStrictEqual(person.roles ?? account.roles, account.roles);
 }
 
-/** Returns the users for whom no callback is due, as webhooks have described them. */
+/** Returns the local copy of each user for whom no callback is pending. */
 function findDecided(customer: Customer, { copied, pairs, queued }: Tables): Map<string, User> {
   const decided = new Map<string, User>();
   if (!customer.live) return decided;
@@ -163,7 +163,7 @@ function findDecided(customer: Customer, { copied, pairs, queued }: Tables): Map
   return decided;
 }
 
-/** Returns the assigned people who are no members. */
+/** Returns the assigned people who are not members. */
 function findOutside(customer: Customer, { people }: Listing, tables: Tables): [User, Waiting][] {
   const emails = new Map(tables.copied.map(({ user }) => [user.id, user.email]));
   const served = new Set<string | null>();

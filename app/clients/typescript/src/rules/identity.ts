@@ -40,7 +40,7 @@ export type Identity = {
   key: string | null;
   /** The email, if it can be trusted. */
   address: string | null;
-  /** Any email, by which Rollcall can explain an external ID that finds nobody. */
+  /** The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID. */
   hint: string | null;
   /** If Google is the issuer, the account belongs to no organisation that owns its email. */
   lacksDomain: boolean;

@@ -49,8 +49,8 @@ type History = {
   /** The directory's sequence number at the time of the newest data. */
   stamp: number;
   /**
-   * An active account may have a session whose sign-in found no user. A deactivated one only lacks
-   * a user.
+   * On an active account, true means that it may have a session whose sign-in found no user.
+   * On a deactivated account, it means that the only cause is the missing user.
    */
   unproven: boolean;
   /** `left` after a deactivation, and `restored` if a backup of Rollcall has undone that. */

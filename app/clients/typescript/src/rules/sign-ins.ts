@@ -129,7 +129,7 @@ function admitWithoutUser(
   if (findAccountWithoutUser(draft, who, key) !== account) return refused(reason);
 
   // Before the first `connect`, keep the external ID from `add` only if the issuer stays the same,
-  // because nothing else says which provider it is from.
+  // because only the issuer shows which provider that ID belongs to.
   const keepsKey = draft.customer.issuer !== null || sameIssuer(account.issuer, who.issuer);
   rememberSignIn(account, who, key ?? (keepsKey ? account.entered_key : null));
   account.unproven = true;

@@ -123,7 +123,7 @@ export type Outcome = Verdict & {
   accounts: Account[];
   /** The sorted ids of the accounts whose sessions end. */
   ended: string[];
-  /** The query that tells /access of a sign-in that could not be looked up. */
+  /** Query parameters for /access, which report a sign-in that could not be looked up. */
   report?: Report;
 };
 
