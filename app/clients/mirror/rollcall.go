@@ -34,7 +34,7 @@ type App interface {
 	List(ctx context.Context, db *sql.DB, org string) (map[string]Member, error)
 	// Create returns a new member's login, or "" to decline.
 	Create(ctx context.Context, tx *sql.Tx, org string, person Person) (string, error)
-	// Changed writes the membership, or deletes it if person is nil. It may already be gone.
+	// Changed writes the membership, or deletes it if person is nil. The membership may already be gone.
 	Changed(ctx context.Context, tx *sql.Tx, org, login string, person *Person) error
 }
 
@@ -42,7 +42,7 @@ type App interface {
 type Member struct {
 	Email string `json:"email"` // It is "" unless it is verified.
 	Name  string `json:"name"`
-	Keep  bool   `json:"keep"` // The member stays at going live, even without being assigned.
+	Keep  bool   `json:"keep"` // The member stays when the directory goes live, even if unassigned.
 }
 
 // A Person is an active user of the directory. One with an external ID is assigned.
@@ -64,14 +64,14 @@ type Status struct {
 	Waiting   []Person          `json:"waiting"`   // Assigned people who need an invitation.
 	Pending   []Person          `json:"pending"`   // People whom the next run tries to add.
 	Unmanaged []string          `json:"unmanaged"` // Members whom the provider has not assigned.
-	Failing   []string          `json:"failing"`   // Members who should have left or changed.
-	Differing map[string]string `json:"differing"` // The provider's email, if the login has another.
+	Failing   []string          `json:"failing"`   // Members whose removal or update is unfinished.
+	Differing map[string]string `json:"differing"` // The provider's email, if the login's email differs.
 }
 
 type domainsKey struct{}
 
 // Owns reports whether the customer has verified the email's domain. Pass it the context that
-// Create or Changed has got. It is false unless Mirror.Domains is set.
+// Create or Changed received. It is false unless Mirror.Domains is set.
 func Owns(ctx context.Context, email string) bool {
 	domains, isSet := ctx.Value(domainsKey{}).(func() []string)
 	return isSet && isInDomains(email, domains())
@@ -114,7 +114,7 @@ func lowerASCII(letter rune) rune {
 //
 // A case of rule 15 also has "outdated", the result of that function.
 
-// A link says whose a login is or was, and outlasts the membership. An empty link has three
+// A link records which person owns or owned a login, and outlasts the membership. An empty link has three
 // empty strings. A link is open while it has a state, and is closed once its person has left.
 // Rule 6 makes closed links that have only an id. Links are compared by value.
 type link struct {
@@ -126,13 +126,14 @@ type link struct {
 const (
 	// stateOut marks an active person who must not become a member without an invitation.
 	stateOut = "out"
-	// stateLeaving lasts from the start of a removal until List lacks the member.
+	// stateLeaving lasts from the start of a removal until List no longer returns the member.
 	stateLeaving = "leaving"
-	// contestedSuffix follows the version if the provider may give the login's email to another person.
+	// contestedSuffix is appended to a link's version if the provider may give the login's email to another person.
 	contestedSuffix = "!"
-	// doubt follows the version once for each email of a rename that is outside the verified domains.
+	// doubt is appended to a link's version when an email changes, once for each of the two emails (old and new)
+	// that is outside the verified domains.
 	doubt = "?"
-	// maxDoubts is the number of doubts if Changed ran while the domains were unknown.
+	// maxDoubts is the number of doubt marks that a link gets if Changed ran while the domains were unknown.
 	maxDoubts = 3
 )
 
@@ -178,10 +179,11 @@ type facts struct {
 	Leavers  []leaver          `json:"leavers"`
 
 	VerifiedDomains []string `json:"domains"`         // Nil without the option, or if they are unknown.
-	DomainsUnknown  bool     `json:"domains_unknown"` // The request for them has failed.
+	DomainsUnknown  bool     `json:"domains_unknown"` // The request for the domains has failed.
 }
 
-// Rule 14: doubts counts the reasons that the domains give Changed to skip a rename.
+// Rule 14: doubts counts how many of the old and new emails are outside the verified domains, because Changed may
+// skip such a rename.
 func (f *facts) doubts(email string, person Person) int {
 	if f.DomainsUnknown {
 		return maxDoubts
@@ -238,7 +240,7 @@ type plan struct {
 type decision struct {
 	facts
 	plan
-	logins            []string           // All with a link or a member, sorted as text: "10" precedes "9".
+	logins            []string           // All linked or member logins, sorted as text: "10" precedes "9".
 	personOf          map[string]*Person // By login.
 	memberKeys        map[string]bool    // The external IDs of the people who are members.
 	servedKeys        map[string]bool    // The external IDs of the people who need no new login.
@@ -249,7 +251,7 @@ type decision struct {
 	leaversWith       map[string][]string // Leavers' ids, by email.
 }
 
-// decide applies the rules 3 to 9 and 14.
+// decide applies rules 3 to 9 and 14.
 func decide(f facts) plan {
 	d := newDecision(f)
 	d.matchByLink()
@@ -316,8 +318,8 @@ func has[V any](entries map[string]V, key string) bool {
 	return exists
 }
 
-// Rule 3: linkOf reads a login's link, and fills in a missing external ID from its leaver. A new provider's
-// user may have left before a run stored that ID.
+// Rule 3: linkOf reads a login's link, and fills in a missing external ID from the linked user, if that user has
+// left. A new provider's user may have left before a run stored that ID.
 func (d *decision) linkOf(login string) link {
 	stored := d.Links[login]
 	if stored.awaitsKey() {
@@ -351,7 +353,8 @@ func (d *decision) matchByLink() {
 }
 
 // Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
-// person who is not a member takes the free member with that email, or else with that userName.
+// person who is not a member is matched to the unmatched member whose email is the person's email, or else the
+// person's userName.
 func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	free := map[string]string{}
 	for _, login := range d.logins {
@@ -385,8 +388,8 @@ func (d *decision) isFree(login string) bool {
 }
 
 // isSuperseded checks whether a new provider has replaced the link's user. A new provider that knows a person
-// by another email creates a second user, and going live deactivates the first. The login then follows its
-// email.
+// by another email creates a second user, and going live deactivates the first. The login is then matched by email
+// again.
 func (d *decision) isSuperseded(stored link, email string) bool {
 	if stored.Key != "" || stored.isLeaving() || stored.isContested() {
 		return false
@@ -423,16 +426,16 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	if stored.isOpen() {
 		return d.stepWithoutKey(login, stored)
 	}
-	// Rule 6: remove a member with a leaver's email, because going live deactivates the announced users. The link
-	// remembers that leaver, so that a member who is invited again stays.
+	// Rule 6: remove a member with a leaver's email, because going live deactivates the users that rule 9 added for
+	// unassigned members. The link remembers that leaver, so that a member who is invited again stays.
 	if ids := d.leaversWith[member.Email]; len(ids) > 0 && isMember && d.isUnlisted(member) {
 		// If several leavers have the email, the owner is unknown, so even an invited member is removed.
 		if len(ids) > 1 {
 			return removeIf(isRemovable, login, link{ID: "-"})
 		}
 		if id := ids[0]; id != strings.TrimPrefix(stored.ID, "-") {
-			// Hide the id from rule 3 with a "-" if the login may be somebody else's: the leaver has another login, or
-			// the login has had another leaver.
+			// Prefix the id with "-", so that rule 3 cannot match it, if the login may be somebody else's: the
+			// leaver has another login, or the login has had another leaver.
 			if d.linkedIDs[id] || stored.ID != "" {
 				id = "-" + id
 			}
@@ -449,7 +452,7 @@ func (d *decision) stepWithoutKey(login string, stored link) step {
 	if stored.isLeaving() || !member.Keep {
 		return removeIf(isMember, login, stored.closed())
 	}
-	// A contested link stays open, or rule 4 would give the login to the other person.
+	// A contested link stays open, or rule 4 would give the login to another person with its email.
 	if stored.isContested() {
 		return step{actionLink, login, stored, nil}
 	}
@@ -468,19 +471,20 @@ func (d *decision) isUnlisted(member Member) bool {
 	return member.Email != "" && !d.activeEmails[member.Email]
 }
 
-// Rule 7: Changed is called only for a new version, so a role given by hand lasts until then.
+// Rule 7: Changed is called only when the person's version changes, so a role given by hand lasts until then.
 func (d *decision) stepForMember(login string, stored link, person Person) step {
 	d.servedKeys[person.Key] = true
 	// Rule 7: finish the removal, because only a restore has made this leaver active again.
 	if !person.Confirmed && stored.isLeaving() {
 		return step{actionRemove, login, link{person.ID, person.Key, stateOut}, nil}
 	}
-	// A restore may have brought back older roles, so a change waits until the person is confirmed.
+	// A restore may have brought back older roles, so a change waits until the provider writes the user again.
 	if !person.Confirmed && stored.isOpen() && stored.State != stateOut {
 		return step{actionLink, login, link{person.ID, person.Key, stored.State}, nil}
 	}
 	email := d.Members[login].Email
-	// Keep an email that is the userName, because a rename would lock the member out. The person is a copy.
+	// Keep the member's email if it equals the userName, because a rename would lock the member out. The person is
+	// a copy.
 	if email != "" && email == person.UserName {
 		person.Email = email
 	}
@@ -498,7 +502,7 @@ func (d *decision) stepForMember(login string, stored link, person Person) step 
 	return step{actionLink, login, next, nil}
 }
 
-// Rule 14: Changed is repeated once Owns accepts more than it did.
+// Rule 14: Changed is repeated once Owns accepts an email that it rejected at the last call.
 func (d *decision) isDue(stored link, email string, person Person) bool {
 	if stored.version() != person.Version {
 		return true
@@ -561,8 +565,8 @@ func (d *decision) addJoiners() {
 	}
 }
 
-// Rule 9: other members stay, so that invitations keep working. The first rehearsal announces
-// them, so that the set-up page can show who would lose access.
+// Rule 9: members whom the provider has not assigned stay, so that invitations keep working. The first rehearsal
+// announces them (adds a user for each), so that the set-up page can show who would lose access.
 func (d *decision) noteUnmanaged(login string) {
 	member, isMember := d.Members[login]
 	if !isMember || isAssigned(d.personOf[login]) {
@@ -592,8 +596,8 @@ func outdated(f facts, p plan) []string {
 			losing[member.Email] = true
 		}
 	}
-	// Keep the users that members are linked to, or those members would be removed. A restore can make such a user
-	// an announcement again.
+	// Keep the users that members are linked to, or those members would be removed. A restore can take such a user
+	// back to before the provider assigned it.
 	memberIDs := map[string]bool{}
 	for login := range f.Members {
 		memberIDs[f.Links[login].ID] = true
@@ -612,14 +616,14 @@ func outdated(f facts, p plan) []string {
 // A Mirror serves all customers, and is safe for concurrent use.
 type Mirror struct {
 	URL     string
-	Token   string  // Its role is "support".
+	Token   string  // An API token with the role "support".
 	DB      *sql.DB // The database that has the memberships.
 	Dialect Dialect
 	App     App
 	Timeout time.Duration // The limit for each request, 10 s by default.
 	Budget  time.Duration // After this time, 30 s by default, a run only removes members.
 	Domains bool          // Customers verify their domains, and Create and Changed can call Owns.
-	Report  bool          // Each run tells Rollcall whether leavers are out. Set it in only one application.
+	Report  bool          // Each run tells Rollcall whether leavers lost access. Set it in only one application.
 }
 
 const defaultTimeout = 10 * time.Second
@@ -660,8 +664,8 @@ func (m Mirror) Connect(ctx context.Context, org string, options Options) (strin
 	return m.createSetupLink(ctx, org, options)
 }
 
-// Rule 1: ids mean nothing in another directory, and its leavers would remove members by email.
-// So a customer only begins with a directory that has no such past.
+// Rule 1: accept a different directory only if it has never been live and has no leavers. The stored ids mean
+// nothing there, and members who share an email with its leavers would be removed.
 func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -690,8 +694,9 @@ func (m Mirror) Disconnect(ctx context.Context, org string) error {
 	return nil
 }
 
-// CatchUp compares one customer's directory with its members. Leavers stay while it returns an
-// error or Failing. With Report, Rollcall warns of that. Errors of single steps go to the standard logger.
+// CatchUp reconciles one customer's members with its directory. Leavers may keep their access while this call
+// returns an error or Failing. With Report, Rollcall warns of that. Errors of individual steps go to the standard
+// logger.
 func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -731,7 +736,7 @@ func (r *run) withOwns(ctx context.Context) context.Context {
 	return context.WithValue(ctx, domainsKey{}, func() []string { return r.factsWithDomains(ctx).VerifiedDomains })
 }
 
-// Rule 14: the domains are read at their first use, so that neither a leaver nor an idle run waits
+// Rule 14: the domains are read at their first use, so that neither a removal nor an idle run waits
 // for them. A failure does not end the run.
 func (r *run) factsWithDomains(ctx context.Context) facts {
 	r.domainsOnce.Do(func() {
@@ -855,7 +860,7 @@ func (p plan) needsDomains() bool {
 	return len(p.differing) > 0
 }
 
-// Rule 16: confirm tells Rollcall whether leavers are out. It sends nothing if the report is unchanged, or if
+// Rule 16: confirm tells Rollcall whether leavers lost access. It sends nothing if the report is unchanged, or if
 // another job has written meanwhile.
 func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 	newest := r.lastReport.Newest
@@ -868,14 +873,14 @@ func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 	}
 	body := map[string]any{"connected": true, "sequence": *newest, "remaining": remaining, "unmanaged": unmanaged}
 	r.impatient().requestReport(ctx, "PUT", r.org, body)
-	// Repeat the report of a simultaneous Disconnect, because this one may have replaced it.
+	// If Disconnect ran meanwhile, repeat its report, because this run's report may have replaced it.
 	if known, err = r.readCustomer(ctx, r.org); err == nil && known.directory == "" {
 		r.reportDisconnection(ctx, r.org)
 	}
 	return err
 }
 
-// Rule 15: withdrawAll withdraws those of the users that Rollcall lists as this token's announcements.
+// Rule 15: withdrawAll deletes each given user that Rollcall lists as announced with this token.
 func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 	if len(ids) == 0 || r.isOvertaken || r.isLate() {
 		return nil
@@ -954,7 +959,7 @@ func (r *run) remove(ctx context.Context, login string, mark link) bool {
 func (r *run) isLate() bool { return time.Now().After(r.deadline) }
 
 // Rule 12: being absent from a list proves nothing, so Rollcall is asked about each leaver.
-// If it names an active user whom the list lacks, the whole plan is unsound.
+// If Rollcall returns an active user who was not listed, the whole plan cannot be trusted.
 func (r *run) confirmRemoval(ctx context.Context, s step) error {
 	lookups := map[string]string{"id": s.link.ID, "externalId": s.link.Key}
 	if s.link.Key == "" {
@@ -982,7 +987,7 @@ func (r *run) isListed(active user) bool {
 	return false
 }
 
-// Rule 10: attempt runs a step, and only logs a failure, so that it holds up nobody else. The result is false
+// Rule 10: attempt runs a step, and only logs a failure, so that the other steps still run. The result is false
 // if the step is left to the next run.
 func (r *run) attempt(ctx context.Context, s step) bool {
 	if r.isOvertaken || (s.action == actionCreate && r.DomainsUnknown) {
@@ -1001,7 +1006,7 @@ func (r *run) attempt(ctx context.Context, s step) bool {
 	return err == nil
 }
 
-// Rule 10: callbacks and link commit together, so that a crash leaves both or neither.
+// Rule 10: the callbacks' writes and the link commit together, so that a crash leaves both or neither.
 func (r *run) commit(ctx context.Context, s step) error {
 	tx, err := r.DB.BeginTx(ctx, nil)
 	if err != nil {
@@ -1032,7 +1037,8 @@ func (r *run) commit(ctx context.Context, s step) error {
 	return nil
 }
 
-// Rule 8: newLogin calls Create, and rejects a login that is or was a member, because that is somebody else's.
+// Rule 8: newLogin calls Create, and rejects a login that is or was a member, because that login belongs to another
+// person.
 func (r *run) newLogin(ctx context.Context, tx *sql.Tx, person Person) (string, error) {
 	login, err := r.App.Create(ctx, tx, r.org, person)
 	if err != nil {
@@ -1052,7 +1058,7 @@ func (r *run) noteUnfinished(s step) {
 	}
 }
 
-// Rule 11: a callback can silently do nothing, so a link closes only when List agrees.
+// Rule 11: a callback can silently do nothing, so a link closes only when List no longer returns the member.
 func (r *run) closeLinks(ctx context.Context, removals []step, members map[string]Member) {
 	for _, removal := range removals {
 		if has(members, removal.login) {
@@ -1201,7 +1207,7 @@ type access struct {
 	Roles     []string
 	Confirmed bool
 	Allowed   *bool
-	Reason    string // This and Status come with a refusal.
+	Reason    string // Reason and Status are set if access is denied.
 	Status    int
 }
 
@@ -1222,7 +1228,8 @@ func (a access) person() Person {
 	}
 }
 
-// lower lowers the case, but keeps the Turkish İ distinct from i, so that two people's emails stay different.
+// lower converts to lower case, but keeps the Turkish İ distinct from i, so that two people's emails stay
+// different.
 func lower(address string) string {
 	return strings.ToLower(strings.ReplaceAll(address, "\u0130", "i\u0307"))
 }
@@ -1295,7 +1302,7 @@ func isNotFound(answer json.RawMessage) bool {
 	return json.Unmarshal(answer, &problem) == nil && problem.Status == http.StatusNotFound
 }
 
-// withdraw tolerates 404, because the provider, going live or another job may have come first.
+// withdraw tolerates 404, because the provider, going live or another job may already have ended the announcement.
 func (m Mirror) withdraw(ctx context.Context, org, id string) error {
 	return m.request(ctx, "DELETE", pathOf(org)+"/announcements/"+id, nil, new(any), http.StatusNotFound)
 }
@@ -1308,7 +1315,7 @@ type report struct {
 	Newest    *int64 // The directory's sequence, or nil if it is unknown.
 }
 
-// impatient shortens the time limit for a run's report, because leavers wait for it.
+// impatient shortens the time limit for a run's report, because the request delays removals.
 func (m Mirror) impatient() Mirror {
 	m.Timeout = orDefault(m.Timeout, defaultTimeout) / 5
 	return m
@@ -1409,7 +1416,7 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	}
 	var leavers []leaver
 	for _, one := range events {
-		// Skip withdrawn announcements, which are no leavers, and the notice of expired events, which has no user.
+		// Skip withdrawn announcements, which are not leavers, and the notice of expired events, which has no user.
 		if deleted := one.Data.User; deleted != nil && !one.Data.Withdrawn {
 			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID, false})
 		}
@@ -1446,7 +1453,7 @@ func (r *run) addLeaversKeys(ctx context.Context) error {
 	return nil
 }
 
-// findActive returns nil if Rollcall says that the value names no single active user.
+// findActive returns nil if Rollcall says that the value does not identify exactly one active user.
 func (m Mirror) findActive(ctx context.Context, org, field, value string) (*user, error) {
 	if value == "" {
 		return nil, nil

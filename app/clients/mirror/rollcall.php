@@ -6,7 +6,7 @@
  * Install rollcall/mirror or copy this file, implement App, and call Mirror::catchUp every minute for each customer.
  * Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
  *
- * PHP turns the array key "7" into an integer, and takes "1e3" == "1000" for true. So a login that
+ * PHP turns the array key "7" into an integer, and evaluates "1e3" == "1000" as true. So a login that
  * comes from an array's key is cast to a string, and all comparisons are strict.
  *
  * SPDX-License-Identifier: Apache-2.0
@@ -49,7 +49,7 @@ interface App
     /** Returns a new member's login, or null to decline. */
     public function create(PDO $db, string $org, Person $person): ?string;
 
-    /** Writes the membership, or deletes it if the person is null. It may already be gone. */
+    /** Writes the membership, or deletes it if the person is null. The membership may already be gone. */
     public function changed(PDO $db, string $org, string $login, ?Person $person): void;
 }
 
@@ -60,7 +60,7 @@ final class Member
 
     /**
      * @param ?string $email only if it is verified
-     * @param bool $keep the member stays at going live, even without being assigned
+     * @param bool $keep the member stays when the directory goes live, even if unassigned
      */
     public function __construct(?string $email, public readonly string $name = '', public readonly bool $keep = false)
     {
@@ -120,24 +120,30 @@ final class Status
     public array $pending = [];
     /** @var list<string> members whom the provider has not assigned */
     public array $unmanaged = [];
-    /** @var list<string> members who should have left or changed */
+    /** @var list<string> members whose removal or update is unfinished */
     public array $failing = [];
-    /** @var array<string> by login, the provider's email, if the login has another */
+    /** @var array<string> by login, the provider's email, if the login's email differs */
     public array $differing = [];
 }
 
-/** Says whose a login is or was, and outlasts the membership. It is closed once its person has left. */
+/**
+ * Records which person owns or owned a login, and outlasts the membership. A link is closed once its person has
+ * left.
+ */
 final class Link
 {
     /** The state of an active person who must not become a member without an invitation. */
     public const OUT = 'out';
-    /** The state from the start of a removal until `list` lacks the member. */
+    /** The state from the start of a removal until `list` no longer returns the member. */
     public const LEAVING = 'leaving';
-    /** Follows the version if the provider may give the login's email to another person. */
+    /** This mark is appended to a link's version if the provider may give the login's email to another person. */
     public const CONTESTED = '!';
-    /** Follows the version once for each email of a rename that is outside the verified domains. */
+    /**
+     * When an email changes, this mark is appended to the link's version once for each of the two emails (old and
+     * new) that is outside the verified domains.
+     */
     public const DOUBT = '?';
-    /** The number of doubts if `changed` ran while the domains were unknown. */
+    /** The number of doubt marks that a link gets if `changed` ran while the domains were unknown. */
     public const MAX_DOUBTS = 3;
 
     /** @param string $state the person's version that was last applied, or OUT or LEAVING, or '' if closed */
@@ -220,8 +226,8 @@ final class Facts
      * @param array<Member> $members by login
      * @param list<Person> $people
      * @param list<Leaver> $leavers
-     * @param ?list<string> $domains the verified ones; null without the option, or if they are unknown
-     * @param bool $domainsUnknown the request for them has failed
+     * @param ?list<string> $domains the verified domains; null without the option, or if they are unknown
+     * @param bool $domainsUnknown the request for the domains has failed
      */
     public function __construct(
         public readonly bool $live,
@@ -265,7 +271,10 @@ final class Facts
         return in_array(explode('@', strtolower($email ?? ''), 2)[1] ?? null, $this->domains ?? [], true);
     }
 
-    /** Rule 14: counts the reasons that the domains give `changed` to skip a rename. */
+    /**
+     * Rule 14: counts how many of the old and new emails are outside the verified domains, because `changed` may
+     * skip such a rename.
+     */
     public function doubts(string $email, Person $person): int
     {
         if ($this->domainsUnknown) {
@@ -313,7 +322,7 @@ final class Plan
     public array $differing = [];
 }
 
-/** Applies the rules 3 to 9 and 14. It reads and writes nothing. */
+/** Applies rules 3 to 9 and 14. It reads and writes nothing. */
 function decide(Facts $facts): Plan
 {
     return (new Decision($facts))->plan();
@@ -334,8 +343,8 @@ function outdated(Facts $facts, Plan $plan): array
     $losing = array_diff_key(array_column($removable, null, 'email'), $facts->assignedByAddress());
     $isOutdated = fn (Person $person): bool => !$person->isAssigned() && !isset($losing[$person->email]);
     $others = array_filter($facts->people, $isOutdated);
-    // Keep the users that members are linked to, or those members would be removed. A restore can make such a
-    // user an announcement again.
+    // Keep the users that members are linked to, or those members would be removed. A restore can take such a user
+    // back to before the provider assigned it.
     $memberIds = array_column(array_intersect_key($facts->links, $facts->members), 'id');
     return array_values(array_diff(array_column($others, 'id'), $memberIds));
 }
@@ -369,8 +378,8 @@ final class Matching
     }
 
     /**
-     * Rule 3: reads a login's link, and fills in a missing external ID from its leaver. A new provider's user
-     * may have left before a run stored that ID.
+     * Rule 3: reads a login's link, and fills in a missing external ID from the linked user, if that user has left.
+     * A new provider's user may have left before a run stored that ID.
      */
     public function linkOf(string $login): Link
     {
@@ -397,7 +406,8 @@ final class Matching
 
     /**
      * Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
-     * person who is not a member takes the free member with that email, or else with that userName.
+     * person who is not a member is matched to the unmatched member whose email is the person's email, or else the
+     * person's userName.
      *
      * @param callable(Person): string $addressOf
      */
@@ -443,7 +453,7 @@ final class Matching
 
     /**
      * Checks whether a new provider has replaced the link's user. A new provider that knows a person by another
-     * email creates a second user, and going live deactivates the first. The login then follows its email.
+     * email creates a second user, and going live deactivates the first. The login is then matched by email again.
      */
     private function isSuperseded(Link $link, string $email): bool
     {
@@ -551,13 +561,13 @@ final class Decision
         if ($link->isLeaving() || !$member?->keep) {
             return self::removeIf($member !== null, $login, $link->closed());
         }
-        // A contested link stays open, or rule 4 would give the login to the other person.
+        // A contested link stays open, or rule 4 would give the login to another person with its email.
         return new Step(Action::Link, $login, $link->isContested() ? $link : $link->closed());
     }
 
     /**
-     * Rule 6: removes a member with a leaver's email, because going live deactivates the announced users. The
-     * link remembers that leaver, so that a member who is invited again stays.
+     * Rule 6: removes a member with a leaver's email, because going live deactivates the users that rule 9 added
+     * for unassigned members. The link remembers that leaver, so that a member who is invited again stays.
      */
     private function stepByEmail(string $login, Link $link, ?Member $member): Step
     {
@@ -568,8 +578,8 @@ final class Decision
             }
             $leaver = $this->leaverByEmail[$member->email] ?? null;
             if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
-                // Hide the id from rule 3 with a "-" if the login may be somebody else's: the leaver has
-                // another login, or the login has had another leaver.
+                // Prefix the id with "-", so that rule 3 cannot match it, if the login may be somebody else's: the
+                // leaver has another login, or the login has had another leaver.
                 $isDoubtful = isset($this->linkById[$leaver->id]) || $link->id !== '';
                 $id = $isDoubtful ? "-{$leaver->id}" : $leaver->id;
                 return self::removeIf(!$member->keep, $login, new Link($id));
@@ -588,7 +598,9 @@ final class Decision
         return $member->email !== '' && !isset($this->activeByEmail[$member->email]);
     }
 
-    /** Rule 7: `changed` is called only for a new version, so a role given by hand lasts until then. */
+    /**
+     * Rule 7: `changed` is called only when the person's version changes, so a role given by hand lasts until then.
+     */
     private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
     {
         $this->served[$person->key] = $person;
@@ -596,11 +608,11 @@ final class Decision
         if (!$person->confirmed && $link->isLeaving()) {
             return new Step(Action::Remove, $login, $person->link()->withState(Link::OUT));
         }
-        // A restore may have brought back older roles, so a change waits until the person is confirmed.
+        // A restore may have brought back older roles, so a change waits until the provider writes the user again.
         if (!$person->confirmed && $link->isOpen() && $link->state !== Link::OUT) {
             return new Step(Action::Link, $login, new Link($person->id, $person->key, $link->state));
         }
-        // Keep an email that is the userName, because a rename would lock the member out.
+        // Keep the member's email if it equals the userName, because a rename would lock the member out.
         if ($member->email !== '' && $member->email === $person->userName) {
             $person = $person->withEmail($member->email);
         }
@@ -618,7 +630,7 @@ final class Decision
         return new Step(Action::Link, $login, $next);
     }
 
-    /** Rule 14: `changed` is repeated once `owns` accepts more than it did. */
+    /** Rule 14: `changed` is repeated once `owns` accepts an email that it rejected at the last call. */
     private function isDue(Link $link, string $email, Person $person): bool
     {
         if ($link->version() !== $person->version) {
@@ -689,8 +701,8 @@ final class Decision
     }
 
     /**
-     * Rule 9: other members stay, so that invitations keep working. The first rehearsal announces
-     * them, so that the set-up page can show who would lose access.
+     * Rule 9: members whom the provider has not assigned stay, so that invitations keep working. The first
+     * rehearsal announces them (adds a user for each), so that the set-up page can show who would lose access.
      */
     private function noteUnmanaged(string $login): void
     {
@@ -714,15 +726,15 @@ class Mirror
     private readonly Log $log;
 
     /**
-     * @param string $token its role is `support`
+     * @param string $token an API token with the role `support`
      * @param PDO|Closure(): PDO $db the database that has the memberships; in Laravel, `DB::getPdo(...)`
      * @param float $timeout the limit for each request, in seconds
-     * @param float $budget after so many seconds, a run only removes members
+     * @param float $budget after this many seconds, a run only removes members
      * @param ?Closure(Closure): mixed $transaction runs its argument in a transaction on $db, and throws
      *     unless that commits; Laravel needs `DB::transaction(...)`, because it counts transactions itself
-     * @param ?Closure(Throwable): mixed $onError gets the errors of single steps, instead of error_log
+     * @param ?Closure(Throwable): mixed $onError gets the errors of individual steps, instead of error_log
      * @param bool $domains customers verify their domains, and the callbacks get `$owns`; see App
-     * @param bool $report each run tells Rollcall whether leavers are out; set it in only one application
+     * @param bool $report each run tells Rollcall whether leavers lost access; set it in only one application
      */
     public function __construct(
         string $url,
@@ -759,7 +771,7 @@ class Mirror
         $directory = new Directory(clone $this->http, $org);
         $directory->create($provider, $settings + array_filter(['display_name' => $name]));
         if ($this->domains) {
-            $directory->domains(); // This throws on a cluster without domains.
+            $directory->domains(); // This throws if the cluster is too old to verify domains.
         }
         self::adopt($directory, new Store($this->db, $org));
         $link = $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
@@ -774,8 +786,8 @@ class Mirror
     }
 
     /**
-     * Compares one customer's directory with its members. Leavers stay while it throws or returns
-     * `failing`. With `report`, Rollcall warns of that.
+     * Reconciles one customer's members with its directory. Leavers may keep their access while this call throws or
+     * returns `failing`. With `report`, Rollcall warns of that.
      */
     public function catchUp(string $org): Status
     {
@@ -795,8 +807,8 @@ class Mirror
     }
 
     /**
-     * Rule 1: ids mean nothing in another directory, and its leavers would remove members by email.
-     * So a customer only begins with a directory that has no such past.
+     * Rule 1: accept a different directory only if it has never been live and has no leavers. The stored ids mean
+     * nothing there, and members who share an email with its leavers would be removed.
      */
     private static function adopt(Directory $directory, Store $store): void
     {
@@ -811,22 +823,22 @@ class Mirror
     }
 }
 
-/** @internal The person gets no login. */
+/** @internal Thrown if `create` gives the person no usable login. */
 final class Declined extends RuntimeException
 {
 }
 
-/** @internal Another job has changed the links. */
+/** @internal Thrown if another job has changed the links. */
 final class Overtaken extends RuntimeException
 {
 }
 
-/** @internal The directory is frozen or full, or has had too many requests. */
+/** @internal Thrown if the directory is frozen or full, or has had too many requests. */
 final class Limited extends RuntimeException
 {
 }
 
-/** @internal Takes the errors that do not end a call. */
+/** @internal Logs the errors that do not end a call. */
 final class Log
 {
     public function __construct(private readonly Closure $onError)
@@ -843,10 +855,12 @@ final class Log
     }
 }
 
-/** @internal Rule 16: tells Rollcall whether leavers are out. A failed request is only logged. */
+/** @internal Rule 16: tells Rollcall whether leavers lost access. A failed request is only logged. */
 final class Report
 {
-    /** The share of `timeout` that a run's request gets, because leavers wait for it. */
+    /**
+     * The share of `timeout` that a run's report request gets. It is small, because the request delays removals.
+     */
     private const PATIENCE = 0.2;
 
     /** @var array<mixed> */
@@ -875,7 +889,7 @@ final class Report
             return;
         }
         $this->request('PUT', $result);
-        // Repeat the report of a simultaneous `disconnect`, because this one may have replaced it.
+        // If `disconnect` ran meanwhile, repeat its report, because this run's report may have replaced it.
         if ($store->isDisconnected()) {
             $this->disconnect();
         }
@@ -966,14 +980,16 @@ final class Run
         return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
     }
 
-    /** Rule 14: the domains are read at their first use, so that neither a leaver nor an idle run waits for them. */
+    /**
+     * Rule 14: the domains are read at their first use, so that neither a removal nor an idle run waits for them.
+     */
     private function factsWithDomains(): Facts
     {
         return $this->factsWithDomains ??= new Facts(...$this->readDomains() + get_object_vars($this->facts));
     }
 
     /**
-     * Rule 14: a failure does not end the run, because leavers must still go.
+     * Rule 14: a failure does not end the run, because leavers must still be removed.
      *
      * @return array{domains?: list<string>, domainsUnknown?: true}
      */
@@ -1033,7 +1049,7 @@ final class Run
     }
 
     /**
-     * Rule 15: withdraws those of the users that Rollcall lists as this token's announcements. After a failure,
+     * Rule 15: deletes each given user that Rollcall lists as announced with this token. After a failure,
      * the next run tries again.
      *
      * @param list<string> $ids
@@ -1110,7 +1126,7 @@ final class Run
 
     /**
      * Rule 12: being absent from a list proves nothing, so Rollcall is asked about each leaver.
-     * If it names an active user whom the list lacks, the whole plan is unsound.
+     * If Rollcall returns an active user who was not listed, the whole plan cannot be trusted.
      */
     private function confirmRemoval(Step $step): void
     {
@@ -1131,7 +1147,7 @@ final class Run
     }
 
     /**
-     * Rule 10: runs a step, and only logs a failure, so that it holds up nobody else. The result is false if
+     * Rule 10: runs a step, and only logs a failure, so that the other steps still run. The result is false if
      * the step is left to the next run.
      */
     private function attempt(Step $step): bool
@@ -1179,7 +1195,10 @@ final class Run
         return $this->usesDomains ? [fn (?string $email): bool => $this->factsWithDomains()->owns($email)] : [];
     }
 
-    /** Rule 8: calls `create`, and rejects a login that is or was a member, because that is somebody else's. */
+    /**
+     * Rule 8: calls `create`, and rejects a login that is or was a member, because that login belongs to another
+     * person.
+     */
     private function newLogin(Person $person): string
     {
         $login = $this->app->create($this->db->pdo(), $this->org, $person, ...$this->furtherArguments()) ?? '';
@@ -1199,7 +1218,7 @@ final class Run
     }
 
     /**
-     * Rule 11: a callback can silently do nothing, so a link closes only when `list` agrees.
+     * Rule 11: a callback can silently do nothing, so a link closes only when `list` no longer returns the member.
      *
      * @param list<Step> $removals
      * @param array<Member> $members by login
@@ -1277,7 +1296,7 @@ final class Store
     }
 
     /**
-     * Rule 10: callbacks and link commit together, so that a crash leaves both or neither.
+     * Rule 10: the callbacks' writes and the link commit together, so that a crash leaves both or neither.
      *
      * @param callable(): string $callbacks returns the link's login
      * @return ?Throwable the error of a hook that ran after the commit
@@ -1304,8 +1323,8 @@ final class Store
     }
 
     /**
-     * Checks the rows for the commit, because a framework also throws if a hook fails after it. The revision
-     * alone would not do, because another job may have raised it.
+     * Reads the rows to learn whether the transaction committed, because a framework also throws if a hook fails
+     * after the commit. The revision alone is not enough, because another job may have raised it.
      */
     private function hasCommitted(string $login, Link $link): bool
     {
@@ -1402,7 +1421,7 @@ final class Database
             ($this->framework)($checkedWork);
         } catch (PDOException $error) {
             // Run a query to throw the true cause, because a PDO that lost its connection in a transaction only
-            // refuses to begin another. On the true cause, Laravel's queue worker ends and is restarted.
+            // refuses to begin another. Laravel's queue worker restarts only when it sees the lost connection.
             if ($error->getMessage() === 'There is already an active transaction') {
                 $this->query('SELECT 1');
             }
@@ -1499,7 +1518,7 @@ final class Directory
         return array_map(strval(...), array_column($users, 'id'));
     }
 
-    /** Tolerates 404, because the provider, going live or another job may have come first. */
+    /** Tolerates 404, because the provider, going live or another job may already have ended the announcement. */
     public function withdraw(string $id): void
     {
         $this->http->request('DELETE', "{$this->path}/announcements/$id", tolerated: [404]);
@@ -1530,7 +1549,7 @@ final class Directory
         return $this->readPages("{$this->path}/access-list?limit=1000", 'users', self::personFrom(...));
     }
 
-    /** @return list<string> the verified ones */
+    /** @return list<string> the verified domains */
     public function domains(): array
     {
         $claims = $this->http->request('GET', "{$this->path}/domains", tolerated: [404]);
@@ -1547,7 +1566,7 @@ final class Directory
     /** @return list<Leaver> */
     public function leavers(): array
     {
-        // Skip withdrawn announcements, which are no leavers, and the notice of expired events, which has no
+        // Skip withdrawn announcements, which are not leavers, and the notice of expired events, which has no
         // user.
         $userOf = fn (array $event): ?array =>
             empty($event['data']['withdrawn']) ? $event['data']['user'] ?? null : null;
@@ -1574,7 +1593,7 @@ final class Directory
         return $answer['user']['externalId'] ?? '';
     }
 
-    /** Returns null if Rollcall says that the value names no single active user. */
+    /** Returns null if Rollcall says that the value does not identify exactly one active user. */
     public function findActive(string $field, string $value): ?Person
     {
         if ($value === '') {

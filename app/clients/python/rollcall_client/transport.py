@@ -46,7 +46,7 @@ class HttpTransport:
     """The default transport. It keeps its connections, and is safe with threads and after a fork.
 
     Args:
-        ssl_context: The TLS settings. By default, the system's authorities are trusted.
+        ssl_context: The TLS settings. By default, the system's certificate authorities are trusted.
         proxy: The URL of an HTTP proxy, or True to follow `https_proxy`, `http_proxy` and
             `no_proxy`. By default these variables are ignored, because an application may have
             set them for other destinations.
@@ -97,7 +97,7 @@ class HttpTransport:
 
         try:
             if kept := _take(idle):
-                # Retry on a new connection, because the server may close a kept one at any time.
+                # Retry on a new connection, because the server may close an idle one at any time.
                 # That is safe, because each write is a DELETE or has an Idempotency-Key.
                 with suppress(ConnectionError, ssl.SSLError):
                     return exchange(kept)
@@ -113,7 +113,7 @@ class HttpTransport:
                     idle.pop().connection.close()
 
     def __del__(self) -> None:
-        if hasattr(self, "_idle"):  # A call with wrong arguments never enters __init__.
+        if hasattr(self, "_idle"):  # It is missing if the constructor got wrong arguments.
             self.close()
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -136,8 +136,8 @@ class HttpTransport:
         connection = _connect(self._new_connection(server, proxy), deadline)
         if server.scheme == "http":
             return connection
-        # The caller's thread makes the handshake. A thread that has used OpenSSL takes one of its
-        # locks when it ends, and a child that is forked at that moment would wait for it forever.
+        # Do the TLS handshake in the caller's thread. A helper thread would take an OpenSSL lock
+        # when it ends, and a child that is forked at that moment would wait for the lock forever.
         try:
             # Allow half of the time, so that another attempt can follow a stalled handshake.
             connection.sock.settimeout(_time_left(deadline) / 2)
@@ -160,7 +160,7 @@ class HttpTransport:
         return connection
 
     def _ssl_context(self) -> ssl.SSLContext:
-        """Builds the context once, because loading the authorities costs more than a request."""
+        """Builds the context once, because loading CA certificates costs more than a request."""
         with self._context_locks.setdefault(os.getpid(), threading.Lock()):
             if self._context is None:
                 # This is the default of http.client, which an application may replace (PEP 476).
@@ -196,7 +196,7 @@ def _take(idle: deque[_IdleConnection]) -> HTTPConnection | None:
             return None
         if newest.is_usable():
             return newest.connection
-        newest.connection.close()  # This sends nothing while a parent has the socket open.
+        newest.connection.close()  # After a fork, the parent's copy of the socket stays open.
 
 
 def _keep(idle: deque[_IdleConnection], connection: HTTPConnection) -> None:
@@ -207,7 +207,7 @@ def _keep(idle: deque[_IdleConnection], connection: HTTPConnection) -> None:
 
 
 def _parse_proxy(url: str) -> SplitResult:
-    with suppress(ValueError):  # Its message may quote the proxy's password.
+    with suppress(ValueError):  # The parser's error may quote the proxy's password.
         proxy = urlsplit(url if "://" in url else f"http://{url}")
         if proxy.scheme == "http" and proxy.hostname and proxy.port != 0:
             return proxy

@@ -73,14 +73,14 @@ def records_of(customer: Customer, accounts: list[Account]) -> Json:
 
 
 def has_members(record: Customer | Account, members: Json) -> bool:
-    """A member that is not stored counts as null."""
+    """Returns True if the record has these field values. A missing field counts as null."""
     return all(stored_form(record).get(name) == value for name, value in members.items())
 
 
 def take(
     customer: Customer, accounts: list[Account], given: Json, expected: Json
 ) -> tuple[steps.Outcome, Json]:
-    """Checks one step, and returns its outcome, and what TypeScript must make of it."""
+    """Checks one step, and returns its outcome and the result that TypeScript must reproduce."""
     step = parse_step(given)
     answers = parse_answers(given)
     features = steps.Features(
@@ -93,12 +93,12 @@ def take(
     assert has_members(outcome.customer, expected.pop("customer", {})), outcome.customer
     for name, members in expected.pop("accounts", {}).items():
         found = [one for one in outcome.accounts if one.id == name]
-        # Null in place of the members says that no account has this id.
+        # Null in place of the expected fields means that no account has this id.
         assert len(found) == (0 if members is None else 1), found
         assert all(has_members(one, members) for one in found), found
     assert verdict_of(outcome) == {"ended": [], **expected}, verdict_of(outcome)
 
-    # The accounts that the store selects must be enough.
+    # Decide again with only the accounts that the store would load. The verdict must not change.
     scope = scope_of(customer, accounts, step, answers)
     few = decide(customer, scope, step, answers, features)
     assert verdict_of(few) == verdict_of(outcome), "The store's scope is too small."

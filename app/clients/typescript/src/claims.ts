@@ -59,9 +59,9 @@ export type PolisOptions = {
 /**
  * Returns the claims of a sign-in through a broker, such as Auth0, Cognito, Keycloak or Polis.
  *
- * A broker has one issuer for all customers, and its subjects may follow a person's email. So the
- * issuer becomes `iss#connection`, which is what `connect` needs, and the external ID becomes the
- * subject.
+ * A broker has one issuer for all customers, and its subjects may be derived from a person's email.
+ * So the issuer becomes `iss#connection`, which is what `connect` needs, and the external ID
+ * becomes the subject.
  *
  * @param claims The broker's verified claims, with `iss` and `email`.
  * @param connection The broker's verified name of the customer's connection.
@@ -102,10 +102,10 @@ export function fromSaml(profile: SamlProfile): Claims {
 }
 
 /**
- * Returns the claims of a sign-in through Ory Polis, also of one that began at the provider.
+ * Returns the claims of a sign-in through Ory Polis, including an IdP-initiated one.
  *
  * @param profile Polis's profile. Its `requested.tenant` names the customer.
- * @param options What the profile does not say about your Polis.
+ * @param options The settings of your Polis installation.
  * @throws {Refused} The sign-in may have used a connection of another tenant or product.
  * @throws {TypeError} The tenant is missing.
  */
@@ -126,7 +126,7 @@ export function fromPolis(profile: PolisProfile, options: PolisOptions = {}): Cl
 /**
  * Returns true if the sign-in used one of the tenant's own connections. Polis repeats the tenant
  * that the browser has named, even if `client_id` or `idp_hint` has selected another tenant's
- * connection. If the provider began the sign-in, the tenant is the connection's.
+ * connection. If the provider began the sign-in, Polis reports the tenant that owns the connection.
  */
 function usedOwnConnection(requested: PolisProfile['requested'], own: readonly string[]): boolean {
   if (requested.isIdPFlow === true) return true;

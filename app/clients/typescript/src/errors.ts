@@ -21,7 +21,8 @@ export class Refused extends Error {
 
   /**
    * The cause, as a code for programs. It can also be a `MemberReason`, which `hasReason` tests.
-   * The type omits those, so that code of 0.7.0 that handles every `Reason` still compiles.
+   * The type omits those, so that code written for 0.7.0 that handles every `Reason` still
+   * compiles.
    */
   readonly reason: Reason;
 

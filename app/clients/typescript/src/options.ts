@@ -24,16 +24,21 @@ export type Group = {
   /** The id by which `account.groups` names it. */
   id: string;
   /**
-   * The provider's `externalId`, if it sends one. A group that is sent anew has the same external
-   * ID.
+   * The provider's `externalId`, if it sends one. It stays the same if the group is created again.
    */
   key: string | null;
   name: string;
-  /** False once the group is deleted. Keep the team, and reopen it if its external ID returns. */
+  /**
+   * False once the group is deleted. Keep the team, and reactivate it if a group with its `key`
+   * returns.
+   */
   open: boolean;
 };
 
-/** The kinds of docs/reference/warnings.md, and the library's own. A later server may add more. */
+/**
+ * The warning kinds in docs/reference/warnings.md, and the library's own. A later server may add
+ * more.
+ */
 export type WarningKind =
   | 'cut_off'
   | 'delivery'
@@ -74,13 +79,13 @@ export type Options<C> = ApiOptions & {
   changed?: Callback<C>;
   /** Shows a warning to the customer's administrators, or removes it if `message` is null. */
   warning?: (connection: C, customer: string, kind: WarningKind, message: string | null) => unknown;
-  /** Creates, renames or closes a team. Accounts name a group only while it is open. */
+  /** Creates, renames or closes a team. `account.groups` lists only groups whose `open` is true. */
   group?: (connection: C, group: Group) => unknown;
   /** Selects an account's `profile` from its user's SCIM resource. Only the result is stored. */
   profile?: (resource: Resource, customer: string) => Profile | null;
   /**
    * Reports a callback that threw during a webhook or `catchUp`. With this option, only that callback
-   * is rolled back, so it holds up no deactivation. `catchUp` repeats it.
+   * is rolled back, so its failure does not delay any deactivation. `catchUp` repeats it.
    */
   failed?: (error: unknown, subject: Account | Group) => unknown;
   /** @internal `Members` passes its `list` here. */

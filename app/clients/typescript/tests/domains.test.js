@@ -1,4 +1,4 @@
-// The option `domains` of `Members`, with the fake.
+// Tests the option `domains` of `Members` against the fake server.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import driver from 'node-sqlite3-wasm';

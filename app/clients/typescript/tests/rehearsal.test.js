@@ -1,4 +1,4 @@
-// Withdrawals and reports of `Members`, with the fake.
+// Tests how `Members` withdraws announced users and sends reports, against the fake server.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import driver from 'node-sqlite3-wasm';

@@ -21,7 +21,8 @@ class _Rows(models.QuerySet):
     def delete(self) -> _Deleted:
         """Deletes exactly the selected rows, and sends no signals.
 
-        If a signal has receivers, Django would delete by `pk`, and so at other customers too.
+        If a signal has receivers, Django would delete by `pk`, which also matches other customers'
+        rows.
         """
         self._for_write = True
         count = self._raw_delete(self.db)

@@ -19,7 +19,7 @@ def webhook_view(members: Members) -> Any:
             verify(members._secret, body, request.headers)
             db = connections[choose_database()]
         except BadSignature:
-            db = connection  # `webhook` refuses the request without using this.
+            db = connection  # `webhook` refuses the request before it uses `db`.
         except Exception as error:
             members._report(error, Subject(""))
             return HttpResponse(status=503)
@@ -28,7 +28,7 @@ def webhook_view(members: Members) -> Any:
     # Exempt the view from login and CSRF checks, because the signature authenticates it.
     vars(view).update(csrf_exempt=True, login_required=False)
     # Turn off ATOMIC_REQUESTS, because the library commits by itself. Do so for every database,
-    # since the library's is chosen only at the request.
+    # since the library chooses its database at each request.
     for alias in connections:
         view = transaction.non_atomic_requests(alias)(view)
     return view

@@ -62,7 +62,7 @@ class FakeServer:
 
         Args:
             name: The name of the customer's directory.
-            issuer: The `iss` of its people's claims, if `connect` got another than `sign_in`.
+            issuer: The `iss` of its people's claims, if it differs from the issuer in `sign_in`.
         """
         name = name_of(name)
         if name not in self._directories:

@@ -7,7 +7,9 @@ import type { Answer } from '../records.js';
 import { parseJson } from './parse.js';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
-/** The longest pause before each retry of a GET. A person is waiting, so they are few and short. */
+/**
+ * The longest pause before each retry of a GET. A person is waiting, so retries are few and quick.
+ */
 const BACKOFF_MS = [50, 100, 200];
 /**
  * Shorter tokens are not redacted, because they are placeholders that may occur in ordinary words.
@@ -73,7 +75,7 @@ export function unlessMissing(error: unknown): null {
   throw error;
 }
 
-/** Rollcall's API under one token. No error that it throws contains the token. */
+/** A client of Rollcall's API with one token. No error that it throws contains the token. */
 export class Api {
   readonly #options: ApiOptions;
   #limitMs = Infinity;
@@ -143,9 +145,9 @@ export class Api {
   }
 
   /**
-   * Looks up a user for another purpose than a sign-in. Rollcall takes a lookup by external ID or
-   * email as evidence that single sign-on works or fails, so these go by SCIM's search and the
-   * user's id.
+   * Looks up a user for a purpose other than a sign-in. Rollcall takes a lookup by external ID or
+   * email as evidence that single sign-on works or fails, so this method finds the user by a SCIM
+   * search, and then looks up the user's id.
    */
   async search(customer: string, by: string, value: string): Promise<Answer> {
     if (by === 'id' || by === 'userName') return this.access(customer, { [by]: value });
@@ -159,12 +161,12 @@ export class Api {
     return users.length === 1 ? this.access(customer, { id: users[0].id }) : { reason: 'no_user' };
   }
 
-  /** Reports a sign-in that could not be looked up. A failure is ignored, as is 0.7.0's 400. */
+  /** Reports a sign-in that could not be looked up. It ignores errors (0.7.0 answers 400). */
   async report(customer: string, query: Record<string, string>): Promise<void> {
     await this.tryRequest('GET', `${pathOf(customer)}/access?${new URLSearchParams(query)}`);
   }
 
-  /** Sends a request that nothing depends on. It gets one brief attempt, and a failure gives null. */
+  /** Sends a best-effort request once with a short time limit, and returns null if it fails. */
   async tryRequest<T>(method: string, path: string, body?: object): Promise<T | null> {
     try {
       return await this.hasty().request<T>(method, path, body);
@@ -178,14 +180,14 @@ export class Api {
     return this.once(this.#timeoutMs / 3);
   }
 
-  /** Returns the same API with one attempt of at most this time for each request. */
+  /** Returns the same API with one attempt of at most `limitMs` for each request. */
   once(limitMs: number): Api {
     const limited = this.within(limitMs);
     limited.#retries = false;
     return limited;
   }
 
-  /** Returns the same API with at most this time limit. */
+  /** Returns the same API with a time limit of at most `limitMs`. */
   within(limitMs: number): Api {
     const limited = new Api(this.#options);
     limited.#limitMs = Math.max(0, Math.ceil(limitMs));

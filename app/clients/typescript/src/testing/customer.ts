@@ -26,14 +26,17 @@ export class FakeCustomer {
     private readonly issuer: string,
   ) {}
 
-  /** Ends the rehearsal. That deactivates the users of older accounts whose owners have not joined. */
+  /**
+   * Ends the rehearsal. It deactivates each existing account's user, unless `join` has provisioned
+   * that person.
+   */
   goLive(): void {
     this.directory.goLive();
     this.directory.updateRoles();
   }
 
   /**
-   * Verifies a domain. No webhook tells of that, so call `catchUp` afterwards.
+   * Verifies a domain. This sends no webhook, so call `catchUp` afterwards.
    *
    * @throws {Error} Rollcall would refuse this name.
    */
@@ -45,7 +48,7 @@ export class FakeCustomer {
   }
 
   /**
-   * Provisions a person, who gets the user of an older account with this email, or a new one.
+   * Provisions a person, reusing the user of an existing account with this email, if any.
    *
    * @param details.key The provider's `externalId`. The default is a random UUID.
    * @throws {Error} A user has this external ID, or an active person has this email.
@@ -97,7 +100,7 @@ export class FakePerson {
     this.claims = { ...this.claims, email };
   }
 
-  /** Deactivates the user. At a customer of Okta, it also loses its groups. */
+  /** Deactivates the user. If the provider is Okta, the user also loses its groups. */
   leave(): void {
     this.#update({ active: false });
   }

@@ -1,5 +1,5 @@
 // One directory of the fake: its state, and the events of each change.
-// A write ends with `updateRoles`, because the events of roles follow all its other events.
+// A write ends with `updateRoles`, because role events come after the write's other events.
 import { randomUUID } from 'node:crypto';
 import type { Role } from '../customers/roles.js';
 import type { GroupSummary, Resource, User } from '../rules/messages.js';
@@ -32,7 +32,9 @@ export class Directory {
   readonly announcements = new Set<string>();
   readonly customRoles = new Map<string, Role>();
   readonly verifiedDomains = new Set<string>();
-  /** Each user's roles, once roles have begun. */
+  /**
+   * Each user's roles, from the time that the directory is live with a mapping or a default role.
+   */
   readonly roles = new Map<string, string[]>();
   /** The application's last report. */
   report: object = {};
@@ -228,7 +230,7 @@ export class Directory {
     for (const group of this.#groupsOf(member)) this.removeMember(group.summary.id, member);
   }
 
-  /** Renames a leaver or an announcement whose userName another person needs. */
+  /** Frees a userName by renaming the leaver or library-added user that has it. */
   #freeUserName(userName: string, forId?: string): void {
     const [holder] = this.find('userName', userName);
     if (!holder || holder.id === forId) return;

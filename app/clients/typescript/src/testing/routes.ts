@@ -1,4 +1,4 @@
-// Answers the library's requests, with those fields of Rollcall's responses that it reads.
+// Answers the library's requests, with only the response fields that the library reads.
 import type { Role } from '../customers/roles.js';
 import { Directory, type Lookup, type Settings } from './directory.js';
 import { summaryOf, type StoredUser } from './users.js';

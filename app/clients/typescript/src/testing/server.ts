@@ -39,7 +39,8 @@ export class FakeServer {
    * Returns a customer that the application has connected.
    *
    * @param name The name of the customer's directory.
-   * @param options.issuer The `iss` of its people's claims, if `connect` got another than `signIn`.
+   * @param options.issuer The `iss` of its people's claims, if it differs from the issuer in
+   *   `signIn`.
    */
   customer(name: Id, options: { issuer?: string } = {}): FakeCustomer {
     const directory = this.#directories.get(String(name));

@@ -49,7 +49,7 @@ class CreateRollcallTables < ActiveRecord::Migration[6.1]
 
   def mysql? = connection.respond_to?(:mariadb?)
 
-  # Sets a binary collation, because the default would take the logins `aB` and `Ab` for one.
+  # Sets a binary collation, because the default would treat the logins `aB` and `Ab` as equal.
   def compare_exactly
     collation = connection.mariadb? ? 'utf8mb4_nopad_bin' : 'utf8mb4_0900_bin'
     execute "ALTER TABLE rollcall_links CONVERT TO CHARACTER SET utf8mb4 COLLATE #{collation}"

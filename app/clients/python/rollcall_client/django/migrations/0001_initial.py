@@ -1,6 +1,6 @@
-"""Creates the tables, or adopts those of `migrate()`.
+"""Creates the tables, unless `migrate()` has already created them.
 
-Undoing this migration keeps the tables, because they may be older than it.
+Undoing this migration keeps the tables, because they may have existed before it ran.
 """
 # mypy: disable-error-code="import, misc"
 from typing import Any

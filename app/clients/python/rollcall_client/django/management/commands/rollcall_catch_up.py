@@ -64,7 +64,7 @@ class Command(BaseCommand):
     def _warn_of_customers_in(self, alias: str) -> None:
         """Warns once if another database has customers that this job does not serve.
 
-        This is no error, because a second job may serve that database.
+        This is not an error, because a second job may serve that database.
         """
         own = routed_database()
         if alias == own:
