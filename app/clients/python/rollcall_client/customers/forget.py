@@ -1,4 +1,4 @@
-"""Deletes all that the library and Rollcall have of a customer."""
+"""Deletes all of a customer's data, in the library's tables and in Rollcall."""
 from ..engine.engine import Engine, Transaction
 from ..errors import ApiError
 from ..http.api import path_of
@@ -13,7 +13,7 @@ def is_unknown(customer: Customer) -> bool:
 def forget(engine: Engine, transaction: Transaction) -> bool:
     """Deletes the customer's rows, and then its directory.
 
-    The rows go first, because the webhook of a deleted directory would deactivate their accounts.
+    The rows go first, because the webhook of a deleted directory would deactivate the accounts.
     """
     path = f"{path_of(engine.customer)}?confirm={engine.customer}"
     with transaction(), engine.write() as writer:

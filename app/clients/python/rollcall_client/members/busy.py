@@ -1,4 +1,4 @@
-"""Finds the customers for whom webhooks have left work, with one statement for many."""
+"""Finds the customers that have pending work. One SQL statement checks many customers."""
 from collections.abc import Iterator
 from contextlib import suppress
 
@@ -12,7 +12,8 @@ _CUSTOMERS_PER_STATEMENT = 100
 def busy_customers(sql: Sql, names: list[str]) -> Iterator[str]:
     for chunk in chunks(names, _CUSTOMERS_PER_STATEMENT):
         idle: set[str] = set()
-        # Skip nobody after an error, so that it is reported for the customer whom it concerns.
+        # If the query fails, treat all these customers as busy. The error is then reported for the
+        # customer that causes it.
         with suppress(Exception):
             idle = _find_idle(sql, chunk)
         yield from (name for name in chunk if name not in idle)

@@ -1,4 +1,4 @@
-"""Lists the customers whose providers the application follows."""
+"""Lists the customers that are connected to an identity provider."""
 import json
 
 from ..storage.sql import Sql

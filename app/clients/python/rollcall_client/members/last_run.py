@@ -1,6 +1,6 @@
-"""When `catch_up` last ran for all customers.
+"""Records when `catch_up` last ran for all customers.
 
-The time is stored, because another process may ask.
+The time is stored, because other processes need it too.
 """
 import math
 import time
@@ -12,7 +12,7 @@ from ..storage.sql import Sql
 from ..storage.store import Store
 
 _RECENT_S = 5 * 60
-#: The stored time is renewed only at this age, so that most idle runs write nothing.
+#: The stored time is updated only once it is this old, so that most idle runs write nothing.
 _RENEWED_AFTER_S = 2 * 60
 
 
@@ -40,7 +40,7 @@ def has_run_recently(sql: Sql) -> bool:
 def _age_s(sql: Sql) -> float:
     """Returns the seconds since the last run.
 
-    A time far in the future counts as old, because a wrong clock has written it.
+    A time far in the future counts as old, because it must come from a wrong clock.
     """
     with sql.committing():
         run = _runs(sql).get("last")

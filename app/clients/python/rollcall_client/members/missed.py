@@ -1,9 +1,9 @@
-"""Makes up for events that the tables lack, and that no webhook will bring.
+"""Recovers from events that the library's tables have lost, and that no webhook will resend.
 
-Rollcall repeats no webhook that was acknowledged. So if the application's database is restored, or
-loses commits in a failover, those events leave a gap. The reconciliation job then deactivates the
-leavers itself, because an endpoint may be down or have no `sync`. It requests a sync for all other
-changes.
+Rollcall never resends an acknowledged webhook. So if the application's database is restored, or
+loses commits in a failover, the lost events leave a gap in the sequence numbers. The reconciliation
+job then deactivates the leavers itself, because an endpoint may be down or have no `sync`. It
+requests a sync for all other changes.
 """
 from bisect import bisect_left, bisect_right
 from dataclasses import replace
@@ -29,8 +29,9 @@ _LEAVING = ["user.deactivated", "user.deleted"]
 
 
 def mend_gaps(engine: Engine, newest: int) -> None:
-    """Makes up for missing events up to `newest`, the directory's sequence number."""
-    # Rollcall is asked first, so that the tables have each webhook that it counts as delivered.
+    """Recovers from missing events up to `newest`, the directory's sequence number."""
+    # Ask Rollcall before reading the tables. In the other order, a webhook that is delivered
+    # between the two reads would look lost.
     is_delivered = _is_all_delivered(engine)
     with engine.store.sql.committing():
         sequence = engine.store.customer().sequence
@@ -51,8 +52,8 @@ def mend_gaps(engine: Engine, newest: int) -> None:
     if is_loss:
         _match_unmanaged(engine, gaps)
     had_leavers = may_have_leavers and _close_unlisted(engine, newest)
-    # Request a sync after a loss. An older release noted no gaps, so there a missed leaver counts
-    # as a loss.
+    # Request a sync if events were lost. Older releases did not record gaps, so on the first run
+    # after an upgrade, a missed leaver also counts as a lost event.
     if is_loss or (mended is None and had_leavers):
         request_sync(engine)
     if is_loss or noted or mended is None:
@@ -62,7 +63,7 @@ def mend_gaps(engine: Engine, newest: int) -> None:
 
 
 def _is_all_delivered(engine: Engine) -> bool:
-    """Returns True if no event waits for any endpoint, and one of them could send a sync."""
+    """Returns True if all events are delivered, and some endpoint can receive a sync."""
     delivery = engine.api.try_request("GET", f"{path_of(engine.customer)}/delivery")
     if not delivery or delivery["oldest_waiting"]:
         return False
@@ -75,10 +76,11 @@ def _has_expired(engine: Engine, sequence: int) -> bool:
 
 
 def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
-    """Returns True if an endpoint's selection of types would leave just these gaps."""
+    """Returns True if an endpoint's filter on event types explains these gaps."""
     received = {gap.last + 1 for gap in gaps if gap.last < applied}
     for types in map(_selection_of, endpoints_of(engine)):
-        # Skip an endpoint that gets no joiners, because it belongs to another application.
+        # Skip an endpoint that does not receive `user.created`, because it must belong to another
+        # application.
         if "user.created" not in types:
             continue
         sent = _find_events(engine, types, _start_of(gaps))
@@ -114,9 +116,9 @@ def _is_any_in(gaps: list[Gap], sequences: set[int]) -> bool:
 
 
 def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
-    """Matches the members whom the lost events have assigned.
+    """Matches the members who were assigned in the lost events.
 
-    A sync cannot match a person who has since left or got another email.
+    A sync is not enough, because it cannot match a person who has since left or changed email.
     """
     with engine.store.sql.committing():
         accounts = engine.store.all_accounts()
@@ -138,7 +140,10 @@ def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
 
 
 def _close_unlisted(engine: Engine, newest: int) -> bool:
-    """Deactivates the accounts of people whom the directory does not list. True if it found any."""
+    """Deactivates the accounts of people whom the directory does not list.
+
+    Returns True if it found any.
+    """
     people: dict[str, Found] = {}
     list_people(lambda path: engine.api.request("GET", path_of(engine.customer) + path), people)
     with engine.store.sql.committing():
@@ -168,7 +173,7 @@ def _deactivate_copies(writer: Writer, people: dict[str, Found], listed_at: int)
 
 
 def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | None:
-    """Asks again, because the person may have joined or returned since the listing."""
+    """Looks up a suspected leaver again, who may have joined or returned since the listing."""
     sequence = sequence_of(engine)
     answer = find_person(engine, user_id, account.user_key)
     if not has_left(answer):
@@ -176,13 +181,16 @@ def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | N
     if isinstance(answer, Found):
         return Found(replace(answer.user, id=user_id), sequence)
     if not answer.live and _may_be_withdrawn(engine, account, user_id):
-        return None  # The sync unbinds this member.
+        return None  # Skip this member, because the sync will unbind it.
     user = User(user_id, external_id=account.user_key, name=account.name, email=account.email)
     return Found(user, sequence)
 
 
 def _may_be_withdrawn(engine: Engine, account: Account, user_id: str) -> bool:
-    """Returns True if an expired event may have been the withdrawal of the account's user."""
+    """Returns True if the account's user may be an announcement that was withdrawn.
+
+    This cannot be ruled out once events since the account's last update have expired.
+    """
     if account.user_key:
         return False
     with engine.store.sql.committing():

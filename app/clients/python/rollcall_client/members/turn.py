@@ -24,7 +24,8 @@ class _Turn:
 def serve_in_turn(sql: Sql, task: str, customers: list[str], serve: Callable[[str], float]) -> None:
     """Serves customers in turn until this run's budget is spent, and stores where it stopped.
 
-    `serve` serves one of the sorted customers, and returns the share of a call that it took.
+    `customers` must be sorted. `serve` handles one customer, and returns the fraction of the budget
+    that it used.
     """
     items = Items(Store(sql, NO_CUSTOMER), "turn", lambda data: _Turn(data["after"]))
     with sql.committing():

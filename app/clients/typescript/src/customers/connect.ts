@@ -24,8 +24,8 @@ export type SignIn = {
 /** The options of `Rollcall.connect`. */
 export type ConnectOptions = SignIn & {
   /**
-   * Whether to release the directory's external IDs. By default, another tenant's issuer does so,
-   * and so does another provider if the directory is created anew.
+   * Whether to release the directory's external IDs. By default, they are released if the issuer
+   * belongs to another tenant, or if the directory is recreated with another provider.
    */
   release?: boolean;
   /** The settings of a new directory, such as `default_role`. */
@@ -59,7 +59,10 @@ export function validateSignIn(signIn: SignIn): Connect {
   return { issuer, aliases, provider, claim };
 }
 
-/** @param select Returns the ids of the accounts that get a user. The default is all without one. */
+/**
+ * Connects the customer, and returns the reason for each account that got no user. `select` returns
+ * the ids of the accounts that get a user. By default, these are all accounts without a user.
+ */
 export async function connect<C>(
   engine: Engine<C>,
   customer: string,
@@ -71,8 +74,8 @@ export async function connect<C>(
   const { step, directory } = await prepareDirectory(engine, customer, signIn, options);
   const accounts = await engine.write(customer, (writer) => record(writer, step, directory));
   if (!step.created && directory.provider !== step.provider) {
-    // Ignore a failure, because this only preselects a choice on the set-up page, and a server of
-    // 0.7.0 may refuse it.
+    // Ignore a failure, because this setting only preselects the provider on the set-up page, and a
+    // 0.7.0 server may refuse it.
     await engine.api.tryRequest('PATCH', pathOf(customer), { provider: step.provider });
   }
 
@@ -84,8 +87,8 @@ export async function connect<C>(
     if (obstacle) leftOut[id] = obstacle;
   }
 
-  // Read the status again, because the customer may have gone live meanwhile. The lock keeps
-  // webhooks from overtaking the answer.
+  // Read the status again, because the customer may have gone live meanwhile. Hold the lock, so
+  // that the response cannot overwrite the state from a newer webhook.
   await engine.write(customer, async (writer) => {
     const { live, warnings } = await engine.api.request<Directory>('GET', pathOf(customer));
     if (live && (await awaitsGoingLive(engine, writer.customer))) return;
@@ -96,8 +99,8 @@ export async function connect<C>(
 }
 
 /**
- * Returns true if `Members` has yet to receive the webhook `directory.live`. Until then its copy
- * may have a rehearsal's wrong external IDs, so it must create no logins.
+ * Returns true if `Members` has yet to receive the webhook `directory.live`. Until then, the local
+ * copy may still have wrong external IDs from the rehearsal, so `Members` must not create logins.
  */
 async function awaitsGoingLive<C>(
   { api, options }: Engine<C>,
@@ -109,7 +112,7 @@ async function awaitsGoingLive<C>(
   return events.some(({ sequence }) => sequence > customer.sequence);
 }
 
-/** Stores the connection, and returns the customer's accounts. */
+/** Records that the customer is connected, and returns the customer's accounts. */
 async function record<C>(
   writer: Writer<C>,
   step: Connect,
@@ -146,7 +149,8 @@ async function prepareDirectory<C>(
     directory = await createDirectory(api, customer, options);
     step.created = true;
     step.sequence = await sequenceOf(api, customer);
-    // Record a release, because the accounts still have the external IDs of the former directory.
+    // Record the external IDs as released, because the accounts still have those of the former
+    // directory.
     if (release) step.released = step.sequence;
   } else if (directory.match !== 'externalId') {
     throw new Error(`The directory ${customer} must match by externalId.`);
@@ -155,8 +159,8 @@ async function prepareDirectory<C>(
     step.released = await sequenceOf(api, customer);
   }
 
-  // Detect a restore of Rollcall by its lower sequence number. Nothing else can cause that, because
-  // the tables were read before this request.
+  // Detect a restore of Rollcall. The tables were read before this request, so only a restore can
+  // make Rollcall's sequence number lower than the stored one.
   const sequence = newest && (await sequenceOf(api, customer));
   if (sequence !== undefined && sequence < newest) step.rewound = sequence;
   return { step, directory };
@@ -168,7 +172,7 @@ export function findDirectory(api: Api, customer: string): Promise<Directory | n
 
 /**
  * Releases the directory's external IDs. A `support` token may not do so once the directory has
- * been live, so the error then says what staff must do.
+ * been live, so the error then says what your staff must do.
  */
 async function releaseKeys(api: Api, known: Customer, directory: Directory): Promise<Directory> {
   const customer = known.name;
@@ -183,16 +187,16 @@ async function releaseKeys(api: Api, known: Customer, directory: Directory): Pro
   }
 }
 
-/** Returns true if the directory rehearses, and none of its users has an external ID. */
+/** Returns true if the directory is in rehearsal, and none of its users has an external ID. */
 export async function isReleased(api: Api, customer: string, { live }: Status): Promise<boolean> {
   const path = `${pathOf(customer)}/scim/v2/Users?count=0&filter=externalId%20pr`;
   return !live && (await api.request<{ totalResults: number }>('GET', path)).totalResults === 0;
 }
 
 /**
- * Returns the advice to delete the directory, because a `support` token can add members only to one
- * that was never live. A connected customer must not get this advice, because the deletion would
- * remove its members.
+ * Returns the advice to delete the directory, because a `support` token can add members only to a
+ * directory that was never live. A connected customer must not get this advice, because the
+ * deletion would remove its members.
  */
 export function askToDelete(customer: string): string {
   return (
@@ -209,11 +213,11 @@ function askToRelease(customer: string): string {
 
 /**
  * Returns true if the new settings name another tenant, whose external IDs differ. Another spelling
- * of the issuer does not count, because a release revokes the provider's token.
+ * of the issuer does not count, because releasing the external IDs revokes the provider's token.
  */
 export function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
-  // Compare the providers too, because they share one issuer behind a broker. A release is harmless
-  // here, since a new directory has no token to revoke.
+  // Compare the providers too, because behind a sign-in broker all providers share one issuer.
+  // Releasing the external IDs is harmless here, since a new directory has no token to revoke.
   if (isNew && known.provider && known.provider !== step.provider) return true;
   if (!known.provider) return false;
   if (!isSameTenant(known, step)) return true;

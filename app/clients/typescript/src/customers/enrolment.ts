@@ -1,4 +1,4 @@
-// Finds or adds a user for each older account of a customer that is being connected.
+// Finds or adds a user for each existing account of a customer that is being connected.
 import type { Engine } from '../engine/engine.js';
 import { ApiError } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
@@ -6,10 +6,13 @@ import type { Account, Step } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import type { Parameter } from '../rules/steps.js';
 
-/** The clients whose token may add no user to a directory that has been live. */
+/** The API clients whose token is not allowed to add users to a directory that has been live. */
 const refused = new WeakSet<Api>();
 
-/** Puts the new members of a rehearsal on the set-up page, if the token may do so. */
+/**
+ * Adds users for a rehearsal's new members, so that the set-up page lists them. Nothing is added if
+ * the token lacks the permission.
+ */
 export async function enrolNewMembers<C>(
   engine: Engine<C>,
   customer: string,
@@ -25,11 +28,11 @@ export async function enrolNewMembers<C>(
 }
 
 /**
- * Gives a customer's accounts their users. That takes minutes at a large customer, so the accounts
- * and `isLive` may change meanwhile.
+ * Finds or adds a user for each of a customer's accounts. This takes minutes for a large customer,
+ * so the accounts and `isLive` may change meanwhile.
  */
 export class Enrolment<C> {
-  /** Rollcall has forbidden this token to add a user. */
+  /** True once Rollcall has forbidden this token to add a user. */
   isForbidden = false;
 
   constructor(
@@ -47,7 +50,8 @@ export class Enrolment<C> {
     if (!account.email) return 'it has no address';
     if (account.claimants) return "it may be a leaver's";
 
-    // Add no user to a live directory, because whoever gets this email next would be matched to it.
+    // Do not add a user to a live directory, because the next person with this email would be
+    // matched to that user.
     let obstacle = 'the directory is live';
     try {
       if (!this.isLive) return await this.#addUser(account);

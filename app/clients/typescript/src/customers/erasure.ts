@@ -15,10 +15,7 @@ export async function eraseUsers<C>(engine: Engine<C>, account: Account): Promis
   return erased;
 }
 
-/**
- * Returns true if a new person with the same email now has this former user, which must then not be
- * erased.
- */
+/** Returns true if a former user now belongs to another person, and so must not be erased. */
 async function isTakenOver<C>(engine: Engine<C>, account: Account, id: string): Promise<boolean> {
   const answer = await engine.api.access(account.customer, { id });
   const key = answer.user?.externalId;

@@ -1,4 +1,4 @@
-// Deletes all that the library and Rollcall have of a customer.
+// Deletes all of a customer's data, in the library's tables and in Rollcall.
 import { isDeepStrictEqual } from 'node:util';
 import type { Engine } from '../engine/engine.js';
 import { ApiError } from '../errors.js';

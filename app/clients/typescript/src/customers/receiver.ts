@@ -16,7 +16,7 @@ import { isUnknown } from './forget.js';
 /** A message with the name of its directory, which a `webhook.test` lacks. */
 type Addressed = Message & { directory?: string };
 
-/** The directories with `after` < name ≤ `through` that a restored cluster has. */
+/** One page of a restored cluster's directory names: those with `after` < name ≤ `through`. */
 type Listing = { names: string[]; after: string | null; through: string | null; from: number };
 
 export type Webhook =
@@ -83,12 +83,12 @@ async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
   if (copy) await reconcile(writer, copy);
 }
 
-/** Returns false for a message that only bears the sequence number of another event. */
+/** Returns false for a message that has no sequence number of its own, such as a sync page. */
 function isEvent({ type }: { type: string }): boolean {
   return !type.startsWith('sync.') && type !== 'events.lost';
 }
 
-/** Loads the records for all messages at once, so that each step needs no query of its own. */
+/** Loads the records for all messages at once, which saves a query for each step. */
 async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Promise<void> {
   const users = messages.filter(({ type }) => !type.startsWith('group.')).flatMap(usersOf);
   await store.preload(users.flatMap(matchesOf));
@@ -97,8 +97,9 @@ async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Prom
 }
 
 /**
- * Deactivates the people whom a rehearsal's sync has missed, and whose external IDs are their
- * names. Only the copy stores such an ID, so the rules would take them for withdrawn announcements.
+ * Deactivates people who are missing from a rehearsal's sync. This covers only people whose
+ * external ID equals their userName or email. Accounts do not store such an ID, so the rules would
+ * mistake these people for members who were never assigned.
  */
 async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Message): Promise<void> {
   if (!writer.app.listMembers || message.type !== 'sync.finished' || message.data.live) return;

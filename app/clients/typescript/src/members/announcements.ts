@@ -1,8 +1,10 @@
-// In a rehearsal, each unassigned member is announced as a user without an external ID, and the
-// set-up page lists those users as losing access. This file withdraws the outdated announcements.
+// In a rehearsal, the library adds a user without an external ID for each member whom the provider
+// has not assigned. Such a user is called an announcement, and the set-up page lists it as losing
+// access. This file withdraws (deletes) the announcements that are no longer needed.
 //
-// A job of release 0.10.0 may share the tables, and takes any deleted user for a leaver. So the user
-// is first *retired*: it is bound to a record without a login, and no job binds a member to it again.
+// A reconciliation job of release 0.10.0 may share the tables, and it treats any deleted user as a
+// leaver. So before the deletion, the user is *retired*: it is bound to an account without a login,
+// which keeps every job from binding a member to it again.
 import { isUnknown } from '../customers/forget.js';
 import { vacatedId } from '../engine/creation.js';
 import type { Engine } from '../engine/engine.js';
@@ -22,12 +24,15 @@ import { readEvents } from './directory.js';
 const USERS_PER_TRANSACTION = 100;
 const USERS_PER_PAGE = 1000;
 
-/** An outdated announcement, with the ids of the records and assigned users that it concerns. */
+/**
+ * An outdated announcement, with the ids of its accounts and of the assigned users who have its
+ * email.
+ */
 export type Outdated = { user: User; accountIds: string[]; holderIds: string[] };
 
 /**
- * Finds the outdated announcements, without the lock. It sends a request only if the copy has an
- * outdated user or lacks events.
+ * Finds the outdated announcements, without taking the customer's lock. It asks Rollcall only if
+ * the local copy has an outdated user or is missing events.
  */
 export async function findOutdated<C>(
   engine: Engine<C>,
@@ -53,15 +58,16 @@ export async function withdraw<C>(
   const api = engine.api.hasty();
   for (const portion of chunks(outdated, USERS_PER_TRANSACTION)) {
     for (const id of await engine.write(name, (writer) => retire(writer, portion), 'catch_up')) {
-      // Ignore a 404, because the provider, going live or another job may have come first.
+      // Ignore a 404, because the provider may have assigned the user, the directory may have gone
+      // live, or another job may have deleted the user.
       await api.request('DELETE', `${pathOf(name)}/announcements/${id}`).catch(unlessMissing);
     }
   }
 }
 
 /**
- * Unbinds the members whom a restore of the application's database has bound to withdrawn users
- * again. Call this before a missing user is taken for a leaver.
+ * Unbinds members from announcements that were already withdrawn. A restore of the application's
+ * database can bring such bindings back. Call this before treating a missing user as a leaver.
  */
 export async function unbindWithdrawn<C>(engine: Engine<C>, name: string): Promise<void> {
   const accounts = await engine.read(name, (store) => store.allAccounts());
@@ -82,7 +88,10 @@ export async function unbindWithdrawn<C>(engine: Engine<C>, name: string): Promi
   }
 }
 
-/** Lists the announcements. It finds none at a server before 0.11.0, or with a read-only token. */
+/**
+ * Lists the announcements. The list is empty if the server is older than 0.11.0, or if the token
+ * may only read.
+ */
 async function listAnnouncements(api: Api, name: string): Promise<User[]> {
   const users: User[] = [];
   const first = `${pathOf(name)}/announcements?limit=${USERS_PER_PAGE}`;
@@ -101,7 +110,7 @@ async function listAnnouncements(api: Api, name: string): Promise<User[]> {
 
 /**
  * Selects the outdated announcements. They include all retired users, so that a failed deletion is
- * repeated.
+ * retried.
  */
 function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated[] {
   const assigned = people.map(({ user }) => user).filter((user) => user.externalId);
@@ -132,10 +141,10 @@ function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated
   });
 }
 
-/** Retires the users that are still outdated under the lock, and returns their ids. */
+/** Rechecks the users under the lock, retires the outdated ones, and returns their ids. */
 async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string[]> {
   const { store, copy, customer } = writer;
-  // Delete the row that taking the lock has given to a customer who was forgotten meanwhile.
+  // If the customer was forgotten meanwhile, taking the lock has recreated its row. Delete it.
   if (isUnknown(customer)) await store.deleteCustomer();
   if (!copy || !customer.connected || customer.live) return [];
   const users = portion.map(({ user }) => user);
@@ -166,8 +175,8 @@ async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string
 }
 
 /**
- * Reads these members. The ids of records without a login are not passed to `list`, because it may
- * cast each id to a number.
+ * Reads these members. The ids of accounts without a login are not passed to `list`, because that
+ * callback may cast each id to a number.
  */
 async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise<Pair[]> {
   const accounts = await store.accounts(ids.map((id) => ['id', id]));
@@ -184,8 +193,8 @@ async function unbind<C>(writer: Writer<C>, account: Account): Promise<boolean> 
 }
 
 /**
- * Returns the id of the account's present or last user, to which it returns when the customer
- * reconnects.
+ * Returns the id of the account's current user, or else of its last one. An account is bound to its
+ * last user again when the customer reconnects.
  */
 function lastUserOf(account: Account): string | null {
   return account.user_id ?? account.former_ids.at(-1) ?? null;

@@ -1,4 +1,4 @@
-// Reads the body of a webhook, which anybody may have sent.
+// Reads the body of a webhook. The body is untrusted, because its signature is not yet verified.
 import type { HeaderList } from '../http/webhook.js';
 
 /** The largest body that is accepted. Rollcall sends at most 1 MiB. */
@@ -31,8 +31,7 @@ export async function readBody(body: Chunks): Promise<Uint8Array | null> {
 
 export async function readNodeBody(request: NodeRequest): Promise<Uint8Array | null> {
   if (Buffer.isBuffer(request.body)) return request.body;
-  // Prefer `rawBody`, where a host that parses every body, such as Firebase, keeps the signed
-  // bytes.
+  // Some platforms, such as Firebase, parse every body and keep the signed bytes in `rawBody`.
   const { rawBody } = request;
   if (Buffer.isBuffer(rawBody)) return readBody([rawBody]);
   if (typeof rawBody === 'string' && rawBody) return readBody([Buffer.from(rawBody)]);

@@ -1,4 +1,4 @@
-// Finds the customers for whom webhooks have left work, with one statement for many.
+// Finds the customers that have pending work. One SQL statement checks many customers.
 import type { Engine } from '../engine/engine.js';
 import { surveyOf } from '../engine/survey.js';
 import { customersWithoutBacklog } from '../storage/backlog.js';
@@ -9,7 +9,8 @@ const CUSTOMERS_PER_STATEMENT = 100;
 
 export async function* busyCustomers<C>(engine: Engine<C>, names: string[]): AsyncIterable<string> {
   for (const chunk of chunks(names, CUSTOMERS_PER_STATEMENT)) {
-    // Skip nobody after an error, so that it is reported for the customer whom it concerns.
+    // If the query fails, treat all these customers as busy. The error is then reported for the
+    // customer that causes it.
     const idle = await findIdle(engine, chunk).catch(() => new Set<string>());
     yield* chunk.filter((name) => !idle.has(name));
   }

@@ -1,5 +1,5 @@
-// Finds the members that the application has added or removed by itself, and tells the rules.
-// The search takes no lock. Each difference is read again under the lock, in portions.
+// Finds and records the members that the application itself has added or removed. The search takes
+// no lock. The differences are then checked again under the customer's lock, in batches.
 import { usersOf } from '../customers/receiver.js';
 import type { Engine } from '../engine/engine.js';
 import { knownUsers } from '../engine/reconcile.js';
@@ -18,11 +18,16 @@ import { chunks } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
 
 const COMPARED_PER_TRANSACTION = 100;
-/** The events that can take an email away from a user, after which it matches no invited member. */
+/**
+ * The events that can take an email away from a user. Afterwards, a member who was invited with
+ * that email can no longer be matched to the user.
+ */
 const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 
 export class Comparison<C> {
-  /** The ids of the copied users under each email and userName. They are read on demand. */
+  /**
+   * Maps each email and userName to the ids of its users in the local copy. It is filled on demand.
+   */
   readonly #holders = new Map<string | null, string[]>();
 
   private constructor(
@@ -34,7 +39,7 @@ export class Comparison<C> {
     return new Comparison(engine, await engine.read(customer, (store) => store.customer()));
   }
 
-  /** Compares the whole customer, and returns its members. */
+  /** Compares all of the customer's members with their accounts, and returns the members. */
   async compareAll(): Promise<Pair[]> {
     if (!this.customer.connected) return [];
     let pairs = await this.#readPairs(null);
@@ -44,27 +49,27 @@ export class Comparison<C> {
     return pairs.filter(({ row }) => row);
   }
 
-  /** Compares the members whom these messages concern, and at most one portion of others. */
+  /** Compares the members whom these messages concern, and at most one batch of others. */
   async compareFor(messages: Message[]): Promise<void> {
     if (!this.customer.connected) return;
     const users = messages.flatMap(usersOf);
     const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
     const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
     for (const id of secondLoginsOf(accounts)) ids.add(id);
-    // Skip accounts that were deactivated ahead of the webhook, because their state hides an
-    // earlier removal by the application.
+    // Skip accounts that were deactivated before their webhook arrived, because they no longer show
+    // whether the application had removed the member.
     const current = accounts.filter((one) => one.open || one.stamp <= this.customer.sequence);
     const served = new Set(current.filter((one) => !one.removed).map((one) => one.user_id));
-    // Compare all members if a person without a member loses an email. That person may have
-    // accepted an invitation, under an id that is not known yet.
+    // Compare all members if a user who is not matched to a member loses an email. That person may
+    // have accepted an invitation, and the library does not know the new member's id yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
-    // Also compare all before the directory's deletion empties the table, because afterwards
-    // nothing shows whom the application had removed.
+    // Also compare all members before the directory's deletion removes them, because afterwards the
+    // application's own removals cannot be recognised.
     const isDeleted = messages.some(({ type }) => type === 'directory.deleted');
     const needsAll = isDeleted || !this.customer.live || losing.some(({ id }) => !served.has(id));
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
-    // Also compare all if the application has just removed that person's member, for the same
-    // reason: the person may have another login now.
+    // Also compare all members if a person who loses an email was just removed by the application,
+    // because that person may have another login now.
     const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');
     const unserved = new Set(removed.map(({ account }) => account?.user_id));
     if (!needsAll && losing.some(({ id }) => unserved.has(id))) {
@@ -135,8 +140,8 @@ export class Comparison<C> {
 
     for (const [index, pair] of pairs.entries()) {
       const change = changeOf(customer, pair);
-      // Leave a member who has changed since the search to the next comparison, which reads the
-      // users that it needs.
+      // Skip a member who has changed since the search, because the matching users may not be
+      // loaded. The next comparison handles that member.
       if (change !== changeOf(this.customer, portion[index])) continue;
       const listed = await this.#listed(copy, pair);
       if (change === 'removed') await remove(writer, listed);
@@ -165,7 +170,7 @@ export class Comparison<C> {
 }
 
 /**
- * Records that the application has removed a member. If the person has a second login, that one
+ * Records that the application has removed a member. If the person has a second login, that login
  * takes the removed member's place.
  */
 async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promise<void> {
@@ -176,7 +181,10 @@ async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promis
   }
 }
 
-/** Applies the rule `spare`, and matches the member anew if that has unbound it from its user. */
+/**
+ * Applies a change to a member's `keep` flag or email. If the change unbinds the member from its
+ * user, the member is matched again.
+ */
 async function spare<C>(writer: Writer<C>, pair: Pair, listed: Listed): Promise<void> {
   const { accounts } = await writer.take({ do: 'spare', ...listed });
   if (accounts.some(({ id, user_id }) => id === pair.id && !user_id))

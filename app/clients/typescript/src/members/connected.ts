@@ -1,4 +1,4 @@
-// Lists the customers whose providers the application follows.
+// Lists the customers that are connected to an identity provider.
 import type { Sql } from '../storage/sql.js';
 
 export async function connectedCustomers<C>(sql: Sql<C>): Promise<string[]> {

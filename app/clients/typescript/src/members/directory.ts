@@ -1,4 +1,4 @@
-// Reads the directory as it is now, whatever webhooks have said.
+// Reads a directory's current state from Rollcall, instead of from the local copy.
 import type { Directory } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
@@ -14,20 +14,20 @@ type PeoplePage = { users: Found[]; next: string; more: boolean };
 
 export type Listing = {
   live?: boolean;
-  /** The message of each standing warning, by its kind. */
+  /** The message of each active warning, keyed by its kind. */
   warnings: Record<string, string>;
-  /** The active people, by the ids of their users. */
+  /** The active people, keyed by user id. */
   people: Map<string, Found>;
 };
 
 /**
- * Reads directories for `status`. After an outage it briefly skips the requests, because a job may
- * call `status` for every customer.
+ * Reads directories for `status`, and backs off after an outage. Otherwise a job that calls
+ * `status` for every customer would wait for one timeout per customer.
  */
 export class DirectoryReader {
   #backoffUntil = 0;
 
-  /** Returns null unless Rollcall lists the customer's own directory in time. */
+  /** Returns null if the directory was replaced or restored, or cannot be read in time. */
   async read<C>(engine: Engine<C>, customer: string): Promise<Listing | null> {
     if (performance.now() < this.#backoffUntil) return null;
     const deadline = performance.now() + WAIT_MS;
@@ -44,8 +44,8 @@ export class DirectoryReader {
       await listPeople(get, people);
       return { live, warnings, people };
     } catch (error) {
-      // Assume an outage only if nobody was listed, because one customer's long list may time out
-      // too.
+      // Back off only if no users arrived, because a large directory can time out even when
+      // Rollcall is healthy.
       const isOutage = error instanceof Unavailable && people.size === 0;
       if (isOutage) this.#backoffUntil = performance.now() + BACKOFF_MS;
       return null;
@@ -54,14 +54,14 @@ export class DirectoryReader {
 }
 
 /**
- * Returns true if the directory was restored, so that it may lack joiners and show leavers as
- * active.
+ * Returns true if the directory was restored from a backup. It may then lack joiners and show
+ * leavers as active.
  */
 export function isRestored({ warnings = [] }: Directory): boolean {
   return warnings.some(({ kind }) => kind === 'restored');
 }
 
-/** Adds the directory's active people to `people`, by the ids of their users. */
+/** Adds the directory's active people to `people`, keyed by user id. */
 export async function listPeople(
   get: (path: string) => Promise<PeoplePage>,
   people: Map<string, Found>,
@@ -74,8 +74,8 @@ export async function listPeople(
 }
 
 /**
- * Finds the account's person, also by external ID, because a deleted person may be back as a new
- * user.
+ * Looks up a person by user id, and then by external ID. A person whose user was deleted may be
+ * back, as a new user with the same external ID.
  */
 export async function findPerson(
   api: Api,

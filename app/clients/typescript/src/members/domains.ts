@@ -16,7 +16,7 @@ const FETCHES_MAX = 3;
 
 type Claim = { name: string; verified: boolean };
 
-/** Refuses a cluster that verifies no domains, because no joiner would get an account there. */
+/** Fails if the cluster cannot verify domains, because no joiner would then get an account. */
 export async function requireDomains(api: Api): Promise<void> {
   try {
     if (await api.request('GET', '/domains').catch(unlessMissing)) return;
@@ -45,7 +45,10 @@ export async function refreshDomains<C>(
   }
 }
 
-/** Returns the stored row, or null if the library does not follow this directory. */
+/**
+ * Returns the stored domains. Returns null if the customer is disconnected, or if its directory was
+ * replaced.
+ */
 async function fetchAndStore<C>(
   engine: Engine<C>,
   customer: string,
@@ -64,7 +67,7 @@ async function fetchAndStore<C>(
       return areEqual(stored.names, known.names) ? replaceNames(writer, stored, names) : stored;
     });
     if (!domains || areEqual(domains.names, names)) return domains;
-    // Fetch again, because an overlapping job has stored a list that may be the newer one.
+    // Fetch again, because a concurrent job has stored a different list, which may be newer.
     known = domains;
   }
   return known;
@@ -86,8 +89,8 @@ async function replaceNames<C>(
 }
 
 /**
- * Queues `changed` for the members whom a new domain may allow to be renamed. The search takes no
- * lock, because later webhooks already see the new domains.
+ * Queues `changed` for the members whose email change may have waited for a new domain. The search
+ * takes no lock, because later webhooks already see the new domains.
  */
 async function queueRenames<C>(
   engine: Engine<C>,
@@ -114,18 +117,18 @@ function writeIfConnected<C, T>(
   work: (writer: Writer<C>) => Promise<T>,
 ): Promise<T | null> {
   return engine.write(customer, async (writer) => {
-    // Delete the row that taking the lock has given to a customer who was forgotten meanwhile.
+    // If the customer was forgotten meanwhile, taking the lock has recreated its row. Delete it.
     if (isUnknown(writer.customer)) await writer.store.deleteCustomer();
     return writer.customer.connected ? work(writer) : null;
   });
 }
 
 /**
- * Returns true if a newly verified domain may allow this login's rename. Other members get no
- * `changed`, because it would reset a role that was set by hand.
+ * Returns true if a newly verified domain may allow this login's email to change. `changed` is not
+ * called for other members, because it would reset a role that was set by hand.
  */
 function mayAllowRename({ names, added }: Domains, row: Row, email: string | null): boolean {
-  // Check only the new email if `list` gives none for the login, whose domain is then unknown.
+  // If `list` returns no email for the login, its domain is unknown, so check only the new email.
   if (!row.email) return covers(names, email);
   if (sameAddress(row.email, email)) return false;
   return covers(added, row.email) || covers(added, email);

@@ -1,4 +1,5 @@
-// The webhook endpoints that serve a customer. The library cannot tell which of them is its own.
+// Finds the webhook endpoints that receive a customer's events. The library cannot tell which of
+// them belongs to this application.
 import type { Api } from '../http/api.js';
 
 export type Endpoint = {
@@ -6,7 +7,7 @@ export type Endpoint = {
   sync: boolean;
   paused?: boolean;
   directory: string | null;
-  /** The endpoint gets only events of these types. That excludes `sync`. */
+  /** The endpoint gets only events of these types. An endpoint with `types` cannot have `sync`. */
   types?: string[] | null;
 };
 

@@ -1,10 +1,11 @@
-// When `catchUp()` last ran for all customers. The time is stored, because another process may ask.
+// Records when `catchUp()` last ran for all customers. The time is stored, because other processes
+// need it too.
 import type { Engine } from '../engine/engine.js';
 import { Items, NO_CUSTOMER } from '../storage/items.js';
 import { Store } from '../storage/store.js';
 
 const RECENT_MS = 5 * 60_000;
-/** The stored time is renewed only at this age, so that most idle runs write nothing. */
+/** The stored time is updated only once it is this old, so that most idle runs write nothing. */
 const RENEWED_AFTER_MS = 2 * 60_000;
 
 type Run = { time_ms: number };
@@ -23,8 +24,8 @@ export async function hasRunRecently<C>(engine: Engine<C>): Promise<boolean> {
 }
 
 /**
- * Returns the time since the last run. A time far in the future counts as old, because a wrong
- * clock has written it.
+ * Returns the time since the last run. A time far in the future counts as old, because it must come
+ * from a wrong clock.
  */
 async function ageMs<C>(engine: Engine<C>): Promise<number> {
   const run = await engine.read(NO_CUSTOMER, (store) =>

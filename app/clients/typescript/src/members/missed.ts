@@ -1,9 +1,9 @@
-// Makes up for events that the tables lack, and that no webhook will bring.
+// Recovers from events that the library's tables have lost, and that no webhook will resend.
 //
-// Rollcall repeats no webhook that was acknowledged. So if the application's database is restored,
-// or loses commits in a failover, those events leave a gap. The reconciliation job then deactivates
-// the leavers itself, because an endpoint may be down or have no `sync`. It requests a sync for all
-// other changes.
+// Rollcall never resends an acknowledged webhook. So if the application's database is restored, or
+// loses commits in a failover, the lost events leave a gap in the sequence numbers. The
+// reconciliation job then deactivates the leavers itself, because an endpoint may be down or have
+// no `sync`. It requests a sync for all other changes.
 import { sequenceOf } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { pathOf, type Api } from '../http/api.js';
@@ -24,8 +24,8 @@ const LEAVING = ['user.deactivated', 'user.deleted'];
 /** @param newest The directory's sequence number. */
 export async function mendGaps<C>(engine: Engine<C>, name: string, newest: number): Promise<void> {
   const { api } = engine;
-  // Ask Rollcall before reading the tables, so that they have each webhook that it counts as
-  // delivered.
+  // Ask Rollcall before reading the tables. In the other order, a webhook that is delivered between
+  // the two reads would look lost.
   const isDelivered = await isAllDelivered(api, name);
   const { sequence } = await engine.read(name, (store) => store.customer());
   const { noted, mended } = await engine.read(name, readGaps);
@@ -45,15 +45,15 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   if (mayHaveLeavers) await unbindWithdrawn(engine, name);
   if (isLoss) await matchUnmanaged(engine, name, gaps);
   const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
-  // Request a sync if events were lost. An older release recorded no gaps, so after it a missed
-  // leaver counts as a loss too.
+  // Request a sync if events were lost. Older releases did not record gaps, so on the first run
+  // after an upgrade, a missed leaver also counts as a lost event.
   if (isLoss || (mended === null && hadLeavers)) await requestSync(api, name);
   if (!isLoss && noted.length === 0 && mended !== null) return;
   const reached = isLoss ? newest : Math.min(sequence, newest);
   await engine.write(name, ({ store }) => noteMended(store, reached), 'catch_up');
 }
 
-/** Returns true if no event waits for any endpoint, and one of them could send a sync. */
+/** Returns true if all events are delivered, and some endpoint can receive a sync. */
 async function isAllDelivered(api: Api, name: string): Promise<boolean> {
   const path = `${pathOf(name)}/delivery`;
   const delivery = await api.tryRequest<{ oldest_waiting: string | null }>('GET', path);
@@ -66,7 +66,7 @@ async function hasExpired(api: Api, name: string, sequence: number): Promise<boo
   return oldest !== null && oldest.events.every((event) => event.sequence > sequence);
 }
 
-/** Returns true if an endpoint's selection of types would leave just these gaps. */
+/** Returns true if an endpoint's filter on event types explains these gaps. */
 async function areExplained(
   api: Api,
   name: string,
@@ -75,7 +75,8 @@ async function areExplained(
 ): Promise<boolean> {
   const received = gaps.map(({ last }) => last + 1).filter((sequence) => sequence <= applied);
   for (const types of (await endpointsOf(api, name)).map(selectionOf)) {
-    // Skip an endpoint that gets no joiners, because it belongs to another application.
+    // Skip an endpoint that does not receive `user.created`, because it must belong to another
+    // application.
     if (!types.includes('user.created')) continue;
     const sent = await findEvents(api, name, types, startOf(gaps));
     if (isAnyIn(gaps, sent) || !received.every((sequence) => sent.has(sequence))) continue;
@@ -117,8 +118,8 @@ function isAnyIn(gaps: Gap[], sequences: Set<number>): boolean {
 }
 
 /**
- * Matches the members whom the lost events have assigned. A sync could not, if such a person has
- * since left or got another email.
+ * Matches the members who were assigned in the lost events. A sync is not enough, because it cannot
+ * match a person who has since left or changed email.
  */
 async function matchUnmanaged<C>(engine: Engine<C>, name: string, gaps: Gap[]): Promise<void> {
   const accounts = await engine.read(name, (store) => store.allAccounts());
@@ -177,7 +178,7 @@ async function deactivateCopies<C>(
   }
 }
 
-/** Asks again, because the person may have joined or returned since the listing. */
+/** Looks up a suspected leaver again, who may have joined or returned since the listing. */
 async function confirmLeaver<C>(
   engine: Engine<C>,
   account: Account,
@@ -194,7 +195,10 @@ async function confirmLeaver<C>(
   return { user: { ...user, id, active: false }, sequence };
 }
 
-/** Returns true if an expired event may have been the withdrawal of the account's user. */
+/**
+ * Returns true if the account's user may be an announcement that was withdrawn. This cannot be
+ * ruled out once events since the account's last update have expired.
+ */
 async function mayBeWithdrawn<C>(
   engine: Engine<C>,
   { customer, user_key, stamp }: Account,

@@ -1,5 +1,6 @@
-// Finds the unlinked logins that may be leavers'. This runs while the customer is still
-// disconnected, because afterwards any webhook could give such a login to its email's new holder.
+// Reserves the logins that are not matched to a user, and may belong to leavers. Reserving a login
+// records its possible owners. This runs while the customer is still disconnected, because
+// afterwards any webhook could give the login to a new person with the same email.
 import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
 import { pathOf, type Api } from '../http/api.js';
@@ -25,8 +26,8 @@ export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Custom
   const pairs = await engine.read(name, (store) => readPairs(engine.options, store, null));
   const unlinked = pairs.filter(isUnlinked);
   if (unlinked.length === 0) return;
-  // Start at the accounts' newest sequence number, because they apply no event while the customer
-  // is disconnected.
+  // Read events from the accounts' newest sequence number on. This covers the whole time since the
+  // customer disconnected, because accounts are not updated during that time.
   const start = pairs.reduce((newest, { account }) => Math.max(newest, account?.stamp ?? 0), 0);
   const copied = await engine.read(name, (store) => new Items<C, Found>(store, 'user').all());
   const holders = findHolders(known, [...copied, ...(await fetchMissed(engine.api, known, start))]);
@@ -34,8 +35,9 @@ export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Custom
 }
 
 /**
- * Reserves the logins of the users that these messages delete, while the copy has their emails.
- * By the end of the pause, their events may have expired or been erased.
+ * Reserves the logins of the users that these messages delete. This must happen now, while the
+ * local copy still has their emails. By the time the customer reconnects, their events may have
+ * expired or been erased.
  */
 export async function reserveLoginsOfDeleted<C>(
   engine: Engine<C>,
@@ -72,8 +74,8 @@ function isUnlinked({ row, account }: Pair): boolean {
 }
 
 /**
- * Fetches the former emails of deleted and renamed users, which the copy lacks. It skips the events
- * whose webhooks are still to come.
+ * Fetches the former emails of deleted and renamed users, which the local copy lacks. It skips the
+ * events whose webhooks are still to come.
  */
 async function fetchMissed(api: Api, known: Customer, start: number): Promise<Found[]> {
   const first = `${pathOf(known.name)}/${NEWEST_CHANGES}`;
@@ -96,7 +98,7 @@ function pastHoldersIn({ type, data, sequence }: UserEvent): Found[] {
   return names.flatMap((email) => (email ? { user: { ...user, email }, sequence } : []));
 }
 
-/** Returns the holders of those emails that a leaver has had. */
+/** Maps each email that a leaver has had to all people who have or had that email. */
 function findHolders(known: Customer, people: Found[]): Holders {
   const keyed = people.filter(({ user, sequence }) => user.externalId && sequence > known.released);
   const present = new Set(
@@ -121,7 +123,7 @@ async function reserve<C>(writer: Writer<C>, ids: string[], holders: Holders): P
     if (!row || !people) continue;
     if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
     // Add the account without its email, so that the next comparison treats it as new, and removes
-    // it if it is certainly a leaver's.
+    // it if it certainly belongs to a leaver.
     await writer.take({ do: 'add', account: id });
     await writer.take({ do: 'reserve', account: id, email: row.email, keep: row.keep, people });
   }

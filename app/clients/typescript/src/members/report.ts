@@ -1,8 +1,9 @@
-// Tells Rollcall whether a customer's leavers are out.
+// Tells Rollcall whether a customer's leavers have been removed from the application.
 //
-// The job reads the stored report before it removes leavers, so its counts cover that report's
-// `newest`. It sends them at the end of its run, so that no leaver waits for another customer's list.
-// A failed request is ignored, because Rollcall itself warns of a confirmation that does not come.
+// The job reads the stored report before it removes leavers, so its counts cover all events up to
+// that report's `newest`. It sends the counts at the end of its run, so that listing one customer's
+// directory does not delay another customer's removals. A failed request is ignored, because
+// Rollcall itself warns when a confirmation is missing.
 import type { Directory } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
@@ -15,9 +16,9 @@ import { isMember, type Pair } from '../storage/rows.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
 
-/** All reports of a run share this time, because the next run's leavers may wait for its end. */
+/** The time limit for all reports of one run, because a long run delays the next run's removals. */
 const REPORTING_MS_PER_CALL = 60_000;
-/** About how many members a run recounts at customers whose directories have not changed. */
+/** Once a run has recounted this many members, it skips customers with unchanged directories. */
 const RECOUNTED_MEMBERS_PER_CALL = 5000;
 
 /**
@@ -33,17 +34,18 @@ export type StoredReport = {
 
 type Counts = { remaining: number; unmanaged: number };
 
-/** A customer's members, as the tables have them. */
+/** The counts of a customer's members, according to the local tables. */
 type Tally = {
   remaining: number;
   withoutUser: number;
-  /** The users of accounts that store no external ID. They have none, or it is their name. */
+  /**
+   * The user ids of accounts that store no external ID. Either the user has no external ID, or it
+   * equals the userName or email.
+   */
   doubtful: string[];
 };
 
-/**
- * A customer whom this run has served completely. With `hasChanged`, its counts may be outdated.
- */
+/** A customer that this run has reconciled. If `hasChanged` is true, its counts may be outdated. */
 type Turn = { name: string; stored: StoredReport; hasChanged: boolean };
 
 /** The reports of one call of `catchUp`. */
@@ -65,12 +67,15 @@ export class Reports<C> {
     return [...this.#tallies].filter(([, tally]) => tally.remaining > 0).map(([name]) => name);
   }
 
-  /** Inserts the turn at a random place, so that a slow customer cannot starve the others. */
+  /** Queues a report at a random position, so that a slow customer cannot starve the others. */
   noteTurn(turn: Turn): void {
     this.#turns.splice(Math.floor(Math.random() * (this.#turns.length + 1)), 0, turn);
   }
 
-  /** Yields the turns until the time is up. Those that need no list come first. */
+  /**
+   * Yields the queued customers until the time limit is reached. Customers whose directories need
+   * not be listed come first.
+   */
   *due(): Generator<Turn> {
     this.#deadline = performance.now() + REPORTING_MS_PER_CALL;
     const quick = this.#turns.filter(({ stored }) => !needsList(stored));
@@ -90,7 +95,8 @@ export class Reports<C> {
     } else if (await this.#canSkip(turn)) {
       return;
     }
-    // Compare after the list, because a leaver may have been invited again meanwhile.
+    // Compare the members after listing the directory, because a leaver may have been invited again
+    // meanwhile.
     const comparison = await Comparison.begin(engine, name);
     const members = await comparison.compareAll();
     this.#recounted += members.length;
@@ -101,7 +107,8 @@ export class Reports<C> {
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
     const report = { connected: true, sequence: stored.newest, ...counts };
     await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report);
-    // Check again, because this report may have replaced that of a concurrent `disconnect`.
+    // Check again, because this report may have overwritten the report of a concurrent
+    // `disconnect`.
     if (!(await this.#isConnected(name))) await reportDisconnection(engine.api, name);
   }
 
@@ -144,7 +151,7 @@ export class Reports<C> {
     return this.engine.read(name, async (store) => (await store.customer()).connected);
   }
 
-  /** Returns false for a replaced or restored directory, whose list says nothing of leavers. */
+  /** Returns false for a replaced or restored directory, which cannot show who has left. */
   async #isFollowed(name: string): Promise<boolean> {
     const directory = await this.engine.api.tryRequest<Directory>('GET', pathOf(name));
     if (!directory || isRestored(directory)) return false;
@@ -181,12 +188,12 @@ function tallyOf(members: Pair[]): Tally {
   return tally;
 }
 
-/** Leaves out the members who have left, although their accounts are active. */
+/** Filters out the members who have left the directory but still have active accounts. */
 function withoutMissed(members: Pair[], people: Map<string, Found>, newest: number): Pair[] {
   const keys = new Set([...people.values()].map(({ user }) => user.externalId));
   const hasLeft = (account: Account): boolean => {
-    // Keep a member with a newer stamp, because that person was active after all events that the
-    // report covers.
+    // An account that was updated after `newest` does not count as a leaver, because the person was
+    // still active after all events that the report covers.
     if (!account.user_id || !isMember(account) || account.stamp > newest) return false;
     return !people.has(account.user_id) && !(account.user_key && keys.has(account.user_key));
   };

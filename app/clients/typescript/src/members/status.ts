@@ -1,4 +1,4 @@
-// What a customer's administrators should see.
+// Builds the sync status that the application shows to a customer's administrators.
 import { isDeepStrictEqual } from 'node:util';
 import type { Engine } from '../engine/engine.js';
 import type { Options } from '../options.js';
@@ -20,9 +20,12 @@ const NO_OWNER = 'The last owner is gone. Ask support to name another.';
 export type Waiting = {
   name: string | null;
   email: string | null;
-  /** The id of a member who has or had this email. An invitation would hand over that login. */
+  /**
+   * The id of a member who has or had this email. Inviting this person would give them that
+   * member's login.
+   */
   former: string | null;
-  /** The application has removed this person. */
+  /** True if the application has removed this person. */
   removed: boolean;
 };
 
@@ -41,14 +44,20 @@ export type MembersStatus = {
   pending: Waiting[];
   /** The ids of members whom the provider has not assigned, including people's second logins. */
   unmanaged: string[];
-  /** The ids of members who should have left or have other roles, or whose `changed` is owed. */
+  /**
+   * The ids of members who should have been removed, whose roles are outdated, or whose `changed`
+   * callback has failed or was postponed.
+   */
   failing: string[];
   /**
-   * The provider's email for each member whose login has neither that email nor the userName, by
-   * the member's id.
+   * Maps a member's id to the email at the provider. It includes only members whose login email
+   * differs from both that email and the userName.
    */
   differing?: Record<string, string | null>;
-  /** False if the directory could not be read. The other fields then say what webhooks have told. */
+  /**
+   * False if the directory could not be read. The other fields are then based on the webhooks
+   * received so far.
+   */
   checked?: boolean;
 };
 
@@ -113,7 +122,7 @@ async function readTables<C>(
 
 function warningsOf(customer: Customer, directory: Listing, { pairs }: Tables): string[] {
   const warnings = { ...directory.warnings };
-  delete warnings.delivery; // Only the vendor can mend its endpoint.
+  delete warnings.delivery; // Only the vendor can fix its endpoint.
   const hadOwner = customer.had_owner || pairs.some(({ account }) => account && isOwner(account));
   if (hadOwner && !pairs.some(({ row }) => row?.keep)) warnings.no_owner = NO_OWNER;
   return Object.values(warnings);
@@ -142,7 +151,7 @@ function isStaleMatch({ row, account }: Pair): boolean {
   return Boolean(row && account && !account.user_key && hasMoved(account, row.email));
 }
 
-/** Returns true if a member should have left, or should have other roles. */
+/** Returns true if a member should have been removed, or has outdated roles. */
 function isBehind(account: Account, person: Found | undefined, isChecked: boolean): boolean {
   if (!isMember(account)) return true;
   if (!isChecked || !account.user_id) return false;
@@ -168,7 +177,7 @@ function findOutside(customer: Customer, { people }: Listing, tables: Tables): [
   const emails = new Map(tables.copied.map(({ user }) => [user.id, user.email]));
   const served = new Set<string | null>();
   const withheld = new Set<string>();
-  /** Maps each email's hash to the ids of its logins, and to the user of each removed login. */
+  /** Maps each email's hash to the ids of its logins. `own` is a removed login's user id. */
   const holders = new Map<string, { id: string; own: string | null }[]>();
   for (const pair of tables.pairs) {
     const { id, row, account } = pair;

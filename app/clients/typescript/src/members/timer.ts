@@ -1,6 +1,7 @@
 // One run of the reconciliation job, `Members.catchUp`. It asks Rollcall last, so that an outage
-// delays no callback. It applies only the deactivations ahead of late webhooks, because binding or
-// reactivating an account early would make its events look outdated.
+// delays no callback. If webhooks are late, the job fetches their events, but applies only the
+// deactivations. Binding or reactivating an account early would make its webhooks look outdated
+// when they arrive.
 import { findDirectory, sequenceOf } from '../customers/connect.js';
 import { enrolNewMembers } from '../customers/enrolment.js';
 import { catchUp, finishRemovals } from '../engine/catch-up.js';
@@ -28,7 +29,7 @@ import { serveInTurn } from './turn.js';
 const COMPARED_MEMBERS_PER_CALL = 5000;
 const ASKED_CUSTOMERS_PER_CALL = 100;
 const ASKING_MS_PER_CALL = 30_000;
-/** After so many unanswered requests in a row, further domains or reports wait for a later call. */
+/** After this many unanswered requests in a row, a run stops fetching domains or reports. */
 const UNANSWERED_MAX = 3;
 
 export class Timer<C> {
@@ -36,7 +37,7 @@ export class Timer<C> {
   readonly #unlisted = new Map<string, string[]>();
   /** The customers whose comparison has failed in this call. */
   readonly #uncompared = new Set<string>();
-  /** The stored domains of each customer whose directory has answered in this call. */
+  /** The stored domains of each customer whose directory was reached in this call. */
   readonly #domains = new Map<string, Domains>();
   readonly #asked = new Set<string>();
   #unansweredReports = 0;
@@ -71,8 +72,9 @@ export class Timer<C> {
   }
 
   /**
-   * Serves one customer. This follows each accepted invitation, so it leaves the declined people to
-   * the call for all customers, if the application makes that call.
+   * Serves one customer. Applications call this after each accepted invitation, so it must be
+   * cheap. It retries the people whom `create` declined only if the job for all customers has not
+   * run recently.
    */
   async serve(name: string): Promise<void> {
     await this.#compare(name);
@@ -109,8 +111,9 @@ export class Timer<C> {
   }
 
   /**
-   * Asks Rollcall now about the customers with remaining leavers, because their regular turn may
-   * not recount the members.
+   * Checks the directories of customers that still have leavers among their members. These
+   * customers do not wait for the rotation, which may reach them in a run that does not count their
+   * members.
    */
   async #askOutOfTurn(): Promise<void> {
     let spent = 0;
@@ -133,13 +136,13 @@ export class Timer<C> {
     const lacksEvents =
       newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
     if (lacksEvents || !live) await this.#reconcile(customer, newest, lacksEvents);
-    // Send no report without a comparison, or if the tables are ahead of the directory and so
-    // ignore its events.
+    // Skip the report if the comparison failed. Also skip it if the stored sequence number is ahead
+    // of the directory's, because the library then ignores the directory's events.
     if (!stored || newest < sequence || this.#uncompared.has(name)) return;
     this.reports?.noteTurn({ name, stored, hasChanged: lacksEvents });
   }
 
-  /** Returns the directory's sequence number and the stored report, usually by one request. */
+  /** Returns the directory's sequence number and the stored report, usually in one request. */
   async #readNewest(name: string): Promise<{ newest?: number; stored?: StoredReport }> {
     const { api } = this.engine;
     const asks = this.reports && this.#unansweredReports < UNANSWERED_MAX;
@@ -159,8 +162,8 @@ export class Timer<C> {
   async #reconcile(customer: Customer, newest: number, lacksEvents: boolean): Promise<void> {
     const { engine } = this;
     const { name, live, sequence } = customer;
-    // Compare first, because a member may have got `keep` or another email since the customer's
-    // last turn.
+    // Compare the members unless this run already has, because a member's `keep` flag or email may
+    // have changed.
     if (!this.#unlisted.has(name)) await this.#compare(name);
     const outdated = lacksEvents ? null : await this.#findOutdated(name, false);
     if (outdated?.length === 0 && this.#unlisted.get(name)?.length === 0) return;
@@ -171,7 +174,8 @@ export class Timer<C> {
     if (newest > sequence) await this.#closeLeaversAfter(name, sequence);
     if (lacksEvents && !isRestored(directory)) await mendGaps(engine, name, newest);
     if (directory.live || live) return;
-    // Compare again, because mending may have unbound a member, who must be announced anew.
+    // Compare again, because recovering lost events may have unbound a member, who then needs a new
+    // announcement.
     if (lacksEvents && !this.#uncompared.has(name)) await this.#compare(name);
     if (!directory.was_live) {
       await this.#attempt(name, async () => {
@@ -182,8 +186,8 @@ export class Timer<C> {
   }
 
   /**
-   * Finds the outdated announcements, except after a failed comparison, which has already reported
-   * the broken `list`.
+   * Finds the outdated announcements. After a failed comparison it returns none, so that a broken
+   * `list` is reported only once.
    */
   async #findOutdated(name: string, lacksEvents: boolean): Promise<Outdated[]> {
     return this.#uncompared.has(name) ? [] : findOutdated(this.engine, name, lacksEvents);
@@ -207,9 +211,7 @@ export class Timer<C> {
     }
   }
 
-  /**
-   * Returns the leavers who still have an active account, and have not returned since their events.
-   */
+  /** Returns the leavers who still have an active account, and have not rejoined since. */
   async #confirm(name: string, leavers: Found[]): Promise<Found[]> {
     const keys = new Map(leavers.map(({ user }) => [user.id, keyOf(user)]));
     const accounts = await this.engine.read(name, (store) =>
@@ -226,8 +228,8 @@ export class Timer<C> {
   }
 
   /**
-   * Fetches the verified domains. It runs after all turns, so that neither a request nor the
-   * resulting joiners delay a leaver's removal.
+   * Fetches the verified domains. It runs after the directories are checked, so that neither a
+   * request nor the resulting joiners delay a leaver's removal.
    */
   async #refreshDomains(): Promise<void> {
     let unanswered = 0;
@@ -268,7 +270,7 @@ export class Timer<C> {
 
 /**
  * Gives the leaver the sequence number of that person's last departure, because a deleted person
- * may have returned as a new user and left again. `leavers` has the newest first.
+ * may have returned as a new user and left again. `leavers` is sorted newest first.
  */
 function withLastDeparture(leaver: Found, leavers: Found[]): Found {
   const key = keyOf(leaver.user);

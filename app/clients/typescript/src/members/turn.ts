@@ -1,5 +1,5 @@
-// Each `catchUp` serves only some customers. The turn is stored, because each call may run in a
-// new process.
+// Rotates through the customers, because each run of the job serves only some of them. The position
+// is stored, because each run may be a new process.
 import type { Engine } from '../engine/engine.js';
 import { Items, NO_CUSTOMER } from '../storage/items.js';
 import { Store } from '../storage/store.js';
@@ -8,7 +8,11 @@ const CALLS_PER_ROUND = 10;
 
 type Turn = { after: string };
 
-/** @param serve Serves one of the sorted customers, and returns the share of a call that it took. */
+/**
+ * Serves customers in turn until this run's budget is spent, and stores where it stopped.
+ * `customers` must be sorted. `serve` handles one customer, and returns the fraction of the budget
+ * that it used.
+ */
 export async function serveInTurn<C>(
   engine: Engine<C>,
   task: string,
