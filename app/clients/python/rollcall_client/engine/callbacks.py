@@ -17,7 +17,7 @@ _Subject = TypeVar("_Subject", Account, Group)
 
 
 def passing_owns(app: Options, store: Store) -> Options:
-    """Returns the options for one transaction, whose first callback reads the verified domains."""
+    """Returns the options for one transaction. Its first callback loads the verified domains."""
     read = cache(partial(read_domains, store))
 
     def call(callback: Callable[..., object], db: Any, account: Account) -> object:
@@ -33,7 +33,7 @@ class Callbacks:
         #: The number of errors that have gone to `failed`.
         self.failures = 0
         self._sql = store.sql
-        #: A batch does not call `failed`, because a failed batch is repeated and reports then.
+        #: Do not call `failed` in a batch, because the error is reported when the work is repeated.
         self._failed = None if origin == "call" or store.is_batch else app.failed
 
     def attempt(

@@ -1,4 +1,4 @@
-"""Does the work that webhooks have left, in short transactions."""
+"""Does the work that webhooks have postponed, in short transactions."""
 import time
 from collections.abc import Callable
 from functools import partial
@@ -82,10 +82,10 @@ def finish_postponed(engine: Engine, transaction: Transaction) -> None:
 
 
 def finish_removals(engine: Engine, transaction: Transaction) -> None:
-    """Runs the postponed removals of all customers, if no ticket has ended those people's access.
+    """Runs the postponed removals of all customers, unless tickets have already ended access.
 
-    An application may call `catch_up` only for its present customers, and so never for one whose
-    directory was deleted.
+    An application might call `catch_up` only for its present customers, and so miss a customer
+    whose directory was deleted.
     """
     if engine.options.features.tickets or not engine.options.features.provision:
         return
@@ -123,7 +123,7 @@ def _in_portions(
         nonlocal waited_s
         waited_s = time.monotonic() - began
         assert writer.copy
-        # Count the wait for the lock too, so that overlapping calls share the time.
+        # Count the wait for the lock too, so that overlapping calls share one time limit.
         writer.copy.allowance.began = began
         return work(writer, writer.copy)
 

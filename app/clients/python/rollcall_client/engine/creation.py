@@ -85,7 +85,7 @@ def vacate(store: Store, removed: Account) -> None:
     If the record still identifies its person, it is kept under another id.
     """
     store.delete(removed.id)
-    # Keep no record that has only a subject, because no erasure could find it.
+    # Drop a record that has only a subject, because no erasure could find it.
     clues = [removed.user_id, removed.user_key, removed.entered_key]
     if any(clues) or removed.former_ids:
         renamed = copy(removed)

@@ -43,17 +43,18 @@ class Engine:
         return write_batch(self.options, self.store, "catch_up", work)
 
     def take(self, step: Step) -> Outcome:
-        """Takes a step that needs no answer of Rollcall."""
+        """Runs a step that needs no lookup in Rollcall."""
         with self.write() as writer:
             return writer.take(step)
 
     def ask_and_take(
         self, step: Step, needs_lock: bool = True, answers: Answers | None = None
     ) -> Account:
-        """Takes a step that may need answers.
+        """Runs a step that may need answers from Rollcall.
 
-        They are fetched before the lock, so that a slow answer delays nobody else. If a webhook
-        overtakes an answer, that lookup is repeated under the lock, where no webhook can.
+        They are fetched before the lock is taken, so that a slow answer delays nobody else. If a
+        webhook makes an answer outdated meanwhile, the lookup is repeated under the lock, which
+        blocks webhooks.
         """
         if needs_lock:
             expect_writes(self.store.sql)
@@ -90,7 +91,7 @@ class Engine:
         answers: Answers,
         attempt: Callable[[Answers], Outcome],
     ) -> Outcome:
-        """Repeats the attempt, and adds the answer to each question, until none remains."""
+        """Repeats the attempt, and fetches each answer that it asks for, until it needs no more."""
         for _ in range(LOOKUPS_MAX):
             outcome = attempt(answers)
             question = outcome.verdict

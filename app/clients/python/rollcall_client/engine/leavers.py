@@ -22,8 +22,7 @@ from .writer import Writer
 
 NEWEST_LEAVERS = "events?type=user.deactivated,user.deleted&order=desc&limit=100"
 
-#: A batch of this size suggests a queue, because it means that events come faster than they are
-#: delivered.
+#: A webhook with this many messages suggests that more events are queued behind it.
 _LONG_BATCH = 50
 
 

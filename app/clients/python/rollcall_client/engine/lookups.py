@@ -1,4 +1,4 @@
-"""Fetches the answer to a question of the rules."""
+"""Runs the lookups in Rollcall that the rules ask for."""
 from ..errors import Unavailable
 from ..http.api import Api, path_of
 from ..rules import Customer
@@ -31,7 +31,7 @@ def look_up(api: Api, customer: Customer, step: Step, question: Question) -> Ans
 
 
 def _has_just_passed_on(api: Api, customer: Customer, email: str, holder: User) -> bool:
-    """Returns True if a leaver whose webhook is still due had this email.
+    """Returns True if a leaver whose webhook has not arrived yet had this email.
 
     The leaver's password would otherwise bind an invitation to the email's new holder, and go on
     working.

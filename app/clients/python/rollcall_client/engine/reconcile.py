@@ -1,4 +1,4 @@
-"""Brings the application's accounts and teams in line with the copy, a limited amount at a time."""
+"""Updates the application's accounts and teams from the directory's copy, in limited portions."""
 from collections.abc import Container
 from dataclasses import replace
 

@@ -23,7 +23,7 @@ def is_from_older_release(stored: Customer) -> bool:
 
 
 def survey_of(stored: Customer) -> Survey:
-    """Returns the stored `survey`, with a new request if an older release has written."""
+    """Returns the stored `survey`, with a new request if an older release wrote it last."""
     survey = (stored.survey or Survey(sequence=0, requested=0, done=0, has_waiting=False)).copy()
     survey["sequence"] = stored.sequence
     if is_from_older_release(stored):
@@ -62,7 +62,7 @@ class SurveyNotes:
         self._may_end_wait |= any(before and before != after for before, after in pairs)
 
     def apply_to(self, stored: Customer, customer: Customer) -> Survey:
-        """Returns the `survey` with which `customer` replaces the stored record."""
+        """Returns the value of `survey` to save with `customer`."""
         survey = survey_of(stored)
         survey["sequence"] = customer.sequence
         survey["done"] = max(survey["done"], self._done)

@@ -18,7 +18,7 @@ def new_ticket(account: Account) -> str:
 
 
 def parse_ticket(ticket: object) -> tuple[str, str] | None:
-    """Returns the customer and the id that a ticket names, or None if the value is no ticket."""
+    """Returns the customer and the id that a ticket names, or None if it is malformed."""
     match = _TICKET.fullmatch(ticket) if isinstance(ticket, str) and ticket.isascii() else None
     if not match or "\0" in unquote(match[0]):
         return None

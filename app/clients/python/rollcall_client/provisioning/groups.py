@@ -1,11 +1,10 @@
-"""The copy's groups, and the calls of `group`.
+"""Stores the directory's groups, and calls `group` to keep the application's teams in step.
 
-The application hears of a group before any account names it, and of its deletion after the last
-account has left it.
+A team is created before any account lists its group, and closed after the last account has left it.
 
-While a customer is not connected, the application hears nothing, so its teams can outlast their
-directory. A new directory gives the same ids to other groups. Those former teams are therefore
-kept apart, and close with their members in them when the customer connects.
+While a customer is disconnected, `group` is not called, so teams can outlast their directory. A new
+directory gives the same ids to other groups. These former teams are therefore stored separately,
+and are closed without removing their members when the customer connects.
 """
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
@@ -71,9 +70,9 @@ class Groups:
     ) -> None:
         self.items = copied_groups(store)
         self.keys = GroupKeys(store, self.items)
-        #: Deleted groups that accounts may still name.
+        #: Deleted groups that accounts may still list in `groups`.
         self.closing = Backlog(store, "closing", CLOSED_PER_TRANSACTION)
-        #: The groups that accounts have named before they became teams in this transaction.
+        #: The groups that got their teams in this transaction, but that accounts already listed.
         self.introduced: set[str] = set()
         #: The groups whose members this transaction has changed without the callback `group`.
         self._missed: set[str] = set()
@@ -82,9 +81,9 @@ class Groups:
         self._touch = touch
         self._is_connected = is_connected
         self._former = copied_groups(store, "former_group")
-        #: The ids of former teams that have failed to close, once this transaction has tried.
+        #: The ids of former teams that failed to close. It is unset until `close_former` has run.
         self._unclosed: set[str] | None = None
-        #: The external IDs whose last call in this transaction has closed a team.
+        #: The external IDs of the teams that this transaction has closed and not reopened.
         self._closed_keys: set[str] = set()
 
     def put(self, summary: GroupSummary, sequence: int) -> None:
@@ -157,7 +156,7 @@ class Groups:
                 self.introduced.add(group_id)
 
     def introduce(self, ids: list[str]) -> None:
-        """Gives a newly added callback `group` the groups that it may have missed."""
+        """Calls `group` for groups that were copied before the application had that callback."""
         if not self._callbacks.app.group:
             return
         self.items.load(ids)
@@ -195,7 +194,7 @@ class Groups:
         self.closing.flush()
 
     def filter_open(self, ids: list[str]) -> list[str]:
-        """Returns those of these groups that an account may name."""
+        """Returns the given groups that still exist and that the application knows."""
         self.items.load(ids)
         items = [self.items.get(group_id) for group_id in ids]
         return [item.group.id for item in items if item and item.told and item.group.open]
@@ -203,7 +202,7 @@ class Groups:
     def _tell_again(self, item: CopiedGroup) -> None:
         """Repeats the call of `group`.
 
-        The call stays owed if it fails, and accounts go on naming the group.
+        The call stays pending if it fails, and accounts keep the group in `groups`.
         """
         self.items.put(item.group.id, replace(item, told=replace(item.group, open=False)))
         self.tell(item.group.id)

@@ -1,4 +1,4 @@
-"""What the application itself does to an account."""
+"""The rules for the application's own calls on an account: `add`, `bind` and `erase`."""
 from .binding import Evidence, attach, forget_identity, is_invitation, key_of, set_open, update
 from .draft import Draft
 from .forgotten import end_warning_about
@@ -33,7 +33,8 @@ def add(draft: Draft, step: Add) -> Verdict:
     if step.open:
         set_open(account)
 
-    # Accept the application's binding only without a stamp, because the directory's data is newer.
+    # Ignore `user_id` once the directory has updated the account, because the library's binding is
+    # then the newer one.
     if step.user_id and not account.stamp:
         user = User(step.user_id)
         displaced = draft.bound_to(user)

@@ -12,7 +12,7 @@ NOBODY = "0"
 
 
 def check(draft: Draft, account_id: str, local: bool) -> Verdict:
-    """Decides on the account of a correct password or API key."""
+    """Decides whether an account may be used, after its password or API key was verified."""
     known = draft.with_id(account_id)
     if known and known.removed:
         return Refusal("no_account")
@@ -59,10 +59,10 @@ def refuse_closed(user: User) -> Verdict:
 
 
 def _seek_user(draft: Draft, account: Account) -> Found | None:
-    """Binds the account as its user's next event would, and returns the user.
+    """Looks up a user for an account that has none, binds the two, and returns the user.
 
-    The account may have been added after its user's last event, or the event of its new user may
-    still be on its way.
+    No event has bound them if the account was added after the user's last event, or if a new user's
+    event is still on its way.
     """
     for by, value in _lookups_for(draft.customer, account):
         answer = draft.ask(by, value)

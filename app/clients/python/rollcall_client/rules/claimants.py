@@ -1,7 +1,7 @@
 """Reserves logins that may belong to leavers.
 
-In a pause, `Members` does not see when a login is invited. If a leaver has had its email, the login
-may be that leaver's, and so no other person gets it.
+While a customer is disconnected, `Members` cannot tell when a login was invited. If a leaver had
+the login's email in that time, the login may be the leaver's, so nobody else is matched to it.
 """
 from .binding import has_name_of
 from .draft import Draft

@@ -1,4 +1,4 @@
-"""A customer's life: it connects, goes live, changes its provider, and leaves."""
+"""A customer's lifecycle: it connects, goes live, changes its provider, and leaves."""
 from .binding import awaits_user, set_user_id
 from .draft import Draft
 from .forgotten import resume_unassigned, second_account_warnings
@@ -40,7 +40,7 @@ def connect(draft: Draft, step: Connect) -> None:
 
 
 def _rewind(draft: Draft, sequence: int) -> None:
-    """Accepts a lower sequence number, because all new messages would otherwise look outdated."""
+    """Lowers the sequence number after a restore, so that new messages do not look outdated."""
     draft.customer.sequence = min(draft.customer.sequence, sequence)
     draft.customer.released = 0
     for account in draft.accounts:
@@ -61,9 +61,9 @@ def _keep_added_keys(draft: Draft, step: Connect) -> None:
 
 
 def _mark_subjects_as_former(draft: Draft, step: Connect) -> None:
-    """Marks the stored subjects as a former provider's.
+    """Marks the stored subjects as belonging to a former provider.
 
-    Behind a broker's one issuer, a new provider may give the same people new subjects.
+    A broker keeps its issuer when the provider changes, but the same people may get new subjects.
     """
     for account in draft.accounts:
         if uses_issuer(step, account.issuer):
@@ -78,7 +78,8 @@ def _forget_keys(draft: Draft) -> None:
         account.user_key = None
         account.lost_id = None
         account.claimants = None
-        # Drop the owed removal of a member with `keep`, because the new provider decides anew.
+        # Cancel the pending removal of a member with `keep`, because the new provider now decides
+        # whether that member stays.
         if account.keep and not account.open:
             account.owed = False
 
@@ -126,8 +127,8 @@ def delete_directory(draft: Draft) -> None:
         if not account.open and awaits_user(account):
             continue  # Skip it, because ending its sessions would stop it from getting a user.
         if account.user_id:
-            # Preserve `withheld`, so that a restore brings back no member whom the application has
-            # removed.
+            # Preserve `withheld`, so that a restore does not bring back a member whom the
+            # application has removed.
             withheld = account.withheld
             draft.close(account)
             account.withheld = withheld

@@ -12,7 +12,7 @@ _WARNINGS_MAX = 20
 def warn_of_declined(draft: Draft, user: User) -> None:
     """Warns of a declined user, unless the limit of such warnings is reached.
 
-    Further people get their warnings when earlier ones end, because `catch_up` asks again.
+    Further people get their warnings when earlier ones end, because `catch_up` retries `create`.
     """
     warnings = draft.customer.warnings
     if sum(kind.startswith(_DECLINED) for kind in warnings) >= _WARNINGS_MAX:

@@ -36,7 +36,7 @@ class Draft:
         """Returns Rollcall's answer.
 
         A deactivation may have been applied while an answer was on its way, so an answer that is
-        older than the records does not count.
+        older than the records is requested again.
         """
         answer = self._answers.get((by, value))
         if answer and (answer.sequence is None or answer.sequence >= self._newest):

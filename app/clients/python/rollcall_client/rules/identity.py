@@ -46,7 +46,7 @@ class Identity:
     address: str | None
     #: The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID.
     hint: str | None
-    #: At Google, True means that the account belongs to no organisation that owns its email.
+    #: For a Google sign-in, True if the account is not managed by the organisation of its email.
     lacks_domain: bool
 
 
@@ -59,7 +59,7 @@ def text(claim: object) -> str | None:
 
 
 def fold(address: str | None) -> str | None:
-    """Lowers only ASCII letters, so that a look-alike never equals another person's email."""
+    """Lowercases only ASCII, so that a Unicode look-alike never equals another person's email."""
     return address.translate(_LOWER_ASCII) if address else None
 
 
@@ -68,14 +68,14 @@ def same_address(one: str | None, other: str | None) -> bool:
 
 
 def lasting_subject(subject: str | None) -> str | None:
-    """Returns None for a subject that is an email, because an email passes to other people."""
+    """Returns None for a subject that is an email, because an email can be reassigned."""
     return subject if subject and "@" not in subject else None
 
 
 def lasting_key(key: str | None, *names: str | None) -> str | None:
-    """Returns None for an external ID that is one of these names.
+    """Returns None for an external ID that equals one of these names.
 
-    A name passes to other people.
+    A name can be reassigned to another person, so it is not a stable identifier.
     """
     if not key:
         return None
@@ -88,7 +88,7 @@ def lasting_key(key: str | None, *names: str | None) -> str | None:
 
 
 def spell(provider: str | None, key: str) -> str:
-    """Spells a GUID as the directory does. Active Directory stores three of its parts reversed."""
+    """Formats a GUID as the directory does. Active Directory stores three of its parts reversed."""
     if provider == "active-directory" and _GUID_IN_BASE64.fullmatch(key):
         return str(uuid.UUID(bytes_le=base64.b64decode(key)))
     guid = _GUID.fullmatch(key.lower())
@@ -98,8 +98,8 @@ def spell(provider: str | None, key: str) -> str:
 def _read_key(provider: str | None, claim: str, claims: Claims) -> str | None:
     if claim != "sub" or KEY_CLAIM not in claims:
         return text(claims.get(claim)) or text(claims.get(KEY_CLAIM))
-    # Fall back on a persistent NameID, which is the external ID at authentik. Skip Okta, which
-    # fills it with the user's name.
+    # Fall back on a persistent NameID, which is the external ID at authentik. Skip Okta, whose
+    # NameID is the user's name.
     name_id = None if provider == "okta" else lasting_subject(text(claims.get("sub")))
     return text(claims[KEY_CLAIM]) or name_id
 

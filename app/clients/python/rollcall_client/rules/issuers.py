@@ -51,9 +51,9 @@ def uses_issuer(tenant: Tenant, issuer: str | None) -> bool:
 def has_subject(
     customer: Customer, account: Account, issuer: str | None, subject: str | None
 ) -> bool:
-    """Returns True if the account has this subject.
+    """Returns True if the account has this subject at any of the customer's issuers.
 
-    A subject counts at all of the customer's issuers, since they mostly give the same ones.
+    The issuers of one customer usually give a person the same subject.
     """
     if subject is None or account.subject != subject:
         return False

@@ -1,8 +1,8 @@
-"""Rebinds accounts to their users when a deleted directory comes back from a backup.
+"""Rebinds accounts to their users when a deleted directory is restored from a backup.
 
-The external ID usually finds the account again. But an erased account has none, and one that is a
-name is not stored. So the account remembers its lost user's id. Without it, such a member would
-stay out, and such a leaver would get a new account.
+The external ID usually finds the account again. But an erased account has none, and an external ID
+that equals a name is not stored. So each account also remembers its user's id. Otherwise such a
+member would stay locked out, and an erased leaver would get a new account.
 """
 from .binding import RESTORE_GAP, attach, has_name_of, key_of
 from .draft import Draft
@@ -12,9 +12,9 @@ from .records import Account
 
 
 def remember_lost_user(draft: Draft, account: Account) -> None:
-    """Stores the id of the account's user, whose directory is gone.
+    """Stores the user's id in `lost_id` when its directory is deleted or lost.
 
-    Release 0.7.0 rejects new fields, so without provisioning only an erasure justifies one.
+    Without provisioning, only an erased account gets it, because release 0.7.0 rejects new fields.
     """
     user_id = account.user_id or (account.former_ids or [""])[-1]
     if user_id and (draft.features.provision or account.erased):
@@ -37,8 +37,8 @@ def rebind_lost_user(draft: Draft, person: Found) -> None:
         account.former_ids = [user.id]
         attach(draft, account, user)
     account.lost_id = None
-    # Mark the account as removed if only the id matched, which keeps the user out. If the provider
-    # writes that user, it gets a new account.
+    # If only the id matched, mark the account as removed, which keeps the user out. The user gets a
+    # new account once the provider updates that user.
     account.removed |= not known
 
 
@@ -63,10 +63,7 @@ def _has_lost(account: Account, user: User) -> bool:
 
 
 def _has_taken_over(account: Account, user: User) -> bool:
-    """Returns True if this account now belongs to the user's person.
-
-    The person may have got another account since the deletion.
-    """
+    """Returns True if the person was given this account after the directory was deleted."""
     if account.user_key:
         return account.user_key == key_of(user)
     return account.user_id == user.id and has_name_of(account, user)

@@ -22,7 +22,8 @@ def is_due_an_account(customer: Customer, person: Found) -> bool:
 
 def provide(draft: Draft, person: Found) -> None:
     """Gives the person an account, unless one exists or may exist."""
-    # End the warning. If `create` declines again, this decision is dropped, so the warning stays.
+    # End the warning about a declined user. If `create` declines again, this whole decision is
+    # discarded, so the warning stays.
     end_declined_warning(draft, person.user.id)
     known = find_account(draft, person.user)
     is_followed = draft.features.members and draft.customer.connected and person.user.active

@@ -65,9 +65,8 @@ def is_private_google_account(customer: Customer, who: Identity) -> bool:
 def _has_another_proven_key(account: Account, key: str | None) -> bool:
     """Returns True if the account has another external ID, which the directory has confirmed.
 
-    Some brokers derive the subject from the email, so a new person has the leaver's subject. The
-    external ID tells them apart, but only if the directory has confirmed it: the claim may have
-    been a wrong one.
+    Some brokers derive the subject from the email, so only the external ID tells a new person from
+    a leaver. An unconfirmed external ID is ignored, because it may come from a misconfigured claim.
     """
     return entered_with_another_key(account, key) and account.entered_key == account.user_key
 

@@ -99,8 +99,8 @@ def _forget_removed(draft: Draft, who: Identity, key: str | None) -> None:
 def _admit_without_lookup(draft: Draft, who: Identity, missed: Reason) -> Verdict:
     """Decides on a sign-in that cannot be looked up, and reports it to Rollcall.
 
-    Such sign-ins fail once the directory is live. A guest's is not reported, because guests may use
-    any issuer.
+    Such sign-ins fail once the directory is live. A guest's sign-in is not reported, because guests
+    may use any issuer.
     """
     account = find_account_without_user(draft, who, None)
     if not (account and account.guest):
@@ -129,8 +129,8 @@ def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Re
     if find_account_without_user(draft, who, key) is not account:
         return Refusal(reason)
 
-    # Keep the external ID from `add`. Before the first `connect`, do so only for the account's own
-    # issuer, since nothing else says whose ID it is.
+    # Before the first `connect`, keep the external ID from `add` only if the issuer stays the same,
+    # because only the issuer shows which provider that ID belongs to.
     keeps_key = draft.customer.issuer is not None or same_issuer(account.issuer, who.issuer)
     _remember_sign_in(account, who, key or (account.entered_key if keeps_key else None))
     account.unproven = True

@@ -20,7 +20,7 @@ _DELETE_PORTION = f"""
 
 
 def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
-    """Returns those of these backlogs that are not empty. It reads at most one row of each."""
+    """Returns the given backlogs that are not empty. It reads at most one row of each."""
     first = f"SELECT kind FROM (SELECT kind {OF_KIND} ORDER BY id LIMIT 1) one"
     rows = store.sql.rows_of_each(first, [[store.name, kind] for kind in kinds])
     return [row[0] for row in rows]
@@ -60,7 +60,7 @@ def unfinished_customers(sql: Sql) -> list[str]:
 
 @dataclass
 class Allowance:
-    """The number of accounts that a transaction may still work on, beyond those that it names."""
+    """Limits how many accounts a transaction may update, besides those in its own messages."""
 
     left: int = sys.maxsize
     #: False if the transaction leaves the stored backlogs alone, so that it commits sooner.
@@ -119,7 +119,7 @@ class Backlog:
         self._added[item_id] = None
 
     def add_named(self, item_id: str) -> None:
-        """Adds an id without using the allowance, because a message names it or it was counted."""
+        """Adds an id that is exempt from `allowance`: it is in a message, or already counted."""
         self.add(item_id)
         self._named.add(item_id)
 
@@ -128,7 +128,7 @@ class Backlog:
         return item_id in self._added
 
     def take(self) -> list[str]:
-        """Removes and returns as many ids as the transaction may work on, its own first."""
+        """Removes and returns as many ids as the limits allow. Ids from `add` come first."""
         allowed = (one for one in self._added if one in self._named or self._allowance.spend())
         own = list(islice(allowed, self._limit))
         for item_id in own:
@@ -141,7 +141,7 @@ class Backlog:
         self._sql.run(f"DELETE {OF_KIND}", *self._key)
 
     def append(self, ids: list[str]) -> None:
-        """Stores these ids at once, behind those of `add`."""
+        """Writes these ids to the table at once. `take` returns them after the ids from `add`."""
         self._sql.insert_each(UPSERT, "(?, ?, ?, '{}')", [[*self._key, one] for one in ids])
         if ids:
             self._has_stored = True

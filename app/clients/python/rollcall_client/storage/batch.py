@@ -1,7 +1,7 @@
 """A store that reads and writes the accounts of a locked customer together.
 
 A batch answers each lookup as the table would after the saves so far, so the rules cannot tell it
-from a plain store. It expects that nothing goes wrong. After any error its owner rolls it back, and
+from a plain store. A batch does not isolate errors. After any error, the caller rolls it back, and
 repeats the work on a plain store, where each callback has its own savepoint.
 """
 from collections.abc import Callable
@@ -40,7 +40,7 @@ class Batch(Store):
         self._driver = sql.driver
         self._cache = AccountCache()
         self._unsaved: set[str] = set()
-        #: The ids from `create` that were taken to be free. `flush` verifies that.
+        #: The ids from `create` that are assumed to be unused. `flush` verifies that.
         self._presumed_free: set[str] = set()
         self._has_nested_write = False
         self._has_ended = False
@@ -71,7 +71,10 @@ class Batch(Store):
             _batches.reset(outer)
 
     def lock_customer(self, will_save: bool = False) -> Customer:
-        """Refuses a callback's write, because the cache would not notice its rollback."""
+        """Locks the customer, but fails if a callback tries to write through the library.
+
+        The callback could roll that write back, and the cache would not notice.
+        """
         self._has_nested_write = True
         raise RuntimeError(_NESTED_WRITE)
 

@@ -18,7 +18,7 @@ class AccountCache:
     def __init__(self) -> None:
         self._rows_by_id: dict[str, _Row] = {}
         self._ids_by_match: defaultdict[Match, set[str]] = defaultdict(set)
-        #: The matches for which the table has no further account.
+        #: The lookups whose results are all in the cache.
         self._complete: set[Match] = set()
 
     def unknown(self, matches: list[Match]) -> list[Match]:

@@ -1,4 +1,4 @@
-"""The library's copy of a customer's verified domains. Callbacks read it, and never the network."""
+"""The library's copy of a customer's verified domains. With it, callbacks need no request."""
 from dataclasses import dataclass
 
 from ..rules.identity import fold

@@ -6,7 +6,7 @@ from typing import Generic, Protocol, TypeVar
 from ..rules.messages import Json
 from .store import Store, rows_by_ids
 
-#: The items that belong to no customer stand under this name, which no directory has.
+#: Items that belong to no customer are stored under this name, which no directory has.
 NO_CUSTOMER = ""
 OF_KIND = "FROM rollcall_items WHERE customer = ? AND kind = ?"
 UPSERT = """

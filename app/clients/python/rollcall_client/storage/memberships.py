@@ -6,7 +6,7 @@ from .store import Store, rows_by_ids
 
 _STAMP = "CAST(CAST(? AS TEXT) AS BIGINT)"
 _OF_CUSTOMER = "FROM rollcall_memberships WHERE customer = ?"
-#: The condition on `group_id` is always true, and lets the partial index serve.
+#: The condition on `group_id` is always true, and lets the planner use the partial index.
 _ALL = f"{_OF_CUSTOMER} AND group_id > ''"
 _UPSERT = """
     INSERT INTO rollcall_memberships (customer, group_id, member_id, stamp) VALUES {rows}
@@ -14,7 +14,7 @@ _UPSERT = """
 
 
 class Memberships:
-    """Additions are collected, and written before the next other statement or by `flush`."""
+    """Additions are collected, and written before any other statement or by `flush`."""
 
     def __init__(self, store: Store) -> None:
         self._sql = store.sql
@@ -38,7 +38,7 @@ class Memberships:
         self._delete(f"{_OF_CUSTOMER} AND member_id = ?", member)
 
     def remove_older(self, sequence: int) -> list[str]:
-        """Removes what no message has named since `sequence`, and returns those members."""
+        """Removes the memberships last seen before `sequence`, and returns their members."""
         self.flush()
         older = f"{_ALL} AND stamp < {_STAMP}"
         members = self._sql.column(f"SELECT member_id {older}", self._customer, str(sequence))

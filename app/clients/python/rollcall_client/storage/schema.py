@@ -1,4 +1,7 @@
-"""The library's tables. `data` is the whole record as JSON, and the other columns only find it."""
+"""The library's tables.
+
+`data` is the whole record as JSON, and the other columns are for lookups.
+"""
 from typing import NamedTuple
 
 INDEXED = ("user_id", "entered_key", "user_key", "subject", "address")
@@ -44,15 +47,15 @@ RECORD = r"CAST(replace(data, '\u', '\t') AS jsonb)"
 #: Selects the few accounts that remember a user to which they are not bound.
 REMEMBERS_USERS = f"({RECORD} -> 'former_ids' <> '[]' OR {RECORD} ->> 'namesake' IS NOT NULL)"
 
-#: In PostgreSQL, an erasure finds those accounts by this index.
+#: In PostgreSQL, an erasure uses this index to find accounts that remember the user.
 ERASURE_INDEX = _index(
     "rollcall_by_former_user",
     f"rollcall_accounts USING gin ({RECORD} jsonb_path_ops) WITH (fastupdate = off) "
     f"WHERE {REMEMBERS_USERS}",
 )
 
-#: The copy of each directory. No index fits another's lookups, which keeps the planner from
-#: choosing the wrong one for a new customer.
+#: The tables for the copy of each directory. Each lookup fits only one index, so the planner cannot
+#: choose the wrong one for a new customer.
 COPY = [
     _table(
         "rollcall_items",

@@ -37,7 +37,7 @@ export class Callbacks<C> {
     this.#isolates = !store.isBatch && survivesFailures(app, origin);
   }
 
-  /** Calls `create` or `changed`. For `owns`, a transaction reads the domains once. */
+  /** Calls `create` or `changed`. The verified domains for `owns` are read once per transaction. */
   async call<T>(callback: Callback<C, T>, account: Account): Promise<T> {
     const { app, connection } = this;
     if (!app.passesOwns) return callback.call(app, connection, account);

@@ -1,4 +1,4 @@
-// Does the work that webhooks have left, in short transactions.
+// Does the work that webhooks have postponed, in short transactions.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepsCopy, type Options } from '../options.js';
 import { LISTED_PER_TRANSACTION, type CopiedUser, type Copy } from '../provisioning/copy.js';
@@ -66,8 +66,8 @@ export async function finishPostponed<C>(engine: Engine<C>, customer: string): P
 }
 
 /**
- * Runs the postponed removals of all customers, if no ticket has ended those people's access. An
- * application may call `catchUp` only for its present customers, and so never for one whose
+ * Runs the postponed removals of all customers, unless tickets have already ended access. An
+ * application might call `catchUp` only for its present customers, and so miss a customer whose
  * directory was deleted.
  */
 export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {
@@ -85,8 +85,8 @@ async function findPending<C>(store: Store<C>, options: Options<C>): Promise<str
   if (options.provision) kinds.push('declined');
   const pending = await pendingBacklogs(store, kinds);
   const customer = await store.customer();
-  // Repeat no failed callbacks until `connect`, because `Members` removes nobody while the customer
-  // is disconnected.
+  // Do not retry failed callbacks until `connect`, because `Members` removes nobody while the
+  // customer is disconnected.
   if (options.listMembers && !customer.connected) return pending;
   const { requested, done } = surveyOf(customer);
   return requested > done ? [...pending, 'survey'] : pending;

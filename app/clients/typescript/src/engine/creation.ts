@@ -70,7 +70,10 @@ export function vacatedId(): string {
   return VACATED + randomUUID();
 }
 
-/** Frees the id of a removed account. A record that still knows its person gets another id. */
+/**
+ * Frees the id of a removed account. If the record still identifies its person, it is kept under
+ * another id.
+ */
 export async function vacate<C>(store: Store<C>, removed: Account): Promise<void> {
   await store.delete(removed.id);
   // Drop a record that has only a subject, because no erasure could ever find it.

@@ -63,7 +63,7 @@ export class Engine<C> {
   }
 
   /**
-   * Runs work in a transaction that holds the customer's lock. Unless the origin is a call, the work
+   * Runs work in a transaction that holds the customer's lock. For a webhook or `catchUp`, the work
    * may be rolled back and run again, so it must change nothing outside its writer.
    */
   write<T>(
@@ -79,16 +79,18 @@ export class Engine<C> {
     return this.open ? run() : this.#turns.take(customer, run, origin === 'webhook');
   }
 
-  /** Takes a step that needs no answer of Rollcall. */
+  /** Runs a step that needs no lookup in Rollcall. */
   take(customer: string, step: Step): Promise<Outcome> {
     return this.write(customer, (writer) => writer.take(step));
   }
 
   /**
-   * Takes a step that may need answers. Returns the result of `enter`, or else the account.
+   * Runs a step that may need answers from Rollcall. Returns the result of `enter`, or else the
+   * account.
    *
-   * The answers are fetched before the lock, so that a slow one delays nobody else. If a webhook
-   * overtakes an answer, that lookup is repeated under the lock, where no webhook can.
+   * The answers are fetched before the lock is taken, so that a slow one delays nobody else. If a
+   * webhook makes an answer outdated meanwhile, the lookup is repeated under the lock, which blocks
+   * webhooks.
    */
   async askAndTake<T = Account>(customer: string, given: Step, enter?: Callback<C, T>): Promise<T> {
     const step: AskingStep = {
@@ -127,7 +129,10 @@ export class Engine<C> {
     return (enter ? entered : account) as T;
   }
 
-  /** Adds empty groups and an empty profile to a record that was stored before the copy existed. */
+  /**
+   * Adds empty groups and an empty profile to a record that was stored before the library kept a
+   * copy of the directory.
+   */
   present(account: Account): Account {
     return keepsCopy(this.options) ? { groups: [], profile: null, ...account } : account;
   }
@@ -157,7 +162,7 @@ export class Engine<C> {
     return Boolean(lacksTicket || outcome.account.owed || outcome.account.owed_ending);
   }
 
-  /** Repeats the attempt, and adds the answer to each question, until none remains. */
+  /** Repeats the attempt, and fetches each answer that it asks for, until it needs no more. */
   async #answer(
     customer: Customer,
     step: AskingStep,

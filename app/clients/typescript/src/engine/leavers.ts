@@ -8,7 +8,7 @@ import type { Writer } from './writer.js';
 
 export const NEWEST_LEAVERS = 'events?type=user.deactivated,user.deleted&order=desc&limit=100';
 
-/** The sender fills a batch this far only when events come faster than it delivers them. */
+/** A webhook with this many messages suggests that more events are queued behind it. */
 const LONG_BATCH = 50;
 const EVENTS_OF_EACH_MEMBER = ['group.member_added', 'group.member_removed', 'user.roles_changed'];
 

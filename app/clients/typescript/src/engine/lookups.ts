@@ -1,4 +1,4 @@
-// Fetches the answer to a question of the rules.
+// Runs the lookups in Rollcall that the rules ask for.
 import { Unavailable } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
 import type { Answer, Customer, Step } from '../records.js';

@@ -55,7 +55,7 @@ export class SurveyNotes {
     this.#mayEndWait ||= KEYS.some((key) => old[key] && old[key] !== account[key]);
   }
 
-  /** Returns the `survey` with which `customer` replaces the stored record. */
+  /** Returns the value of `survey` to save with `customer`. */
   applyTo(stored: Customer, customer: Customer): Survey {
     const survey = surveyOf(stored);
     survey.sequence = customer.sequence;

@@ -9,7 +9,7 @@ export function newTicket({ customer, id }: Account): string {
   return [customer, id, randomBytes(16).toString('hex')].map(encodeURIComponent).join(':');
 }
 
-/** Returns the account that a ticket names, or null if the value is no ticket. */
+/** Returns the account that a ticket names, or null if it is malformed. */
 export function parseTicket(ticket: unknown): { customer: string; id: string } | null {
   const match = typeof ticket === 'string' && TICKET.exec(ticket);
   if (!match) return null;

@@ -92,7 +92,8 @@ export class Writer<C> {
     if (provision && step.do === 'message' && concernsEverybody(step)) {
       due = await this.#postponeExcess(before, outcome, await this.#writeUrgent(due, write));
     }
-    // A removed account keeps its user if `create` declines to replace it, so it is written later.
+    // Write removed accounts last, because such an account keeps its user if `create` declines to
+    // replace it.
     const present = due.filter((account) => account.id && !account.removed);
     const removed = due.filter((account) => account.removed);
     const added = outcome.accounts.find((account) => !account.id);
@@ -115,9 +116,10 @@ export class Writer<C> {
     return outcome;
   }
 
-  /** Gives a stored account its present groups and profile, and runs the callbacks that it is owed. */
+  /** Gives a stored account its present groups and profile, and runs its pending callbacks. */
   async refresh(stored: Account, repeatsChanged = false): Promise<void> {
-    // A callback for an earlier account may have called the library, and changed this one.
+    // Read the account again if an earlier callback has called the library, which may have changed
+    // it.
     const old = this.store.isShared ? await this.store.account(stored.id) : stored;
     if (!old) return;
     const account = { ...old };
@@ -160,7 +162,7 @@ export class Writer<C> {
     this.survey.isRequested = true;
   }
 
-  /** Without tickets, writes accounts for as long as a webhook may take. Returns the rest. */
+  /** Without tickets, writes accounts until the webhook's time limit. Returns the rest. */
   async #writeUrgent(
     accounts: Account[],
     write: (account: Account) => Promise<void>,
@@ -229,7 +231,7 @@ export class Writer<C> {
     }
   }
 
-  /** @param repeatsOwed Whether to run owed callbacks even if the record is unchanged. */
+  /** @param repeatsOwed Whether to run pending callbacks even if the record is unchanged. */
   async #write(
     old: Account | undefined,
     account: Account,
@@ -241,8 +243,8 @@ export class Writer<C> {
     const runsOwed = repeatsOwed || isChanged;
     const tells = !account.removed && ((account.owed && runsOwed) || isNews(old, account));
     const endsOwed = account.owed_ending && runsOwed && this.app.endSessions;
-    // Clear `owed`, except in a script without `changed`, which leaves that call to the
-    // application.
+    // Clear `owed`, unless the caller is a script without the callback `changed`. The application
+    // then runs that callback later.
     if (tells && (this.app.changed || this.origin !== 'call')) delete account.owed;
     if (endsOwed) delete account.owed_ending;
     if (!isDeepStrictEqual(old, account)) await this.store.save(account);
@@ -315,8 +317,8 @@ export class Writer<C> {
   }
 
   /**
-   * @param repeats Whether to pass unchanged warnings to `warning` too, since it may be newly
-   *   added.
+   * @param repeats Whether to pass unchanged warnings to `warning` too, since the application may
+   * have just added that callback.
    */
   async #setCustomer(customer: Customer, repeats: boolean): Promise<void> {
     const before = this.customer.warnings;
@@ -375,7 +377,7 @@ function inOrderOfWriting(accounts: Account[]): Account[] {
 }
 
 /**
- * Returns true if the person may be leaving or returning. An owed callback counts, because it may
+ * Returns true if the person may be leaving or returning. A pending callback counts, because it may
  * be for a return.
  */
 function leavesOrReturns(old: Account | undefined, account: Account): boolean {

@@ -1,5 +1,6 @@
 // The library's copy of a customer's directory, from which accounts get their groups and profiles.
-// Each item has the sequence number of its last message, and a sync deletes what it has not named.
+// Each item has the sequence number of its last message, and a sync deletes the items that it
+// omits.
 // eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
 import type { Account, Message, Profile } from '../records.js';
@@ -24,11 +25,11 @@ export type Obstacle = 'declined' | 'failed';
 
 export type CopiedUser = Found & {
   profile: Profile | null;
-  /** With `Members`, why `create` has given no account since the user's last event. */
+  /** With `Members`, why `create` has not made an account. The user's next event clears this. */
   obstacle?: Obstacle;
 };
 
-/** Returns false for another directory of the same name, whose ids are other people's. */
+/** Returns false if the copy was made from another directory with the same name. */
 export async function isCopyOf<C>(store: Store<C>, created: string): Promise<boolean> {
   const copied = await new Items<C, { created: string }>(store, 'directory').get(store.name);
   return !copied || copied.created === created;
@@ -41,21 +42,21 @@ export class Copy<C> {
   /** The creation time of the copied directory, stored under the customer's name. */
   readonly #directory: Items<C, { created: string }>;
   /**
-   * How much work this transaction may do. It is limited only with `provision`, because other
-   * applications may run no `catchUp`.
+   * How much work this transaction may do. It is limited only with `provision`, because an
+   * application without it might never call `catchUp`.
    */
   readonly allowance: Allowance;
   /** Accounts whose records are up to date, but whose callbacks have not run yet. */
   readonly postponed: Backlog<C>;
   /** Users whose accounts may have outdated groups or an outdated profile. */
   readonly stale: Backlog<C>;
-  /** Users whose accounts need `changed`, because a group that they name has become a team. */
+  /** Users whose accounts need `changed`, because one of their groups has become a team. */
   readonly untold: Backlog<C>;
-  /** Users who may be due an account. */
+  /** Users who may need an account. */
   readonly unprovided: Backlog<C>;
-  /** Users to whom `create` has given no account. Only `catchUp` takes them. */
+  /** Users for whom `create` has not made an account. Only `catchUp` retries them. */
   readonly declined: Backlog<C>;
-  /** Groups whose users are stale, but not yet listed. */
+  /** Groups whose users must still be added to `stale`. */
   readonly #staleGroups = new Set<string>();
 
   constructor(
@@ -156,7 +157,7 @@ export class Copy<C> {
     await this.groups.deleteOlder(Infinity);
   }
 
-  /** Closes the teams with their people in them, and deletes all of the copy's rows. */
+  /** Closes the teams without removing their members, and deletes all of the copy's rows. */
   async forget(): Promise<void> {
     await this.groups.retireAll();
     await this.groups.closeFormer();
@@ -184,7 +185,7 @@ export class Copy<C> {
    */
   async #putUser(person: Person, sequence: number): Promise<void> {
     const { user } = person;
-    // Delete an erased user, which is recognised by events that have only its id.
+    // Delete a user whose event has only an id, because that user was erased.
     if (user.active === undefined) return this.deleteUser(user.id);
     const old = await this.users.get(user.id);
     this.users.put(user.id, {

@@ -11,7 +11,7 @@ import type { Store } from '../storage/store.js';
 const BUILT = 'built';
 
 export class GroupKeys<C> {
-  /** Under the hash of each external ID, the groups that have or once had it. */
+  /** Maps the hash of each external ID to the groups that have or once had it. */
   readonly #entries: Items<C, { ids: string[] }>;
 
   constructor(

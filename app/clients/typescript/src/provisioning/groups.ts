@@ -1,9 +1,9 @@
-// The copy's groups, and the calls of `group`. The application hears of a group before any account
-// names it, and of its deletion after the last account has left it.
+// Stores the directory's groups, and calls `group` to keep the application's teams in step. A team
+// is created before any account lists its group, and closed after the last account has left it.
 //
-// While a customer is not connected, the application hears nothing, so its teams can outlast their
-// directory. A new directory gives the same ids to other groups. Those former teams are therefore
-// kept apart, and close with their members in them when the customer connects.
+// While a customer is disconnected, `group` is not called, so teams can outlast their directory. A
+// new directory gives the same ids to other groups. These former teams are therefore stored
+// separately, and are closed without removing their members when the customer connects.
 import { isDeepStrictEqual } from 'node:util';
 // eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
@@ -37,16 +37,16 @@ export function isOwed(item: CopiedGroup): boolean {
 export class Groups<C> {
   readonly items: Items<C, CopiedGroup>;
   readonly keys: GroupKeys<C>;
-  /** Deleted groups that accounts may still name. */
+  /** Deleted groups that accounts may still list in `groups`. */
   readonly closing: Backlog<C>;
-  /** The groups that accounts have named before they became teams in this transaction. */
+  /** The groups that got their teams in this transaction, but that accounts already listed. */
   readonly introduced = new Set<string>();
   /** The groups whose members this transaction has changed without the callback `group`. */
   readonly #missed = new Set<string>();
-  /** The external IDs whose last call in this transaction has closed a team. */
+  /** The external IDs of the teams that this transaction has closed and not reopened. */
   readonly #closedKeys = new Set<string>();
   readonly #former: Items<C, CopiedGroup>;
-  /** The ids of former teams that have failed to close, once this transaction has tried. */
+  /** The ids of former teams that failed to close. It is unset until `closeFormer` has run. */
   #unclosed?: Set<string>;
 
   /** @param touch Notes that the accounts in a group must be brought up to date. */
@@ -118,7 +118,7 @@ export class Groups<C> {
     }
   }
 
-  /** Tells the application of a group that it does not have in its present form. */
+  /** Calls `group` if the application does not have this group's present state. */
   async tell(id: string): Promise<void> {
     const item = await this.items.get(id);
     if (!item || !isOwed(item) || !this.isConnected()) return;
@@ -133,9 +133,7 @@ export class Groups<C> {
     else if (heard && !item.heard) this.introduced.add(id);
   }
 
-  /**
-   * Calls `group` for those groups that it may have missed because the application added it later.
-   */
+  /** Calls `group` for groups that were copied before the application had that callback. */
   async introduce(ids: string[]): Promise<void> {
     if (!this.callbacks.app.group) return;
     await this.items.load(ids);
@@ -155,9 +153,9 @@ export class Groups<C> {
   }
 
   /**
-   * Calls `group` again for open groups whose external ID has just closed a team. A sync brings a
-   * recreated group before it deletes the old one, so an application that finds teams by external
-   * ID has closed the new team.
+   * Calls `group` again for open groups with the external ID of a team that was just closed. A sync
+   * adds a recreated group before it deletes the old one, so an application that finds teams by
+   * external ID has closed the new team.
    */
   async reopenByKey(): Promise<void> {
     for (const key of [...this.#closedKeys]) {
@@ -176,7 +174,7 @@ export class Groups<C> {
     for (const part of [this.items, this.keys, this.closing]) await part.flush();
   }
 
-  /** Returns those of these groups that an account may name. */
+  /** Returns the given groups that still exist and that the application knows. */
   async filterOpen(ids: string[]): Promise<string[]> {
     await this.items.load(ids);
     const open = [];
@@ -188,7 +186,8 @@ export class Groups<C> {
   }
 
   /**
-   * Calls `group` again. If that fails, the call stays owed, and accounts go on naming the group.
+   * Calls `group` again. If that fails, the call stays pending, and accounts keep the group in
+   * `groups`.
    */
   async #tellAgain(item: CopiedGroup): Promise<void> {
     this.items.put(item.group.id, { ...item, told: { ...item.group, open: false } });

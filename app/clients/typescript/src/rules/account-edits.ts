@@ -1,4 +1,4 @@
-// What the application itself does to an account.
+// The rules for the application's own calls on an account: `add`, `bind` and `erase`.
 import { attach, forgetIdentity, isInvitation, keyOf, setOpen, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { endWarningAbout } from './forgotten.js';
@@ -28,8 +28,8 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
   if (details.open === false) draft.close(account);
   if (details.open) setOpen(account);
 
-  // Accept `user_id` only for an account without a stamp, because afterwards the library's binding
-  // is the newer one.
+  // Ignore `user_id` once the directory has updated the account, because the library's binding is
+  // then the newer one.
   if (details.user_id && !account.stamp) {
     const user = { id: details.user_id };
     const displaced = draft.boundTo(user);

@@ -7,10 +7,10 @@ import type { Answer, Found, User } from './messages.js';
 import type { Account, Customer } from './records.js';
 import { accepted, refused, type Parameter, type Verdict } from './steps.js';
 
-/** No user has this id, but the answer says whether the directory is live. */
+/** An id that no user has. Looking it up shows whether the directory is live. */
 export const NOBODY = '0';
 
-/** Decides on the account of a correct password or API key. */
+/** Decides whether an account may be used, after its password or API key was verified. */
 export function check(draft: Draft, id: string, local?: boolean): Verdict {
   const known = draft.withId(id);
   if (known?.removed) return refused('no_account');
@@ -54,9 +54,9 @@ export function refuseClosed(user: User): Verdict {
 }
 
 /**
- * Looks for an unbound account's user, binds it as its next event would, and returns it. The
- * account may have been added after the user's last event, or a new user's event may still be on
- * its way.
+ * Looks up a user for an account that has none, binds the two, and returns the user. No event has
+ * bound them if the account was added after the user's last event, or if a new user's event is
+ * still on its way.
  */
 function seekUser(draft: Draft, account: Account): Found | null {
   for (const [by, value] of lookupsFor(draft.customer, account)) {

@@ -1,5 +1,6 @@
-// Reserves logins that may be leavers'. While a customer is disconnected, `Members` does not see
-// when a login is invited. If a leaver has had its email, no other person may get it.
+// Reserves logins that may belong to leavers. While a customer is disconnected, `Members` cannot
+// tell when a login was invited. If a leaver had the login's email in that time, the login may be
+// the leaver's, so nobody else is matched to it.
 import { hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashKey } from './identity.js';
@@ -17,8 +18,8 @@ export function reserve(draft: Draft, step: Listed): void {
 }
 
 /**
- * Deactivates a reserved login. Once the email's new holder leaves too, the login is a leaver's,
- * whoever owns it.
+ * Deactivates a reserved login. When the email's new holder leaves too, all possible owners of the
+ * login have left.
  *
  * @param user The user before it left.
  */

@@ -1,4 +1,4 @@
-// A customer's life: it connects, goes live, changes its provider, and leaves.
+// A customer's lifecycle: it connects, goes live, changes its provider, and leaves.
 import { awaitsUser, setUserId } from './binding.js';
 import type { Draft } from './draft.js';
 import { resumeUnassigned, secondAccountWarnings } from './forgotten.js';
@@ -34,7 +34,7 @@ export function connect(draft: Draft, step: Connect): void {
   customer.claim = step.claim;
 }
 
-/** Accepts a lower sequence number, because all new messages would otherwise look outdated. */
+/** Lowers the sequence number after a restore, so that new messages do not look outdated. */
 function rewind({ customer, accounts }: Draft, sequence: number): void {
   customer.sequence = Math.min(customer.sequence, sequence);
   customer.released = 0;
@@ -46,7 +46,7 @@ function rewind({ customer, accounts }: Draft, sequence: number): void {
 
 /**
  * Keeps the external IDs from `add` that belong to the customer's issuers, in the provider's
- * spelling. Neither is known before `connect`.
+ * spelling. The issuers and the provider are not known before `connect`.
  */
 function keepAddedKeys({ accounts }: Draft, step: Connect): void {
   for (const account of accounts) {
@@ -57,8 +57,8 @@ function keepAddedKeys({ accounts }: Draft, step: Connect): void {
 }
 
 /**
- * Marks all subjects as a former provider's, because behind a broker's one issuer, a new provider
- * may give the same people new subjects.
+ * Marks the stored subjects as belonging to a former provider. A broker keeps its issuer when the
+ * provider changes, but the same people may get new subjects.
  */
 function markSubjectsAsFormer({ accounts }: Draft, step: Connect): void {
   for (const account of accounts) {
@@ -77,8 +77,8 @@ function forgetKeys({ customer, accounts }: Draft): void {
     account.user_key = null;
     delete account.lost_id;
     delete account.claimants;
-    // Stop retrying the removal of an owner whom `changed` would not remove, because the new
-    // provider decides anew.
+    // Cancel the pending removal of a member with `keep`, because the new provider now decides
+    // whether that member stays.
     if (account.keep && !account.open) delete account.owed;
   }
 }
@@ -103,7 +103,7 @@ export function settle(draft: Draft, { live, warnings }: Status): void {
 
 /**
  * Unlinks the customer's accounts. `forgetsRoles` also clears their roles, so that a later
- * rehearsal does not undo those that are given by hand meanwhile.
+ * rehearsal does not overwrite roles that were given by hand meanwhile.
  */
 export function disconnect(draft: Draft, forgetsRoles = false): void {
   const { customer, accounts } = draft;

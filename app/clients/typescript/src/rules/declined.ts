@@ -11,7 +11,7 @@ const WARNINGS_MAX = 20;
 
 /**
  * Adds a warning, up to a limit. Further people get theirs when earlier ones end, because `catchUp`
- * asks again.
+ * retries `create`.
  */
 export function warnOfDeclined({ customer }: Draft, user: User): void {
   const others = Object.keys(customer.warnings).filter((kind) => kind.startsWith(DECLINED));

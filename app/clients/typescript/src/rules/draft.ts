@@ -3,7 +3,7 @@ import type { Answer, User } from './messages.js';
 import { newAccount, type Account, type Customer } from './records.js';
 import type { Answers, Features, Parameter, Report } from './steps.js';
 
-/** A rule throws this to end a decision that lacks an answer of Rollcall. */
+/** Thrown by a rule that needs an answer from Rollcall before it can decide. */
 export class Unanswered {
   constructor(readonly query: Record<string, string>) {}
 }
@@ -33,7 +33,7 @@ export class Draft {
 
   /**
    * Returns Rollcall's answer. A deactivation may have been applied while an answer was on its way,
-   * so an answer that is older than the records does not count.
+   * so an answer that is older than the records is requested again.
    */
   ask(by: Parameter, value: string, hint?: string | null): Answer {
     const answer = this.#answers[`${by}=${value}`];

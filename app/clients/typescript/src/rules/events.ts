@@ -26,8 +26,8 @@ import type { Parameter } from './steps.js';
 
 /** Returns true for a repeated or late message, which must not undo a newer one. */
 export function isOutdated(customer: Customer, { type, sequence }: Message): boolean {
-  // Accept an equal number from a sync, because its messages have the number of the preceding
-  // event.
+  // Accept a sync with an equal sequence number, because its messages repeat the number of the
+  // preceding event.
   if (type.startsWith('sync.')) return sequence < sequenceBeforeWarnings(customer);
   return sequence <= customer.sequence;
 }
@@ -52,9 +52,9 @@ export function receive(draft: Draft, message: Message): void {
 }
 
 /**
- * Advances the customer's sequence number. A second endpoint may bring a warning while earlier
- * messages still wait at the first. Those must not look outdated, so a warning's number is stored
- * only if it is the next one.
+ * Advances the customer's sequence number. A warning may arrive through a second webhook endpoint
+ * while earlier messages are still queued for the first. Those messages must not look outdated, so
+ * a warning's number is stored only if it is the next one.
  */
 function advance({ customer, features }: Draft, { type, sequence }: Message): void {
   if (type === 'directory.warning' || type === 'directory.warning_ended') {
@@ -72,8 +72,8 @@ function advance({ customer, features }: Draft, { type, sequence }: Message): vo
 }
 
 /**
- * Returns the customer's sequence number before the latest warnings. A sync has no numbers of its
- * own, so those warnings may have overtaken it.
+ * Returns the customer's sequence number before the latest warnings. A sync does not advance the
+ * sequence number, so a warning with the next number may arrive before the sync has ended.
  */
 function sequenceBeforeWarnings({ sequence, trailing_warnings: trailing }: Customer): number {
   return trailing?.last === sequence ? trailing.first - 1 : sequence;
@@ -114,8 +114,8 @@ function apply(draft: Draft, message: Message): void {
     case 'sync.finished': {
       const wasOvertaken = sequence < draft.customer.sequence;
       closeMissing(draft, message.data.from, message.data.live);
-      // Check whether the sync replaces a lost `directory.live`. Only provisioning stores enough to
-      // tell.
+      // Treat the sync as going live if the stored state is a rehearsal, because `directory.live`
+      // may have been lost. Only provisioning stores that state.
       const wasRehearsal = Boolean(draft.features.provision) && !draft.customer.live;
       if (message.data.live) suspendUnassigned(draft, wasRehearsal);
       settle(draft, wasOvertaken ? { live: message.data.live } : message.data);
@@ -135,7 +135,8 @@ function apply(draft: Draft, message: Message): void {
 }
 
 /**
- * Unbinds the account of a withdrawn announcement without deactivating it, because nobody has left.
+ * Unbinds an account whose user was announced and then withdrawn, without being assigned. The
+ * account stays active, because nobody has left.
  */
 function unbindAnnounced(account?: Account): void {
   if (!account?.user_id || !mayBeAnnounced(account)) return;
@@ -144,8 +145,8 @@ function unbindAnnounced(account?: Account): void {
 }
 
 /**
- * Lets provisioning replace a removed account again, because a new directory assigns people anew.
- * `withheld` was kept only in case the old directory is restored.
+ * Lets provisioning replace a removed account once its person gets a new user. When the old
+ * directory was deleted, `withheld` was kept only in case a restore brought it back.
  */
 function endWithholding(draft: Draft, user: User): void {
   const account = findAccount(draft, user);
@@ -153,9 +154,10 @@ function endWithholding(draft: Draft, user: User): void {
 }
 
 /**
- * Tells the provider's own writes from side effects. After a restore, only the provider's own write
- * may reactivate a leaver. A release of external IDs and the erasure of a manager also update
- * users: one leaves no external ID, the other changes only an extension.
+ * Returns whether the event is the provider's own write, or a side effect. After a restore, only
+ * the provider's own write may reactivate a leaver. Two side effects also update users: releasing
+ * the external IDs leaves the user without one, and erasing a manager changes only a SCIM
+ * extension.
  */
 export function evidenceOf({ type, data }: UserEvent): Evidence {
   if (type === 'user.created' || type === 'user.reactivated') return 'write';
@@ -180,16 +182,19 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
       update(draft, replaceRemoved(draft, account, user), person, evidence);
     }
   } else if (!user.active) {
-    // End the older sessions, although a sign-in has already shown that the person is back.
+    // This deactivation is late, and a sign-in has shown that the person is back. End the sessions
+    // anyway, because some may be from before the person left.
     draft.endSessions(account);
   }
   noteSecondLogins(draft, user);
 }
 
 /**
- * Deactivates a leaver ahead of the webhook. With the event's number, later events still apply.
+ * Deactivates a leaver before the webhook arrives. The account gets the event's sequence number, so
+ * that later events still apply.
  *
- * @param wasMissed The customer's sequence number may have passed the event without applying it.
+ * @param wasMissed True if webhooks may have skipped the event, so that it applies despite its old
+ * sequence number.
  */
 export function leave(draft: Draft, person: Found, wasMissed = false): void {
   const account = draft.boundTo(person.user);
@@ -201,8 +206,9 @@ export function leave(draft: Draft, person: Found, wasMissed = false): void {
 }
 
 /**
- * Unbinds a member with `keep` whom going live would deactivate, and returns true if it did. Going
- * live may follow a release of external IDs before any comparison has unbound that member.
+ * Unbinds an unassigned member with `keep`, so that going live does not deactivate it. Returns true
+ * if it did. The comparison with the application's table usually unbinds such a member, but going
+ * live may come first.
  */
 function spareIfKept(account: Account, { user, sequence }: Found): boolean {
   const isUnassigned = user.userName && !user.externalId && !user.active;
@@ -276,8 +282,8 @@ export function needsUser(customer: Customer, account: Account): boolean {
 }
 
 /**
- * Offers an unbound account the user that `connect` has added or found for it. A user with an
- * external ID may be another person, so the rules of events decide whose it is.
+ * Tries to bind an account to the user that `connect` has added or found for it. A user with an
+ * external ID may be another person, so its account is chosen as for an event.
  */
 export function offer(draft: Draft, account: Account, by: Parameter, value: string): Account {
   const answer = draft.ask(by, value);
@@ -300,19 +306,16 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
 }
 
 /**
- * Returns true if the user may be bound to the account. A lookup by id finds the account's own
- * user, but one by name may find a leaver. `Members` takes no deactivated user without an external
- * ID, because that would remove a member who was kept.
+ * Returns true if the user that was found may be bound to the account. A lookup by id finds the
+ * account's own user, but a lookup by name may find a leaver. `Members` skips a deactivated user
+ * without an external ID, because binding it would remove a kept member.
  */
 function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Parameter): boolean {
   if (features.members) return externalId ? by === 'id' : Boolean(active);
   return !externalId && (by === 'id' || Boolean(active));
 }
 
-/**
- * Deactivates a member whose user was deleted, because `Members` sees no sign-in that it could
- * refuse.
- */
+/** Deactivates a member whose user is gone, because `Members` cannot refuse a sign-in. */
 function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   if (!draft.features.members || !wasFollowed(draft.customer, account)) return;
   // Look for the person, who may be back as a new user. Fall back on the userName, because an
@@ -329,15 +332,15 @@ function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   }
 }
 
-/** Returns true if an unlinked account has followed a user of the present provider. */
+/** Returns true if an unlinked account was once bound to a user of the present provider. */
 export function wasFollowed(customer: Customer, account: Account): boolean {
   return Boolean(account.user_key) || account.stamp > customer.released;
 }
 
 /**
- * Deactivates the accounts whose users a whole sync has not mentioned, because those were deleted
- * while events were lost. In a rehearsal of `Members`, such a user may be only a withdrawn
- * announcement.
+ * Deactivates the accounts whose users are missing from a complete sync. Those users were deleted
+ * while events were lost. In a rehearsal of `Members`, an account without an external ID is only
+ * unbound, because the library itself may have withdrawn its user.
  */
 function closeMissing(draft: Draft, syncStart: number, isLive: boolean): void {
   for (const account of draft.accounts) {

@@ -32,7 +32,10 @@ export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void 
   }
 }
 
-/** Reactivates the accounts that only lacked a user, because only a live directory requires one. */
+/**
+ * Reactivates the accounts that were deactivated for having no user. Only a live directory requires
+ * one.
+ */
 export function resumeUnassigned(draft: Draft): void {
   for (const account of draft.accounts) {
     if (awaitsUser(account)) setOpen(account);

@@ -42,7 +42,7 @@ export type Identity = {
   address: string | null;
   /** The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID. */
   hint: string | null;
-  /** If Google is the issuer, the account belongs to no organisation that owns its email. */
+  /** For a Google sign-in, true if the account is not managed by the organisation of its email. */
   lacksDomain: boolean;
 };
 
@@ -60,7 +60,7 @@ export function text(claim: unknown): string | null {
   return typeof value === 'string' && value ? value : null;
 }
 
-/** Lowers only ASCII letters, so that a look-alike never equals another person's email. */
+/** Lowercases only ASCII, so that a Unicode look-alike never equals another person's email. */
 export function fold(address: Text): string | null {
   return address ? address.replace(/[A-Z]/g, (letter) => letter.toLowerCase()) : null;
 }
@@ -69,14 +69,14 @@ export function sameAddress(one: Text, other: Text): boolean {
   return Boolean(one) && fold(one) === fold(other);
 }
 
-/** Returns null for a subject that is an email, because an email passes to other people. */
+/** Returns null for a subject that is an email, because an email can be reassigned. */
 export function lastingSubject(subject: Text): string | null {
   return subject && !subject.includes('@') ? subject : null;
 }
 
 /**
- * Returns null for an external ID that is one of these names, because a name passes to other
- * people.
+ * Returns null for an external ID that equals one of these names. A name can be reassigned to
+ * another person, so it is not a stable identifier.
  */
 export function lastingKey(key: Text, ...names: Text[]): string | null {
   if (!key) return null;
@@ -88,7 +88,7 @@ export function lastingKey(key: Text, ...names: Text[]): string | null {
   return key;
 }
 
-/** Spells a GUID as the directory does. Active Directory stores three of its parts reversed. */
+/** Formats a GUID as the directory does. Active Directory stores three of its parts reversed. */
 export function spell(provider: Provider | null, key: string): string {
   if (provider === 'active-directory' && GUID_IN_BASE64.test(key)) {
     const bytes = Buffer.from(key, 'base64');
@@ -103,8 +103,8 @@ export function spell(provider: Provider | null, key: string): string {
 function readKey(provider: Provider | null, claim: string, claims: Claims): string | null {
   if (claim !== 'sub' || !(KEY_CLAIM in claims))
     return text(claims[claim]) ?? text(claims[KEY_CLAIM]);
-  // Use a persistent NameID as the external ID, as authentik does. Skip Okta's, because it is the
-  // user's name.
+  // Fall back on a persistent NameID, which is the external ID at authentik. Skip Okta, whose
+  // NameID is the user's name.
   const nameId = provider === 'okta' ? null : lastingSubject(text(claims.sub));
   return text(claims[KEY_CLAIM]) ?? nameId;
 }

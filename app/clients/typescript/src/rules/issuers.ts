@@ -5,8 +5,8 @@ import type { Account, Customer } from './records.js';
 export const GOOGLE = 'https://accounts.google.com';
 
 /**
- * The prefix for the issuer of a former provider's subject. Such a subject still finds its account,
- * but does not keep another subject from it.
+ * The prefix of a former provider's issuer. Such an account is still found by its subject, but may
+ * also be matched to a sign-in with another subject.
  */
 export const FORMER = 'former:';
 
@@ -35,8 +35,8 @@ export function usesIssuer(tenant: Tenant, issuer: string | null): boolean {
 }
 
 /**
- * Returns true if the account has this subject at any of the customer's issuers, since they mostly
- * give a person the same one.
+ * Returns true if the account has this subject at any of the customer's issuers. The issuers of one
+ * customer usually give a person the same subject.
  */
 export function hasSubject(
   customer: Customer,
@@ -76,9 +76,7 @@ const OKTA = /^https:\/\/([^/#]+)(?:\/oauth2\/[^/#]+)?$/;
 const OKTA_HOST = /\.(?:okta|oktapreview|okta-emea)\.com$/;
 const SHARED_BY_OKTA_TENANTS = 'www.okta.com';
 
-/**
- * Returns true if the new settings still name the same people, whose external IDs then stay valid.
- */
+/** Returns true if the new settings name the same tenant, whose external IDs stay valid. */
 export function isSameTenant(before: Tenant, after: Tenant): boolean {
   if (!before.issuer || !after.issuer) return before.provider === after.provider;
   const known = issuersOf(before).map((issuer) => tenantOf(issuer, before));

@@ -13,7 +13,7 @@ export function hashEmail(customer: string, email: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** Returns true if the application has given the login another email, or unverified it. */
+/** Returns true if the application has given the login another email, or no verified one. */
 export function hasMoved(account: Account, email: string | null): boolean {
   const isNoted = email && account.login_hash === hashEmail(account.customer, email);
   return !isNoted && fold(account.email) !== fold(email);
@@ -36,15 +36,15 @@ export function note(draft: Draft, step: Listed): void {
   else delete account.keep;
 }
 
-/** Returns true if only the email can say whose login this member is. */
+/** Returns true if the account has no user and no external ID, so only its email can match. */
 export function isKnownOnlyByEmail(account: Account): boolean {
   const hasKey = account.user_key || account.entered_key;
   return awaitsUser(account) && !hasKey && !account.guest && !account.removed;
 }
 
 /**
- * Records a person's second logins in the account, because the email no longer finds them after a
- * rename.
+ * Records a person's second logins: other members that have the user's email or userName. They are
+ * recorded now, because the email no longer finds them after the user is renamed.
  */
 export function noteSecondLogins(draft: Draft, user: User): void {
   const own = user.active && user.externalId && draft.boundTo(user);

@@ -1,7 +1,7 @@
-// A deleted directory may come back from a backup, with the same users. An external ID then finds
-// its account again. But an erased account has no external ID, and an external ID that is a name is
-// not stored. Without the id of its lost user, such a member would stay out, and such a leaver
-// would get a new account.
+// Rebinds accounts to their users when a deleted directory is restored from a backup. The external
+// ID usually finds the account again. But an erased account has none, and an external ID that
+// equals a name is not stored. So each account also remembers its user's id. Otherwise such a
+// member would stay locked out, and an erased leaver would get a new account.
 import { attach, hasNameOf, keyOf, RESTORE_GAP } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashEmail } from './logins.js';
@@ -9,8 +9,8 @@ import type { Found, User } from './messages.js';
 import type { Account } from './records.js';
 
 /**
- * Stores the user's id in `lost_id`. Without provisioning it does so only for an erased account,
- * because release 0.7.0 rejects new fields.
+ * Stores the user's id in `lost_id` when its directory is deleted or lost. Without provisioning,
+ * only an erased account gets it, because release 0.7.0 rejects new fields.
  */
 export function rememberLostUser(draft: Draft, account: Account): void {
   const userId = account.user_id ?? account.former_ids.at(-1);
@@ -25,15 +25,15 @@ export function rebindLostUser(draft: Draft, person: Found): void {
   const account = known ?? findErased(draft, person);
   if (!account || draft.find((one) => one !== account && hasTakenOver(one, user))) return;
   if (account.user_id !== user.id) {
-    // Drop the account's present user ids, because they are of a directory that the restore has
+    // Drop the account's present user ids, because they belong to a directory that the restore has
     // replaced.
     account.user_id = null;
     account.former_ids = [user.id];
     attach(draft, account, user);
   }
   delete account.lost_id;
-  // Mark an account that only the id has matched as removed, which keeps the user out. If the
-  // provider writes that user, it gets a new account.
+  // If only the id matched, mark the account as removed, which keeps the user out. The user gets a
+  // new account once the provider updates that user.
   if (!known) account.removed = true;
 }
 
@@ -59,7 +59,7 @@ function hasLost(account: Account, user: User): boolean {
   return hasNameOf(account, user) || isOfLogin;
 }
 
-/** Returns true if the person has got this account since the directory was deleted. */
+/** Returns true if the person was given this account after the directory was deleted. */
 function hasTakenOver(account: Account, user: User): boolean {
   if (account.user_key) return account.user_key === keyOf(user);
   return account.user_id === user.id && hasNameOf(account, user);

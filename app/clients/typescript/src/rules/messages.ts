@@ -10,7 +10,7 @@ export type User = {
   email?: string | null;
 };
 
-/** A user or a group in the form of SCIM. */
+/** A user or a group as a SCIM resource. */
 export type Resource = Record<string, unknown>;
 
 export type GroupSummary = { id: string; displayName: string; externalId: string | null };
@@ -57,8 +57,8 @@ export type MembershipEvent = {
 export type Page = { users: Person[]; groups?: { group: GroupSummary }[]; members?: Membership[] };
 
 /**
- * The library makes `directory.lost` for a name that `sync.directories` lacks. Types that are not
- * listed here only advance the sequence number.
+ * The library makes `directory.lost` for a directory that `sync.directories` omits. Types that are
+ * not listed here only advance the sequence number.
  */
 export type Message =
   | UserEvent

@@ -22,8 +22,8 @@ export function isDueAnAccount(customer: Customer, person: Found): boolean {
 
 /** Gives the person an account, unless one exists or may exist. */
 export function provide(draft: Draft, person: Found): void {
-  // End the warning already. If `create` declines again, this decision is dropped, and the warning
-  // stays.
+  // End the warning about a declined user. If `create` declines again, this whole decision is
+  // discarded, so the warning stays.
   endDeclinedWarning(draft, person.user.id);
   const known = findAccount(draft, person.user);
   // Bind a known account now, because its user's last event may have come while the customer was

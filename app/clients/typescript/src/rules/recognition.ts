@@ -72,7 +72,7 @@ export function isPrivateGoogleAccount(customer: Customer, who: Identity): boole
 /**
  * Returns true if the account has another external ID, which the directory has confirmed. Some
  * brokers derive the subject from the email, so only the external ID tells a new person from a
- * leaver. An unconfirmed one may come from a wrong claim.
+ * leaver. An unconfirmed external ID is ignored, because it may come from a misconfigured claim.
  */
 function hasAnotherProvenKey(account: Account, key: string | null): boolean {
   return enteredWithAnotherKey(account, key) && account.entered_key === account.user_key;

@@ -12,23 +12,25 @@ export type Member = {
   id: string;
   name: string | null;
   email: string | null;
-  /** The roles are null until the customer's roles apply. Keep your own meanwhile. */
+  /**
+   * The person's roles, or null until the customer's roles apply. Keep your own roles meanwhile.
+   */
   roles: string[] | null;
   /** False after the person has left. Only `admit` and `check` say who may sign in. */
   open: boolean;
   /** A guest is exempt from the directory. */
   guest: boolean;
-  /** The person was erased, so erase your own copies too. */
+  /** True if the person was erased. Erase your own copies too. */
   erased: boolean;
   /** The id of the directory's user to which the account is bound. */
   user_id: string | null;
   /** With `tickets`, `admit` and `check` return this secret. Keep it in the session for `valid`. */
   ticket?: string;
-  /** With provisioning, the sorted ids of its groups, including those that contain them. */
+  /** With provisioning, the sorted ids of the person's groups, including their parent groups. */
   groups?: string[];
   /** With provisioning, the attributes of its user. A deactivated or unbound account has none. */
   profile?: Profile | null;
-  /** Provisioning has created the account, before any sign-in. */
+  /** True if provisioning has created the account, before any sign-in. */
   provided?: boolean;
   /** In `create`, the id of this person's removed account. That id may have been reused since. */
   previous_id?: string;
@@ -46,7 +48,7 @@ type History = {
   entered_key: string | null;
   /** The external ID of its user, who may be a new person with the same email. */
   user_key: string | null;
-  /** The directory's sequence number at the time of the newest data. */
+  /** The directory's sequence number when the account was last updated from it. */
   stamp: number;
   /**
    * On an active account, true means that it may have a session whose sign-in found no user.
@@ -57,19 +59,19 @@ type History = {
   leaver: 'left' | 'restored' | null;
   /** The id of the user that was provisioned with this guest's email. */
   namesake: string | null;
-  /** The application has deleted the account. No callback hears of it any more. */
+  /** True if the application has deleted the account. No more callbacks run for it. */
   removed?: boolean;
   /** Provisioning does not replace this removed account, until its user has left and returned. */
   withheld?: boolean;
-  /** The callback `changed` has failed or was postponed. */
+  /** True if `changed` must still be called, because it has failed or was postponed. */
   owed?: boolean;
-  /** The callback `endSessions` was postponed. */
+  /** True if `endSessions` must still be called, because it was postponed. */
   owed_ending?: boolean;
   /** With `Members`, the hash of the login's last known email. It outlasts removal and erasure. */
   login_hash?: string;
-  /** With `Members`, the member's row had `keep` at the last comparison. */
+  /** With `Members`, true if the member's row had `keep` when the library last read it. */
   keep?: boolean;
-  /** With `Members`, the login was matched by a userName that is not its user's email. */
+  /** With `Members`, true if the login was matched by a userName that is not its user's email. */
   by_user_name?: boolean;
   /** With `Members`, the id of the last active user who had this second login's email. */
   user_name_of?: string;
@@ -104,7 +106,7 @@ export type Customer = {
   sequence: number;
   /** Messages up to this sequence number have the external IDs of a former provider. */
   released: number;
-  /** The message of each standing warning, by its kind. */
+  /** The message of each active warning, by its kind. */
   warnings: Record<string, string>;
   /** The last deleted users that never signed in. */
   deleted: { id: string; key: string }[];
@@ -113,23 +115,23 @@ export type Customer = {
   /** The sequence numbers of the warnings that were applied since the last other message. */
   trailing_warnings?: { first: number; last: number };
   survey?: Survey;
-  /** With `Members`, a provisioned member has had `keep`. */
+  /** With `Members`, true if any provisioned member has ever had `keep`. */
   had_owner?: boolean;
 };
 
-/** Says whether `catchUp` must read all of a customer's records to find its work. */
+/** Tracks requests for a survey, in which `catchUp` searches all records for work. */
 export type Survey = {
   /** The customer's sequence number when this was stored. */
   sequence: number;
   /** The number of the last request for a survey. */
   requested: number;
-  /** The number of the last request that a survey has served. */
+  /** The number of the last request whose survey has finished. */
   done: number;
-  /** A user gets no account for now, because another account may be that person's. */
+  /** True if some user has no account yet, because an existing account may be that person's. */
   has_waiting: boolean;
 };
 
-/** The prefix of an id that the application does not know. */
+/** The prefix of the placeholder id of a record that has no login in the application. */
 export const VACATED = 'removed:';
 
 /** Returns true if the record has no login, and only remembers a person or a user. */

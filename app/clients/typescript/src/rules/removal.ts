@@ -1,5 +1,6 @@
-// The application may remove a member whom the provider still assigns. The record stays and follows
-// its user, so that a restore of Rollcall admits no removed leaver, and an erasure finds the user.
+// The application may remove a member whom the provider still assigns. The record is kept and still
+// updated, so that a restore of Rollcall cannot readmit a removed leaver, and an erasure still
+// finds the user.
 import { attach, enteredWithAnotherKey, forgetIdentity, invitationFor } from './binding.js';
 import type { Draft } from './draft.js';
 import { stopWatching } from './guests.js';

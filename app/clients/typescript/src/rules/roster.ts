@@ -1,6 +1,6 @@
-// Handles new rows in the application's table of members. `Members` is not told of invitations, so
-// it finds such a row perhaps minutes later. Its id is a login's, which may have been a member
-// before.
+// Handles new rows in the application's table of members. The application does not report
+// invitations to `Members`, which may find a new row only minutes later. The row's id is the id of
+// a login, and that login may have been a member before.
 import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { follow } from './events.js';
@@ -12,8 +12,8 @@ import type { Account } from './records.js';
 import { accepted, refused, type Listed, type Verdict } from './steps.js';
 
 /**
- * Returns true if the login is that of the same person's removed account. Another person gets a
- * member's login only if the application invites it.
+ * Returns true if the login's removed record belongs to the same person. Only an invitation can
+ * give a present or former member's login to another person.
  */
 export function mayTakeLogin(account: Account, holder: Account): boolean {
   const hasSameKey = holder.user_key !== null && holder.user_key === account.user_key;
@@ -48,7 +48,7 @@ export function restore(draft: Draft, step: Listed): Verdict {
   return accepted(account);
 }
 
-/** Binds a new member to the person who has its email, although no event names that person now. */
+/** Binds a new member to the person who has its email, without waiting for an event. */
 export function match(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isInvitation(account) || account.stamp) return;
@@ -67,8 +67,9 @@ export function match(draft: Draft, step: Listed): void {
 }
 
 /**
- * Unbinds a member who gets `keep` or another email from a user without an external ID. Going live
- * would deactivate that user, and whoever gets the former email would take it.
+ * Unbinds a member from its unassigned user, after the member got `keep` or another email.
+ * Otherwise going live would deactivate the member, or the next person with the former email would
+ * be matched to it.
  */
 export function spare(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
@@ -80,8 +81,8 @@ export function spare(draft: Draft, step: Listed): void {
 }
 
 /**
- * Returns the person as inactive if the removed account was deactivated ahead of its webhook,
- * because the copy still shows an active user.
+ * Returns the person as inactive if the account already shows that the person has left. A removed
+ * member's record may be deactivated before the webhook updates the directory's copy.
  */
 function withEarlyDeparture(draft: Draft, person: Found): Found {
   const bound = draft.boundTo(person.user);
@@ -92,9 +93,9 @@ function withEarlyDeparture(draft: Draft, person: Found): Found {
 }
 
 /**
- * Deactivates a new member who has a leaver's email. A leaver who had another login keeps that one,
- * and returns with it. If several leavers have the email, the login could be that of any, so none
- * returns with it.
+ * Deactivates a new member who has a leaver's email. The login is bound to the leaver, who gets it
+ * back on returning. It stays unbound if the leaver has another login, or if several leavers have
+ * the email.
  */
 function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
   const [leaver] = leavers;
@@ -108,8 +109,8 @@ function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
 }
 
 /**
- * Returns true if the provider decides on this member. One who was merely unassigned at going live
- * has never had an external ID, and may be invited again.
+ * Returns true if the provider decides whether this person is a member. A member who was not
+ * assigned when the directory went live has never had an external ID, and may be invited again.
  */
 function isManaged(account: Account, own?: Found): boolean {
   if (account.open) return account.user_id !== null;

@@ -36,8 +36,8 @@ export function admit(draft: Draft, claims: Claims, local?: boolean): Verdict {
   const answer = askForKey(draft, who.key, who.hint);
   const key = lastingKey(who.key, who.hint);
   if (!answer.user) return admitWithoutUser(draft, who, key, answer.reason);
-  // Require the main email, because Rollcall also finds a user by a secondary one, which may be a
-  // shared mailbox.
+  // Require the primary email, because Rollcall also finds a user by a secondary one, which may be
+  // a shared mailbox.
   if (customer.claim === 'email' && !sameAddress(who.key, answer.user.email)) {
     return admitWithoutUser(draft, who, key, 'no_user');
   }
@@ -96,8 +96,9 @@ function forgetRemoved(draft: Draft, who: Identity, key: string | null): void {
 }
 
 /**
- * Decides a sign-in that cannot be looked up, and reports it to Rollcall, because all like it will
- * fail once the directory is live. A guest's is not reported, since guests may use any issuer.
+ * Decides a sign-in that cannot be looked up, and reports it to Rollcall, because such sign-ins
+ * will fail once the directory is live. A guest's sign-in is not reported, since guests may use any
+ * issuer.
  */
 function admitWithoutLookup(draft: Draft, who: Identity, missed: Report['missed']): Verdict {
   if (!findAccountWithoutUser(draft, who, null)?.guest) {

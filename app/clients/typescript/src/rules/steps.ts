@@ -51,7 +51,7 @@ export type Connect = {
 /** A parameter of /access that finds a user. */
 export type Parameter = 'id' | 'externalId' | 'userName' | 'email';
 
-/** The answers of /access so far, under `parameter=value`. */
+/** The answers of /access so far, keyed by `parameter=value`. */
 export type Answers = Record<string, Answer>;
 
 /** The options of the library that change a rule. `members` says that `Members` runs the engine. */
@@ -65,7 +65,10 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'bind'; account: string; user_id: string }
     | { do: 'exempt'; account: string }
     | { do: 'erase'; account: string }
-    /** `withholds` is false if the application has not decided this, but no longer has the login. */
+    /**
+     * `withholds` is false if the login is merely gone, and the application has not chosen to
+     * remove the member.
+     */
     | { do: 'remove'; account: string; withholds?: boolean }
     | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' } & Listed)
     | { do: 'provide' | 'decline'; person: Found }

@@ -14,7 +14,7 @@ const SELECT_PORTION = `SELECT id ${OF_KIND} ORDER BY id LIMIT (SELECT {count})`
 const DELETE_PORTION = `
   DELETE ${OF_KIND} AND id BETWEEN (SELECT CAST(? AS TEXT)) AND (SELECT CAST(? AS TEXT))`;
 
-/** Returns those of these backlogs that are not empty. It reads at most one row of each. */
+/** Returns the given backlogs that are not empty. It reads at most one row of each. */
 export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]): Promise<string[]> {
   const first = `SELECT kind FROM (SELECT kind ${OF_KIND} ORDER BY id LIMIT 1) one`;
   const lists = kinds.map((kind) => [store.name, kind]);
@@ -58,7 +58,7 @@ export function unfinishedCustomers<C>({ sql }: Store<C>): Promise<string[]> {
   return sql.column(`SELECT id ${OF_KIND}`, NO_CUSTOMER, 'unfinished');
 }
 
-/** The number of accounts that a transaction may still work on, beyond those that it names. */
+/** Limits how many accounts a transaction may update, besides those in its own messages. */
 export class Allowance {
   /** False if the transaction leaves the stored backlogs alone, so that it commits sooner. */
   coversStored = true;
@@ -116,7 +116,7 @@ export class Backlog<C> {
     this.#added.add(id);
   }
 
-  /** Adds an id that needs no allowance, because a message names it or it was counted before. */
+  /** Adds an id that is exempt from `allowance`: it is in a message, or already counted. */
   addNamed(id: string): void {
     this.#added.add(id);
     this.#named.add(id);
@@ -127,7 +127,7 @@ export class Backlog<C> {
     return this.#added.has(id);
   }
 
-  /** Removes and returns as many ids as the transaction may work on, its own first. */
+  /** Removes and returns as many ids as the limits allow. Ids from `add` come first. */
   async take(): Promise<string[]> {
     const own = [];
     for (const id of this.#added) {
@@ -144,7 +144,7 @@ export class Backlog<C> {
     await this.store.sql.run(`DELETE ${OF_KIND}`, this.store.name, this.kind);
   }
 
-  /** Stores these ids at once, behind those of `add`. */
+  /** Writes these ids to the table at once. `take` returns them after the ids from `add`. */
   async append(ids: string[]): Promise<void> {
     const rows = ids.map((id) => [this.store.name, this.kind, id]);
     await this.store.sql.insertEach(UPSERT, "(?, ?, ?, '{}')", rows);

@@ -1,7 +1,7 @@
 // A store that reads and writes the accounts of a locked customer together.
 //
 // A batch answers each lookup as the table would after the saves so far, so the rules cannot tell
-// it from a plain store. It expects that nothing goes wrong. After any error its owner rolls it
+// it from a plain store. A batch does not isolate errors. After any error, the caller rolls it
 // back, and repeats the work on a plain store, where each callback has its own savepoint.
 import type { Account, Customer } from '../rules/records.js';
 import { AccountCache } from './cache.js';
@@ -30,7 +30,7 @@ export class Batch<C> extends Store<C> {
   override readonly isBatch = true;
   #cache = new AccountCache();
   readonly #unsaved = new Set<string>();
-  /** The ids from `create` that were taken to be free. `flush` verifies that. */
+  /** The ids from `create` that are assumed to be unused. `flush` verifies that. */
   readonly #presumedFree = new Set<string>();
   #hasLock = false;
   #hasNestedWrite = false;
@@ -57,8 +57,8 @@ export class Batch<C> extends Store<C> {
   }
 
   /**
-   * Locks the customer, but refuses a write from a callback, which could roll it back without the
-   * cache knowing.
+   * Locks the customer, but fails if a callback tries to write through the library. The callback
+   * could roll that write back, and the cache would not notice.
    */
   override async lockCustomer(willSave?: boolean): Promise<Customer> {
     if (this.#hasLock) {

@@ -8,7 +8,7 @@ type Row = { data: string; keys: string[] };
 export class AccountCache {
   readonly #rowsById = new Map<string, Row>();
   readonly #rowsByKey = new Map<string, Set<Row>>();
-  /** The keys for which the table has no further account. */
+  /** The lookups whose results are all in the cache. */
   readonly #complete = new Set<string>();
 
   /** Returns the matches for which the table must be asked. */
@@ -16,7 +16,7 @@ export class AccountCache {
     return matches.filter(hasValue).filter((match) => !this.#complete.has(keyOf(match)));
   }
 
-  /** Takes the table's answer to these matches. A cached account stays, since it may be newer. */
+  /** Caches the table's answer, but keeps cached accounts, because they may be newer. */
   learn(matches: Match[], found: Account[]): void {
     for (const match of matches) this.#complete.add(keyOf(match));
     for (const account of found) {

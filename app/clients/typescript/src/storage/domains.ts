@@ -1,4 +1,4 @@
-// The stored list of a customer's verified domains. Callbacks read it, and never the network.
+// The stored list of a customer's verified domains. With it, callbacks need no request.
 import { fold } from '../rules/identity.js';
 import { Items } from './items.js';
 import type { Store } from './store.js';
@@ -9,7 +9,7 @@ export type Owns = (email: string | null | undefined) => boolean;
 export type Domains = {
   /** The verified domains, sorted. */
   names: string[];
-  /** Those of the names whose skipped renames are not queued yet. */
+  /** The newly verified domains. They stay here until the renames that they allow are queued. */
   added: string[];
 };
 

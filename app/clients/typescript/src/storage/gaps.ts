@@ -1,16 +1,21 @@
-// The events that a customer's webhooks have skipped. members/missed.ts says what follows from them.
+// The events that a customer's webhooks have skipped. members/missed.ts repairs these gaps.
 import { Items } from './items.js';
 import type { Store } from './store.js';
 
 /** The sequence numbers of consecutive events that were not applied. */
 export type Gap = { first: number; last: number };
 
-/** The id of the item that records up to which event the reconciliation job has mended the gaps. */
+/**
+ * The id of the item that records up to which event the reconciliation job has repaired the gaps.
+ */
 const MENDED = 'mended';
 
 export type Gaps = {
   noted: Gap[];
-  /** The gaps up to this sequence number are mended. It is null if an older release connected. */
+  /**
+   * The gaps up to this sequence number are repaired. It is null if an older release connected the
+   * customer.
+   */
   mended: number | null;
 };
 

@@ -1,7 +1,7 @@
 // The table `rollcall_items`: a customer's users and groups.
 import { rowsByIds, type Store } from './store.js';
 
-/** The items that belong to no customer stand under this name, which no directory has. */
+/** Items that belong to no customer are stored under this name, which no directory has. */
 export const NO_CUSTOMER = '';
 export const OF_KIND = 'FROM rollcall_items WHERE customer = ? AND kind = ?';
 export const UPSERT = `

@@ -36,9 +36,9 @@ export async function lockCustomer<C>(
 
   const [free] = await sql.rows(`${LOCK} SKIP LOCKED`, name);
   const row = free ?? (await waitForCustomer(sql, name));
-  // Write the row, so that the lock's next holder fails under REPEATABLE READ instead of missing
-  // this transaction's session. Write it only once, because each version of the row slows down the
-  // transaction's later calls.
+  // Under REPEATABLE READ, the lock's next holder would not see a session that this transaction
+  // stores. Write the row, so that the next holder fails instead. Write it only once, because each
+  // row version slows down this transaction's later calls.
   if (!willSave && row.written !== name) await sql.run(WRITE, name);
   return row.data;
 }
@@ -47,7 +47,7 @@ async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<str
   try {
     return await withLockTimeout(sql, async () => {
       for (;;) {
-        // Try the lock before the INSERT, which would wait without a place in the lock's queue.
+        // Try the lock before the INSERT, because a waiting INSERT does not join the lock's queue.
         const [row] = await sql.rows(LOCK, name);
         if (row) return row;
         await sql.run(INSERT, name);

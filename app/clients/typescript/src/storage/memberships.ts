@@ -4,15 +4,15 @@ import { rowsByIds, type Store } from './store.js';
 
 const STAMP = 'CAST(CAST(? AS TEXT) AS BIGINT)';
 const OF_CUSTOMER = 'FROM rollcall_memberships WHERE customer = ?';
-/** The condition on `group_id` is always true, and lets the partial index serve. */
+/** The condition on `group_id` is always true, and lets the planner use the partial index. */
 const ALL = `${OF_CUSTOMER} AND group_id > ''`;
 const UPSERT = `
   INSERT INTO rollcall_memberships (customer, group_id, member_id, stamp) VALUES {rows}
   ON CONFLICT (member_id, customer, group_id) DO UPDATE SET stamp = excluded.stamp`;
 
 /**
- * A customer's group memberships. Additions are collected, and written before the next other
- * statement or by `flush`.
+ * A customer's group memberships. Additions are collected, and written before any other statement
+ * or by `flush`.
  */
 export class Memberships<C> {
   readonly #unsaved = new Map<string, string[]>();

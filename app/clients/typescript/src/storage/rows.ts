@@ -9,9 +9,7 @@ import type { Store } from './store.js';
 export type Row = {
   /** The id of the login. It must never be reused. */
   id: Id;
-  /**
-   * A verified email, or null. Whoever the provider provisions with it is taken for this member.
-   */
+  /** A verified email, or null. The person who is provisioned with it is matched to this member. */
   email: string | null;
   name?: string | null;
   /** Going live does not remove this member. The provider takes over once it assigns the person. */
@@ -62,7 +60,7 @@ export function changeOf(
   customer: Customer,
   { row, account }: Pair,
 ): 'added' | 'removed' | 'spared' | 'edited' | null {
-  // Report no change while `changed` is owed, because the table is then merely behind the account.
+  // Report no change while `changed` is pending, because the table has not been updated yet.
   if (account?.owed) return null;
   if (!account || account.removed || !isMember(account)) return row ? 'added' : null;
   if (!row) return 'removed';

@@ -1,4 +1,4 @@
-// The library's tables. `data` is the whole record as JSON, and the other columns only find it.
+// The library's tables. `data` is the whole record as JSON, and the other columns are for lookups.
 
 export const INDEXED = ['user_id', 'entered_key', 'user_key', 'subject', 'address'] as const;
 
@@ -42,7 +42,7 @@ export const RECORD = String.raw`CAST(replace(data, '\u', '\t') AS jsonb)`;
 /** Selects the few accounts that remember a user to which they are not bound. */
 export const REMEMBERS_USERS = `(${RECORD} -> 'former_ids' <> '[]' OR ${RECORD} ->> 'namesake' IS NOT NULL)`;
 
-/** In PostgreSQL, an erasure finds those accounts by this index. */
+/** In PostgreSQL, an erasure uses this index to find accounts that remember the user. */
 export const ERASURE_INDEX = index(
   'rollcall_by_former_user',
   `rollcall_accounts USING gin (${RECORD} jsonb_path_ops) WITH (fastupdate = off) ` +
@@ -50,8 +50,8 @@ export const ERASURE_INDEX = index(
 );
 
 /**
- * The copy of each directory. No index fits another's lookups, which keeps the planner from
- * choosing the wrong one for a new customer.
+ * The tables for the copy of each directory. Each lookup fits only one index, so the planner cannot
+ * choose the wrong one for a new customer.
  */
 export const COPY = [
   table(

@@ -72,7 +72,7 @@ async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Pr
 
 /**
  * Adds the erased accounts of restored users. The search may read all accounts, so it runs only for
- * a restored user without one.
+ * a restored user who has no bound account.
  */
 async function withErased<C>(store: Store<C>, loaded: Account[], step: Step): Promise<Account[]> {
   const accounts = new Map(loaded.map((account) => [account.id, account]));

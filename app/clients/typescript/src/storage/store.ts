@@ -165,7 +165,7 @@ export class Store<C> {
     return this.writeRows([account]);
   }
 
-  /** Writes many accounts in few statements, also outside a batch. */
+  /** Writes many accounts in few statements, even outside a batch. */
   async saveAll(accounts: Account[]): Promise<void> {
     await this.flush();
     await this.writeRows(accounts);
@@ -180,12 +180,12 @@ export class Store<C> {
     );
   }
 
-  /** Lets a batch read together what later lookups will need. */
+  /** In a batch, caches these accounts for later lookups. A plain store does nothing. */
   async preload(matches: Match[]): Promise<void> {
     void matches;
   }
 
-  /** Makes a batch write and forget its accounts. Call it before a statement that bypasses them. */
+  /** In a batch, writes and empties the cache. Call it before SQL that bypasses the cache. */
   async flush(): Promise<void> {}
 
   protected writeRows(accounts: Account[]): Promise<void> {

@@ -59,8 +59,8 @@ export function drizzle<Transaction extends Executor>(
 }
 
 /**
- * Checks the dialect, guards a pool, and returns the driver's own object. This waits for a call,
- * because an application's `db` may be a proxy that connects at its first use.
+ * Checks the dialect, guards a pool, and returns the driver's own object. This is delayed until the
+ * first call, because an application's `db` may be a proxy that connects at its first use.
  */
 function prepare(db: Executor): unknown {
   const { dialect, session } = Object(db);

@@ -52,7 +52,7 @@ function track(this: PoolInternals, client: EventEmitter): void {
   });
 }
 
-/** Simultaneous searches share one watch, because they may end in any order. */
+/** Concurrent calls of `findPools` share one patch of `emit`, because they may end in any order. */
 const searches = new Set<EventEmitter[]>();
 let stopWatching: (() => void) | undefined;
 
@@ -82,7 +82,10 @@ export async function findPools(
   }
 }
 
-/** Returns the function that ends the watch. Unlike an assignment, `set` tolerates a frozen class. */
+/**
+ * Patches `emit` to see which pools emit `release`, and returns a function that undoes the patch.
+ * It uses `Reflect.set`, because an assignment would throw on a frozen prototype.
+ */
 function watchReleases(): () => void {
   const { emit } = EventEmitter.prototype;
   function watching(this: EventEmitter, event: string, ...values: unknown[]): boolean {

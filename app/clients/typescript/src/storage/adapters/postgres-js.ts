@@ -15,7 +15,7 @@ export interface PostgresJs {
 }
 
 /**
- * Lets no statement of one transaction reach a connection that is lost.
+ * Stops a transaction from sending a statement after its connection is lost.
  *
  * Version 3 of the driver would write it to the closed socket, which ends the process. If the pool
  * has reconnected meanwhile, the statement would even run outside the transaction.

@@ -32,7 +32,7 @@ export interface Pool<C> extends ErrorSource {
 // customer's lock would fail.
 const BEGIN = 'BEGIN ISOLATION LEVEL READ COMMITTED';
 
-/** The read of `valid` is prepared, because PostgreSQL takes longer to plan it than to run it. */
+/** The query behind `valid`. It is prepared, because planning it takes longer than running it. */
 const READ_ACCOUNT = lookupBy('id');
 /**
  * Change this name whenever the statement changes, because processes may share a session through a

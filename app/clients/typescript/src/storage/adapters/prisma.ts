@@ -22,9 +22,9 @@ export type PrismaTransaction<Client> = RawQueries &
 const LIMITS = { maxWait: 30_000, timeout: 120_000 };
 
 /**
- * Finds the tables in all schemas, unless the application has chosen its search path. A host such as
- * Supabase gives its role a path that leads to `public`. So such a path counts as chosen only if the
- * connection has set it, or if it names nothing else.
+ * Finds the tables in all schemas, unless the application has chosen its search path. A host such
+ * as Supabase gives its role a path that leads to `public`. So such a path counts as the
+ * application's choice only if the connection has set it, or if it is exactly `public`.
  */
 const PLACES = `
   SELECT CAST(schemaname AS TEXT) AS schema, schemaname = current_schema() AS "isCurrent",
@@ -56,7 +56,7 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
 
   /**
    * Runs a transaction without leaking its connection. Prisma 6 never releases a connection of `pg`
-   * whose COMMIT or ROLLBACK has failed. So the pool must notice a lost one by itself, and a
+   * whose COMMIT or ROLLBACK has failed. So the pool must notice a lost connection by itself, and a
    * deferred constraint must fail before the COMMIT.
    */
   async function withoutLeaks<T>(work: Work<Connection, T>): Promise<Work<Connection, T>> {
