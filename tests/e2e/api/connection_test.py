@@ -109,8 +109,8 @@ def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool
     if re.fullmatch(r"(GET|HEAD) .*/announcements|DELETE .*/announcements/\d+", f"{method} {path}"):
         return role == "support"
     if path.endswith("/report"):
-        return ((home is None or path.startswith(home + "/"))
-                and (reads or role == ("support" if method == "PUT" else "write")))
+        delivery = path.removesuffix("/report") + "/delivery"
+        return role == "support" if method == "PUT" else _may(role, home, method, delivery, body)
     if "/source" in path:
         return (home is None or path.startswith(home + "/")) and _may_at_source(role, method, path)
     if (role, method) == ("support", "POST") and path.endswith("/users"):
