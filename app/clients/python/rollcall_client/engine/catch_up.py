@@ -84,7 +84,7 @@ def finish_postponed(engine: Engine, transaction: Transaction) -> None:
 def finish_removals(engine: Engine, transaction: Transaction) -> None:
     """Runs the postponed removals of all customers, unless tickets have already ended access.
 
-    An application might call `catch_up` only for its present customers, and so miss a customer
+    It covers all customers, because the application may no longer call `catch_up` for a customer
     whose directory was deleted.
     """
     if engine.options.features.tickets or not engine.options.features.provision:

@@ -92,7 +92,8 @@ def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
 def _selection_of(endpoint: Json) -> list[str]:
     """Returns the event types that an endpoint receives, without warnings.
 
-    A warning that follows a gap does not advance the sequence number.
+    A warning that follows a gap does not advance the customer's stored sequence number, so it would
+    look lost even though it was delivered.
     """
     return [one for one in endpoint.get("types") or [] if not one.startswith("directory.warning")]
 

@@ -177,7 +177,7 @@ class Groups:
         """Calls `group` again for each group with the external ID of a team that just closed.
 
         A sync adds a recreated group before it deletes the old one. An application that finds teams
-        by external ID has then closed the new team.
+        by external ID has then closed the new group's team by mistake. This call reopens it.
         """
         for key in sorted(self._closed_keys):
             ids = self.filter_open(self.keys.find_open(key))

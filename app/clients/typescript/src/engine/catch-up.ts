@@ -66,8 +66,8 @@ export async function finishPostponed<C>(engine: Engine<C>, customer: string): P
 }
 
 /**
- * Runs the postponed removals of all customers, unless tickets have already ended access. An
- * application might call `catchUp` only for its present customers, and so miss a customer whose
+ * Runs the postponed removals of all customers, unless tickets have already ended access. It
+ * covers all customers, because the application may no longer call `catchUp` for a customer whose
  * directory was deleted.
  */
 export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {

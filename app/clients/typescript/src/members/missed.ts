@@ -86,8 +86,8 @@ async function areExplained(
 }
 
 /**
- * Returns the endpoint's event types without warnings, because a warning that follows a gap does
- * not advance the sequence number.
+ * Returns the endpoint's event types without warnings. A warning that follows a gap does not
+ * advance the customer's stored sequence number, so it would look lost although it was delivered.
  */
 function selectionOf({ types }: Endpoint): string[] {
   return (types ?? []).filter((type) => !type.startsWith('directory.warning'));

@@ -155,7 +155,7 @@ export class Groups<C> {
   /**
    * Calls `group` again for open groups with the external ID of a team that was just closed. A sync
    * adds a recreated group before it deletes the old one, so an application that finds teams by
-   * external ID has closed the new team.
+   * external ID has just closed the new group's team by mistake. This call reopens it.
    */
   async reopenByKey(): Promise<void> {
     for (const key of [...this.#closedKeys]) {

@@ -332,7 +332,7 @@ function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   }
 }
 
-/** Returns true if an unlinked account was once bound to a user of the present provider. */
+/** Returns true if the account, now without a user, once had one from the current provider. */
 export function wasFollowed(customer: Customer, account: Account): boolean {
   return Boolean(account.user_key) || account.stamp > customer.released;
 }
