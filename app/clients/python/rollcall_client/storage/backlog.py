@@ -1,4 +1,4 @@
-"""The work that is left for later transactions, as rows of `rollcall_items`."""
+"""Backlogs: queues of work for later transactions, stored as rows of `rollcall_items`."""
 import sys
 import time
 from dataclasses import dataclass, field
@@ -12,15 +12,16 @@ from .store import Store
 
 BacklogKind = Literal["postponed", "stale", "untold", "closing", "unprovided", "declined"]
 
-# The subqueries hide the count and the range from PostgreSQL's planner. With missing or outdated
-# statistics, it would otherwise sort the whole backlog, or scan the table, for each portion.
+# Wrap the limit and the range of ids in subqueries, to hide them from PostgreSQL's planner. With
+# missing or outdated statistics, the planner would otherwise sort the whole backlog, or scan the
+# table, each time that a few ids are taken.
 _SELECT_PORTION = f"SELECT id {OF_KIND} ORDER BY id LIMIT (SELECT {{count}})"
 _DELETE_PORTION = f"""
     DELETE {OF_KIND} AND id BETWEEN (SELECT CAST(? AS TEXT)) AND (SELECT CAST(? AS TEXT))"""
 
 
 def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
-    """Returns the given backlogs that are not empty. It reads at most one row of each."""
+    """Returns the `kinds` whose backlog is not empty. It reads at most one row of each backlog."""
     first = f"SELECT kind FROM (SELECT kind {OF_KIND} ORDER BY id LIMIT 1) one"
     rows = store.sql.rows_of_each(first, [[store.name, kind] for kind in kinds])
     return [row[0] for row in rows]
@@ -40,12 +41,15 @@ def customers_without_backlog(sql: Sql, names: list[str]) -> list[Customer]:
 
 
 def waiting_ids(store: Store, kind: BacklogKind) -> list[str]:
-    """Returns a whole backlog, and leaves it as it is."""
+    """Returns all ids in a backlog, without removing them."""
     return store.sql.column(f"SELECT id {OF_KIND}", store.name, kind)
 
 
 def mark_unfinished(store: Store) -> None:
-    """Notes that the customer has postponed removals, so that one lookup finds such customers."""
+    """Marks the customer as having postponed removals.
+
+    All marks are stored under `NO_CUSTOMER`, so that one query finds every marked customer.
+    """
     store.sql.insert_each(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, store.name]])
 
 
@@ -60,12 +64,15 @@ def unfinished_customers(sql: Sql) -> list[str]:
 
 @dataclass
 class Allowance:
-    """Limits how many accounts a transaction may update, besides those in its own messages."""
+    """Limits how many accounts one transaction may update, to keep the transaction short.
+
+    Accounts that the webhook's events name directly do not count.
+    """
 
     left: int = sys.maxsize
-    #: False if the transaction leaves the stored backlogs alone, so that it commits sooner.
+    #: If False, the transaction skips work that earlier transactions queued, to commit sooner.
     covers_stored: bool = True
-    #: When the transaction, or its webhook, began.
+    #: The start time of the transaction, or of the webhook request that it belongs to.
     began: float = field(default_factory=time.monotonic)
 
     @property
@@ -73,11 +80,11 @@ class Allowance:
         return time.monotonic() - self.began
 
     def divide(self, customers: int) -> None:
-        """Divides the allowance among the customers of one webhook."""
+        """Reduces the limit to one customer's share, if a webhook covers several customers."""
         self.left //= customers
 
     def spend(self) -> bool:
-        """Counts one account. Returns False if the allowance is used up."""
+        """Counts one account against the limit. Returns False if the limit was already reached."""
         if self.left <= 0:
             return False
         self.left -= 1
@@ -85,10 +92,10 @@ class Allowance:
 
 
 class Backlog:
-    """Ids that wait for one kind of work.
+    """A queue of the ids for which one kind of work is pending.
 
-    A transaction takes at most `limit`, so that it holds the customer's lock only briefly. `flush`
-    stores the others for later transactions.
+    A transaction takes at most `limit` ids, so that it holds the customer's lock only briefly.
+    `flush` stores the remaining ids for later transactions.
     """
 
     def __init__(
@@ -119,7 +126,10 @@ class Backlog:
         self._added[item_id] = None
 
     def add_named(self, item_id: str) -> None:
-        """Adds an id that is exempt from `allowance`: it is in a message, or already counted."""
+        """Adds an id that does not count against `allowance`, the transaction's limit on updates.
+
+        Use it for an id that an event names directly, or that has already been counted.
+        """
         self.add(item_id)
         self._named.add(item_id)
 

@@ -1,8 +1,8 @@
-"""A store that reads and writes the accounts of a locked customer together.
+"""A batch is a `Store` that caches a locked customer's accounts, and writes them in bulk.
 
-A batch answers each lookup as the table would after the saves so far, so the rules cannot tell it
-from a plain store. A batch does not isolate errors. After any error, the caller rolls it back, and
-repeats the work on a plain store, where each callback has its own savepoint.
+Lookups also see the saves that are not yet written, so a batch gives the same results as a plain
+`Store`. A batch cannot roll back a single callback. After any error, the caller rolls back the
+whole batch, and repeats the work on a plain `Store`, where each callback has its own savepoint.
 """
 from collections.abc import Callable
 from contextvars import ContextVar
@@ -17,14 +17,15 @@ _T = TypeVar("_T")
 
 _NESTED_WRITE = "A callback writes through the library, so its batch will be repeated."
 
-#: The batches that this thread or task has under way.
+#: The batches that are running in this thread or task.
 _batches: ContextVar[tuple["Batch", ...]] = ContextVar("batches", default=())
 
 
 def store_of(sql: Sql, customer: str) -> Store:
-    """Returns the customer's running batch, or else a plain store.
+    """Returns the customer's running `Batch`, or else a new `Store`.
 
-    A callback that calls the library gets its batch, since the table lacks the latest saves.
+    If a callback calls the library during a batch, it must read from that batch, because the latest
+    changes are not yet in the table.
     """
     for batch in _batches.get():
         if batch.name == customer and batch.runs_on(sql):
@@ -40,7 +41,8 @@ class Batch(Store):
         self._driver = sql.driver
         self._cache = AccountCache()
         self._unsaved: set[str] = set()
-        #: The ids from `create` that are assumed to be unused. `flush` verifies that.
+        #: The ids that the `create` callback has returned. The batch assumes that no stored account
+        #: has them, and `flush` checks them all at once.
         self._presumed_free: set[str] = set()
         self._has_nested_write = False
         self._has_ended = False
@@ -57,12 +59,12 @@ class Batch(Store):
         return not self._has_ended and sql.driver is self._driver
 
     def run(self, work: Callable[[Store], _T]) -> _T:
-        """Runs the work, and writes the accounts that it has saved."""
+        """Runs `work` on this batch, and then writes the saved accounts to the table."""
         outer = _batches.set((*_batches.get(), self))
         try:
             result = work(self)
             if self._has_nested_write:
-                # Raise again, because the callback has caught the error.
+                # Fail the batch even though a callback has caught the error of `lock_customer`.
                 raise RuntimeError(_NESTED_WRITE)
             self.flush()
             return result
@@ -71,9 +73,10 @@ class Batch(Store):
             _batches.reset(outer)
 
     def lock_customer(self, will_save: bool = False) -> Customer:
-        """Locks the customer, but fails if a callback tries to write through the library.
+        """Always raises, to stop a callback from writing through the library during a batch.
 
-        The callback could roll that write back, and the cache would not notice.
+        The callback could roll that write back, and the cache would not notice. The batch's own
+        lock was taken before the batch began.
         """
         self._has_nested_write = True
         raise RuntimeError(_NESTED_WRITE)

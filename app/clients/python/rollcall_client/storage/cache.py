@@ -1,4 +1,4 @@
-"""Some of a customer's accounts in memory, found by the same columns as in the table."""
+"""An in-memory cache of a customer's accounts, indexed by the same columns as the table."""
 import json
 from collections import defaultdict
 from typing import NamedTuple
@@ -9,7 +9,8 @@ from .store import Match, indexed_columns, parse_account
 
 
 class _Row(NamedTuple):
-    #: The record is kept as JSON, because a callback may change the object that it gets.
+    #: The account is cached as JSON, so that a callback cannot change the cache by mutating an
+    #: object.
     data: str
     matches: list[Match]
 
@@ -22,11 +23,14 @@ class AccountCache:
         self._complete: set[Match] = set()
 
     def unknown(self, matches: list[Match]) -> list[Match]:
-        """Returns the matches for which the table must be asked."""
+        """Returns the lookups that the cache cannot answer, and that need a query."""
         return [match for match in _with_value(matches) if match not in self._complete]
 
     def learn(self, matches: list[Match], found: list[Account]) -> None:
-        """Caches the table's answer, but keeps cached accounts, because they may be newer."""
+        """Caches a query's result.
+
+        An account that is already cached is not replaced, because it may have unwritten changes.
+        """
         self._complete.update(matches)
         for account in found:
             if account.id not in self._rows_by_id:
@@ -43,7 +47,7 @@ class AccountCache:
         self._complete.add(("id", account.id))
 
     def find(self, matches: list[Match]) -> list[Account]:
-        """Returns the cached accounts that have any of the matches."""
+        """Returns the cached accounts that match any of these (column, value) pairs."""
         ids = {one for match in matches for one in self._ids_by_match[match]}
         return [parse_account(self._rows_by_id[one].data) for one in sorted(ids)]
 

@@ -1,4 +1,4 @@
-"""The library's copy of a customer's verified domains. With it, callbacks need no request."""
+"""Stores a customer's verified domains, so that callbacks can check an email without a request."""
 from dataclasses import dataclass
 
 from ..rules.identity import fold
@@ -10,7 +10,8 @@ from .store import Store
 @dataclass(frozen=True)
 class Domains:
     names: frozenset[str] = frozenset()
-    #: The newly verified domains. They stay here until the renames that they allow are queued.
+    #: The newly verified domains. The application may have skipped email changes to these domains,
+    #: so they stay listed until the library has queued those changes again.
     added: frozenset[str] = frozenset()
 
     def owns(self, email: str | None) -> bool:
@@ -21,7 +22,7 @@ class Domains:
 
 
 def domain_of(email: str | None) -> str:
-    """Splits at the first `@`, so that an email with several of them is in no domain."""
+    """Returns the text after the first `@`, so an email with two `@` matches no domain."""
     return (fold(email) or "").partition("@")[2]
 
 

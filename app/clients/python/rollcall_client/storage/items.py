@@ -1,4 +1,4 @@
-"""The table `rollcall_items`: a customer's users and groups."""
+"""The table `rollcall_items`, which stores JSON records such as a customer's users and groups."""
 import json
 from collections.abc import Callable, Iterable
 from typing import Generic, Protocol, TypeVar
@@ -18,7 +18,7 @@ _DELETED_SINGLY_MAX = 100
 
 class Item(Protocol):
     def to_json(self) -> Json:
-        """Returns the stored form, which is the same in TypeScript."""
+        """Returns the JSON to store. The TypeScript library uses the same format."""
 
 
 _T = TypeVar("_T", bound=Item)
@@ -35,7 +35,7 @@ class Items(Generic[_T]):
         self._unsaved: dict[str, _T] = {}
 
     def load(self, ids: Iterable[str]) -> None:
-        """Reads these items together, so that `get` needs no statement for them."""
+        """Loads these items into the cache in bulk, so that `get` need not query each one."""
         unknown = dict.fromkeys(one for one in ids if one not in self._cache)
         query = f"SELECT id, data {OF_KIND}"
         rows = rows_by_ids(self._sql, query, list(self._key), "id", list(unknown))
@@ -63,7 +63,11 @@ class Items(Generic[_T]):
         self._sql.run(f"DELETE {OF_KIND} AND id = ?", *self._key, item_id)
 
     def delete_where(self, matches: Callable[[_T], bool]) -> None:
-        """Deletes the matching items. If many items match, writing the others anew is cheaper."""
+        """Deletes the matching items.
+
+        If many items match, it deletes all items and reinserts the rest, which takes fewer
+        statements.
+        """
         self.flush()
         rows = self._sql.rows(f"SELECT id, data {OF_KIND}", *self._key)
         items = {item_id: self._from_json(json.loads(data)) for item_id, data in rows}

@@ -14,13 +14,16 @@ _UPSERT = """
 
 
 class Memberships:
-    """Additions are collected, and written before any other statement or by `flush`."""
+    """A customer's group memberships.
+
+    `add` only buffers a row. The buffer is written by `flush`, and before any read or deletion.
+    """
 
     def __init__(self, store: Store) -> None:
         self._sql = store.sql
         self._customer = store.name
         self._unsaved: dict[Membership, int] = {}
-        self._parents: dict[str, set[str]] = {}  # The direct groups of the members that were read.
+        self._parents: dict[str, set[str]] = {}  # Caches each member's direct groups.
 
     def add(self, membership: Membership, sequence: int) -> None:
         self._unsaved[membership] = sequence
@@ -55,7 +58,10 @@ class Memberships:
         return [one for one in memberships if one.group not in self._parents[one.member]]
 
     def groups_above(self, members: Iterable[str]) -> list[str]:
-        """Returns the groups that contain any of these members, through nesting and cycles."""
+        """Returns the groups that contain any of these members, directly or by nesting.
+
+        Groups may form cycles.
+        """
 
         def parents(level: set[str]) -> set[str]:
             self._load_parents(level)
@@ -64,7 +70,7 @@ class Memberships:
         return _reachable(members, parents)
 
     def users_below(self, groups: Iterable[str]) -> list[str]:
-        """Returns the users in any of these groups, through nesting and cycles."""
+        """Returns the users in any of these groups or their subgroups. Groups may form cycles."""
 
         def children(level: set[str]) -> set[str]:
             return {one.member for one in self._select("group_id", filter(is_group_id, level))}
@@ -94,7 +100,7 @@ class Memberships:
         query = f"SELECT group_id, member_id {_OF_CUSTOMER}"
         if column == "member_id":
             rows = rows_by_ids(self._sql, query, [self._customer], column, list(ids))
-        else:  # Groups differ widely in size, so each gets its own plan.
+        else:  # Query each group separately, because different sizes need different plans.
             lists = [[self._customer, one] for one in ids]
             rows = self._sql.rows_of_each(f"{query} AND {column} = ?", lists)
         return [Membership(*row) for row in rows]
@@ -105,15 +111,15 @@ class Memberships:
 
 
 def is_group_id(item_id: str) -> bool:
-    """Returns True for a group's id.
-
-    Rollcall numbers its users, and puts a `g` before the number of a group.
-    """
+    """Returns True for a group's id, which is a `g` and a number. A user's id is only a number."""
     return item_id.startswith("g")
 
 
 def _reachable(start: Iterable[str], neighbours: Callable[[set[str]], set[str]]) -> list[str]:
-    """Searches breadth first, so that each level needs only one query."""
+    """Returns all ids that can be reached from `start`.
+
+    It searches breadth first, so that each level needs only one query.
+    """
     seen: set[str] = set()
     level = set(start)
     while level:

@@ -34,28 +34,31 @@ TABLES = [
     ),
 ]
 
-#: The indexes are partial, so that each can serve only the lookups of its own column. For a new
-#: customer, PostgreSQL's planner would otherwise take any index on `customer`.
+#: The indexes are partial, so that PostgreSQL can use each one only for lookups of its own column.
+#: The planner expects one row for a new customer, and would otherwise choose any index that starts
+#: with `customer`.
 INDEXES = [
     _index(f"rollcall_by_{name}", f"rollcall_accounts (customer, {name}) WHERE {name} IS NOT NULL")
     for name in INDEXED
 ]
 
-#: A record as `jsonb`. That type refuses an escaped NUL, so each Unicode escape becomes a tab.
+#: Casts the column `data` to `jsonb`. That type rejects an escaped NUL, so the prefix of every
+#: Unicode escape is first replaced by an escaped tab.
 RECORD = r"CAST(replace(data, '\u', '\t') AS jsonb)"
 
-#: Selects the few accounts that remember a user to which they are not bound.
+#: Selects the few accounts that refer to a user other than their current one: a former user
+#: (`former_ids`), or a user who has a guest's email (`namesake`).
 REMEMBERS_USERS = f"({RECORD} -> 'former_ids' <> '[]' OR {RECORD} ->> 'namesake' IS NOT NULL)"
 
-#: In PostgreSQL, an erasure uses this index to find accounts that remember the user.
+#: When a user is erased, this PostgreSQL index finds the accounts that still refer to the user.
 ERASURE_INDEX = _index(
     "rollcall_by_former_user",
     f"rollcall_accounts USING gin ({RECORD} jsonb_path_ops) WITH (fastupdate = off) "
     f"WHERE {REMEMBERS_USERS}",
 )
 
-#: The tables for the copy of each directory. Each lookup fits only one index, so the planner cannot
-#: choose the wrong one for a new customer.
+#: The tables for the local copy of each directory's users and groups. Each query fits only one
+#: index, so the planner cannot choose a wrong index for a customer that has no statistics yet.
 COPY = [
     _table(
         "rollcall_items",

@@ -1,4 +1,4 @@
-// The work that is left for later transactions, as rows of `rollcall_items`.
+// Backlogs: queues of work for later transactions, stored as rows of `rollcall_items`.
 import type { Customer } from '../rules/records.js';
 import { NO_CUSTOMER, OF_KIND, UPSERT } from './items.js';
 import type { Sql } from './sql.js';
@@ -8,13 +8,14 @@ const KINDS = ['postponed', 'stale', 'untold', 'closing', 'unprovided', 'decline
 
 export type BacklogKind = (typeof KINDS)[number];
 
-// The subqueries hide the count and the range from PostgreSQL's planner. With missing or outdated
-// statistics, it would otherwise sort the whole backlog, or scan the table, for each portion.
+// Wrap the limit and the range of ids in subqueries, to hide them from PostgreSQL's planner. With
+// missing or outdated statistics, the planner would otherwise sort the whole backlog, or scan the
+// table, each time that a few ids are taken.
 const SELECT_PORTION = `SELECT id ${OF_KIND} ORDER BY id LIMIT (SELECT {count})`;
 const DELETE_PORTION = `
   DELETE ${OF_KIND} AND id BETWEEN (SELECT CAST(? AS TEXT)) AND (SELECT CAST(? AS TEXT))`;
 
-/** Returns the given backlogs that are not empty. It reads at most one row of each. */
+/** Returns the `kinds` whose backlog is not empty. It reads at most one row of each backlog. */
 export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]): Promise<string[]> {
   const first = `SELECT kind FROM (SELECT kind ${OF_KIND} ORDER BY id LIMIT 1) one`;
   const lists = kinds.map((kind) => [store.name, kind]);
@@ -39,12 +40,15 @@ export async function customersWithoutBacklog<C>(
   return rows.map(({ name, data }) => new Store(sql, name).parseCustomer(data));
 }
 
-/** Returns a whole backlog, and leaves it as it is. */
+/** Returns all ids in a backlog, without removing them. */
 export function waitingIds<C>(store: Store<C>, kind: BacklogKind): Promise<string[]> {
   return store.sql.column(`SELECT id ${OF_KIND}`, store.name, kind);
 }
 
-/** Marks the customer as having postponed removals, so that one lookup finds all such customers. */
+/**
+ * Marks the customer as having postponed removals. All marks are stored under `NO_CUSTOMER`, so
+ * that one query finds every marked customer.
+ */
 export function markUnfinished<C>({ sql, name }: Store<C>): Promise<void> {
   return sql.insertEach(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, name]]);
 }
@@ -58,11 +62,14 @@ export function unfinishedCustomers<C>({ sql }: Store<C>): Promise<string[]> {
   return sql.column(`SELECT id ${OF_KIND}`, NO_CUSTOMER, 'unfinished');
 }
 
-/** Limits how many accounts a transaction may update, besides those in its own messages. */
+/**
+ * Limits how many accounts one transaction may update, to keep the transaction short. Accounts that
+ * the webhook's events name directly do not count.
+ */
 export class Allowance {
-  /** False if the transaction leaves the stored backlogs alone, so that it commits sooner. */
+  /** If false, the transaction skips work that earlier transactions queued, to commit sooner. */
   coversStored = true;
-  /** When the transaction, or its webhook, began. */
+  /** The start time of the transaction, or of the webhook request that it belongs to. */
   began = performance.now();
 
   constructor(public left = Infinity) {}
@@ -71,12 +78,12 @@ export class Allowance {
     return performance.now() - this.began;
   }
 
-  /** Divides the allowance among the customers of one webhook. */
+  /** Reduces the limit to one customer's share, if a webhook covers several customers. */
   divide(customers: number): void {
     this.left = Math.floor(this.left / customers);
   }
 
-  /** Counts one account. Returns false if the allowance is used up. */
+  /** Counts one account against the limit. Returns false if the limit was already reached. */
   spend(): boolean {
     if (this.left <= 0) return false;
     this.left -= 1;
@@ -85,8 +92,9 @@ export class Allowance {
 }
 
 /**
- * Ids that wait for one kind of work. A transaction takes at most `limit`, so that it holds the
- * customer's lock only briefly. `flush` stores the others for later transactions.
+ * A queue of the ids for which one kind of work is pending. A transaction takes at most `limit`
+ * ids, so that it holds the customer's lock only briefly. `flush` stores the remaining ids for
+ * later transactions.
  */
 export class Backlog<C> {
   readonly #added = new Set<string>();
@@ -100,7 +108,7 @@ export class Backlog<C> {
     readonly allowance = new Allowance(),
   ) {}
 
-  /** Finds the empty backlogs with one statement, so that `take` needs no statement for them. */
+  /** Finds the empty backlogs with one statement, so that `take` need not query them. */
   static async probe<C>(store: Store<C>, backlogs: Backlog<C>[]): Promise<void> {
     const kinds = backlogs.map((backlog) => backlog.kind);
     const pending = await pendingBacklogs(store, kinds);
@@ -116,7 +124,10 @@ export class Backlog<C> {
     this.#added.add(id);
   }
 
-  /** Adds an id that is exempt from `allowance`: it is in a message, or already counted. */
+  /**
+   * Adds an id that does not count against `allowance`, the transaction's limit on updates. Use it
+   * for an id that an event names directly, or that has already been counted.
+   */
   addNamed(id: string): void {
     this.#added.add(id);
     this.#named.add(id);

@@ -1,8 +1,8 @@
-// A store that reads and writes the accounts of a locked customer together.
+// A batch is a `Store` that caches a locked customer's accounts, and writes them in bulk.
 //
-// A batch answers each lookup as the table would after the saves so far, so the rules cannot tell
-// it from a plain store. A batch does not isolate errors. After any error, the caller rolls it
-// back, and repeats the work on a plain store, where each callback has its own savepoint.
+// Lookups also see the saves that are not yet written, so a batch gives the same results as a plain
+// `Store`. A batch cannot roll back a single callback. After any error, the caller rolls back the
+// whole batch, and repeats the work on a plain `Store`, where each callback has its own savepoint.
 import type { Account, Customer } from '../rules/records.js';
 import { AccountCache } from './cache.js';
 import type { Sql } from './sql.js';
@@ -18,8 +18,9 @@ export function batchOn<C>(connection: C): Batch<C> | undefined {
 }
 
 /**
- * Returns a store for the customer. A callback that calls the library gets its batch, because the
- * table lacks the latest saves.
+ * Returns the customer's running `Batch`, or else a new `Store`. If a callback calls the library
+ * during a batch, it must read from that batch, because the latest changes are not yet in the
+ * table.
  */
 export function storeOf<C>(sql: Sql<C>, customer: string): Store<C> {
   const batch = batchOn(sql.connection);
@@ -30,25 +31,29 @@ export class Batch<C> extends Store<C> {
   override readonly isBatch = true;
   #cache = new AccountCache();
   readonly #unsaved = new Set<string>();
-  /** The ids from `create` that are assumed to be unused. `flush` verifies that. */
+  /**
+   * The ids that the `create` callback has returned. The batch assumes that no stored account has
+   * them, and `flush` checks them all at once.
+   */
   readonly #presumedFree = new Set<string>();
   #hasLock = false;
   #hasNestedWrite = false;
 
   /**
-   * Returns true if the failed work may be repeated on a plain store. That is useless after an
-   * error before the lock, and unsafe after a failed rollback.
+   * True if the work of a failed batch may be retried on a plain `Store`. A retry is useless if the
+   * batch failed before it locked the customer, and unsafe if a rollback has failed.
    */
   get isRepeatable(): boolean {
     return this.#hasLock && !this.sql.hasFailedRollback;
   }
 
-  /** Runs the work, and writes the accounts that it has saved. */
+  /** Runs `work` on this batch, and then writes the saved accounts to the table. */
   async run<T>(work: (store: Store<C>) => Promise<T>): Promise<T> {
     batches.set(Object(this.sql.connection), this);
     try {
       const result = await work(this);
-      if (this.#hasNestedWrite) throw new Error(NESTED_WRITE); // The callback has caught it.
+      // Fail the batch even if a callback has caught the error of `lockCustomer`.
+      if (this.#hasNestedWrite) throw new Error(NESTED_WRITE);
       await this.flush();
       return result;
     } finally {
@@ -57,8 +62,9 @@ export class Batch<C> extends Store<C> {
   }
 
   /**
-   * Locks the customer, but fails if a callback tries to write through the library. The callback
-   * could roll that write back, and the cache would not notice.
+   * Locks the customer at the first call. A second call throws, because it means that a callback is
+   * writing through the library. The callback could roll that write back, and the cache would not
+   * notice.
    */
   override async lockCustomer(willSave?: boolean): Promise<Customer> {
     if (this.#hasLock) {

@@ -1,8 +1,10 @@
-// Some of a customer's accounts in memory, found by the same columns as in the table.
+// An in-memory cache of a customer's accounts, indexed by the same columns as the table.
 import type { Account } from '../rules/records.js';
 import { inOrder, indexedColumns, type Match } from './store.js';
 
-/** The record is kept as JSON, because a callback may change the object that it gets. */
+/**
+ * The account is cached as JSON, so that a callback cannot change the cache by mutating an object.
+ */
 type Row = { data: string; keys: string[] };
 
 export class AccountCache {
@@ -11,12 +13,15 @@ export class AccountCache {
   /** The lookups whose results are all in the cache. */
   readonly #complete = new Set<string>();
 
-  /** Returns the matches for which the table must be asked. */
+  /** Returns the lookups that the cache cannot answer, and that need a query. */
   unknown(matches: Match[]): Match[] {
     return matches.filter(hasValue).filter((match) => !this.#complete.has(keyOf(match)));
   }
 
-  /** Caches the table's answer, but keeps cached accounts, because they may be newer. */
+  /**
+   * Caches a query's result. An account that is already cached is not replaced, because it may have
+   * unwritten changes.
+   */
   learn(matches: Match[], found: Account[]): void {
     for (const match of matches) this.#complete.add(keyOf(match));
     for (const account of found) {
@@ -37,7 +42,7 @@ export class AccountCache {
     this.#complete.add(idKey);
   }
 
-  /** Returns the cached accounts that have any of the matches. */
+  /** Returns the cached accounts that match any of these (column, value) pairs. */
   find(matches: Match[]): Account[] {
     const keys = matches.filter(hasValue).map(keyOf);
     const rows = new Set(keys.flatMap((key) => [...this.#rowsWith(key)]));

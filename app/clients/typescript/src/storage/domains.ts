@@ -1,4 +1,4 @@
-// The stored list of a customer's verified domains. With it, callbacks need no request.
+// Stores a customer's verified domains, so that callbacks can check an email without a request.
 import { fold } from '../rules/identity.js';
 import { Items } from './items.js';
 import type { Store } from './store.js';
@@ -9,13 +9,16 @@ export type Owns = (email: string | null | undefined) => boolean;
 export type Domains = {
   /** The verified domains, sorted. */
   names: string[];
-  /** The newly verified domains. They stay here until the renames that they allow are queued. */
+  /**
+   * The newly verified domains. The application may have skipped email changes to these domains, so
+   * they stay listed until the library has queued those changes again.
+   */
   added: string[];
 };
 
 /**
- * Returns true if the email's domain is one of the names. It folds only ASCII, because
- * `toLowerCase` would turn the Kelvin sign into a k.
+ * Returns true if the email's domain is in `names`. Only ASCII letters are lower-cased, because
+ * `toLowerCase` would turn the Kelvin sign (U+212A) into a k.
  */
 export function covers(names: string[], email: string | null | undefined): boolean {
   const folded = fold(email) ?? '';

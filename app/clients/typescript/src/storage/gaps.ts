@@ -1,13 +1,11 @@
-// The events that a customer's webhooks have skipped. members/missed.ts repairs these gaps.
+// Stores the gaps in the events that webhooks have delivered. members/missed.ts repairs them.
 import { Items } from './items.js';
 import type { Store } from './store.js';
 
 /** The sequence numbers of consecutive events that were not applied. */
 export type Gap = { first: number; last: number };
 
-/**
- * The id of the item that records up to which event the reconciliation job has repaired the gaps.
- */
+/** The id of a special row, which holds the sequence number up to which the gaps are repaired. */
 const MENDED = 'mended';
 
 export type Gaps = {
@@ -34,8 +32,8 @@ export function noteGaps<C>(store: Store<C>, gaps: Gap[]): Promise<void> {
 /** Deletes the gaps up to this sequence number. The caller holds the customer's lock. */
 export async function noteMended<C>(store: Store<C>, sequence: number): Promise<void> {
   const items = new Items<C, Gap>(store, 'gap');
-  // Also delete gaps beyond the customer's sequence number, which remain if `connect` has lowered
-  // it.
+  // Also delete the gaps after the last applied event. Such gaps are left over if `connect` has
+  // reset the customer to a lower sequence number.
   const applied = (await store.customer()).sequence;
   await items.deleteWhere(({ last }) => last <= sequence || last > applied);
   items.put(MENDED, { first: 0, last: sequence });

@@ -1,4 +1,4 @@
-// The table `rollcall_items`: a customer's users and groups.
+// The table `rollcall_items`, which stores JSON records such as a customer's users and groups.
 import { rowsByIds, type Store } from './store.js';
 
 /** Items that belong to no customer are stored under this name, which no directory has. */
@@ -20,7 +20,7 @@ export class Items<C, T> {
     readonly kind: string,
   ) {}
 
-  /** Reads these items together, so that `get` needs no statement for them. */
+  /** Loads these items into the cache in bulk, so that `get` need not query each one. */
   async load(ids: string[]): Promise<void> {
     const unknown = [...new Set(ids)].filter((id) => !this.#cache.has(id));
     const { sql, name } = this.store;
@@ -53,8 +53,8 @@ export class Items<C, T> {
   }
 
   /**
-   * Deletes the matching items. If there are many, it deletes all and writes the others anew, which
-   * takes fewer statements.
+   * Deletes the matching items. If many items match, it deletes all items and reinserts the rest,
+   * which takes fewer statements.
    */
   async deleteWhere(matches: (item: T) => boolean): Promise<void> {
     await this.flush();

@@ -1,5 +1,5 @@
-// The lock on a customer's row. It orders sign-ins and webhooks, so that a deactivation either
-// comes before a session is stored, or sees and ends that session.
+// The lock on a customer's row, which serializes sign-ins and webhooks. A deactivation therefore
+// either runs before a sign-in stores its session, or sees that session and ends it.
 import { Unavailable } from '../errors.js';
 import { inTurn } from './database.js';
 import { hasSqlState, type Sql } from './sql.js';
@@ -8,7 +8,8 @@ const QUERY_CANCELED = '57014';
 const LOCK_NOT_AVAILABLE = '55P03';
 
 const INSERT = "INSERT INTO rollcall_customers VALUES (?, '{}') ON CONFLICT (name) DO NOTHING";
-// The setting `rollcall.written` names the row that this transaction has written, until it ends.
+// `WRITE` stores the customer's name in the transaction-local setting `rollcall.written`. `LOCK`
+// reads that setting, to learn whether this transaction has already updated the row.
 const LOCK = `
   SELECT data, current_setting('rollcall.written', true) AS written
   FROM rollcall_customers WHERE name = ? FOR NO KEY UPDATE`.trim();
@@ -21,7 +22,8 @@ export class LockTimeout extends Error {}
 /**
  * Locks the customer until the transaction ends, and returns its `data`.
  *
- * @param willSave Whether the caller writes the row in any case, which saves a statement here.
+ * @param willSave True if the caller will update the row anyway. This function then skips its
+ *   UPDATE.
  */
 export async function lockCustomer<C>(
   sql: Sql<C>,
@@ -36,9 +38,9 @@ export async function lockCustomer<C>(
 
   const [free] = await sql.rows(`${LOCK} SKIP LOCKED`, name);
   const row = free ?? (await waitForCustomer(sql, name));
-  // Under REPEATABLE READ, the lock's next holder would not see a session that this transaction
-  // stores. Write the row, so that the next holder fails instead. Write it only once, because each
-  // row version slows down this transaction's later calls.
+  // Update the row without changing it, so that a waiting REPEATABLE READ transaction fails with a
+  // serialization error. That transaction would otherwise miss a session that this one stores.
+  // Update only once, because each new row version slows down this transaction's later calls.
   if (!willSave && row.written !== name) await sql.run(WRITE, name);
   return row.data;
 }
@@ -47,7 +49,8 @@ async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<str
   try {
     return await withLockTimeout(sql, async () => {
       for (;;) {
-        // Try the lock before the INSERT, because a waiting INSERT does not join the lock's queue.
+        // Try to lock the row before inserting it. A blocked INSERT does not join the queue for the
+        // row lock, so other transactions could overtake it.
         const [row] = await sql.rows(LOCK, name);
         if (row) return row;
         await sql.run(INSERT, name);
@@ -62,12 +65,13 @@ async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<str
 }
 
 /**
- * Bounds the wait of these statements in PostgreSQL, and leaves the transaction usable. The limit
- * is `statement_timeout`, because `lock_timeout` begins again whenever the lock changes hands.
+ * Limits how long the statements of `work` may wait for a lock in PostgreSQL. The transaction stays
+ * usable after a timeout. The limit is set as `statement_timeout`, because `lock_timeout` restarts
+ * whenever the lock passes to another transaction.
  */
 export function withLockTimeout<C, T>(sql: Sql<C>, work: () => Promise<T>): Promise<T> {
-  // Run overlapping calls of one transaction in turn, because each would mistake the other's limit
-  // for the application's own.
+  // Run concurrent calls on one connection one after another. Otherwise the second call would read
+  // the first call's `statement_timeout`, and later restore it as if the application had set it.
   return inTurn(Object(sql.connection), () => runWithLimit(sql, work));
 }
 

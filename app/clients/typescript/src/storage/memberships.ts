@@ -11,12 +11,12 @@ const UPSERT = `
   ON CONFLICT (member_id, customer, group_id) DO UPDATE SET stamp = excluded.stamp`;
 
 /**
- * A customer's group memberships. Additions are collected, and written before any other statement
- * or by `flush`.
+ * A customer's group memberships. `add` only buffers a row. The buffer is written by `flush`, and
+ * before any read or deletion.
  */
 export class Memberships<C> {
   readonly #unsaved = new Map<string, string[]>();
-  /** The direct groups of the members that were read. */
+  /** Caches the groups to which each member belongs directly. */
   readonly #parents = new Map<string, Set<string>>();
 
   constructor(readonly store: Store<C>) {}
@@ -36,7 +36,7 @@ export class Memberships<C> {
     return this.#delete(`${OF_CUSTOMER} AND member_id = ?`, member);
   }
 
-  /** Removes the memberships that no message has named since `sequence`. Returns their members. */
+  /** Removes the memberships last seen before `sequence`, and returns their members. */
   async removeOlder(sequence: number): Promise<string[]> {
     await this.flush();
     const older = `${ALL} AND stamp < ${STAMP}`;
@@ -60,7 +60,10 @@ export class Memberships<C> {
     return memberships.filter(({ group, member }) => !this.#parents.get(member)?.has(group));
   }
 
-  /** Returns the groups that contain any of these members, through nesting and cycles. */
+  /**
+   * Returns the groups that contain any of these members, directly or by nesting. Groups may form
+   * cycles.
+   */
   async groupsAbove(members: string[]): Promise<string[]> {
     const groups = await reachable(members, async (level) => {
       await this.#loadParents(level);
@@ -69,7 +72,7 @@ export class Memberships<C> {
     return groups.sort();
   }
 
-  /** Returns the users in any of these groups, through nesting and cycles. */
+  /** Returns the users in any of these groups or their subgroups. Groups may form cycles. */
   async usersBelow(groups: string[]): Promise<string[]> {
     const members = await reachable(groups, async (level) => {
       const rows = await this.#select('group_id', level.filter(isGroupId));

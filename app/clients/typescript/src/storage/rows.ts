@@ -1,4 +1,4 @@
-// The application's table of members, and how it can differ from the library's accounts.
+// Reads the application's table of members, and compares it with the library's accounts.
 import type { Id, Options } from '../options.js';
 import type { Account, Customer } from '../records.js';
 import { fold } from '../rules/identity.js';
@@ -7,16 +7,22 @@ import type { Store } from './store.js';
 
 /** A member, as the application's table has it. */
 export type Row = {
-  /** The id of the login. It must never be reused. */
+  /** The id of the person's login in the application. It must never be reused. */
   id: Id;
   /** A verified email, or null. The person who is provisioned with it is matched to this member. */
   email: string | null;
   name?: string | null;
-  /** Going live does not remove this member. The provider takes over once it assigns the person. */
+  /**
+   * If true, this member is not removed when the directory goes live. The identity provider manages
+   * the member only once it has provisioned the person.
+   */
   keep?: boolean;
 };
 
-/** Returns the customer's present members: at least those with these ids, or all for null. */
+/**
+ * Returns the customer's current members. If `ids` is null, return all of them. Otherwise return at
+ * least the members with these ids.
+ */
 export type List<C> = (
   connection: C,
   customer: string,
@@ -26,7 +32,7 @@ export type List<C> = (
 /** The application's row and the library's account that have the same id. */
 export type Pair = { id: string; row?: Row; account?: Account };
 
-/** Calls `list`, and returns the rows by their ids. */
+/** Calls the application's `list` callback, and returns the rows by their ids. */
 export async function readRows<C>(
   app: Options<C>,
   store: Store<C>,
@@ -60,7 +66,8 @@ export function changeOf(
   customer: Customer,
   { row, account }: Pair,
 ): 'added' | 'removed' | 'spared' | 'edited' | null {
-  // Report no change while `changed` is pending, because the table has not been updated yet.
+  // Report no change while a call of `changed` is pending, because the application has not yet
+  // updated its row.
   if (account?.owed) return null;
   if (!account || account.removed || !isMember(account)) return row ? 'added' : null;
   if (!row) return 'removed';
@@ -80,8 +87,9 @@ function isNoted(account: Account, { email, keep }: Row): boolean {
 }
 
 /**
- * Returns true if the account should have a row in the table of members. That includes an unmanaged
- * member whose sign-ins are refused since going live.
+ * Returns true if the account should have a row in the application's table of members. An
+ * `unproven` account keeps its row even if it may not sign in, because it was deactivated only for
+ * having no user in the directory.
  */
 export function isMember(account: Account): boolean {
   return account.open || account.unproven;

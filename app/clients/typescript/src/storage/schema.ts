@@ -26,8 +26,9 @@ export const TABLES = [
 ];
 
 /**
- * The indexes are partial, so that each can serve only the lookups of its own column. PostgreSQL
- * expects one row for a new customer, and would otherwise choose any index on `customer`.
+ * The indexes are partial, so that PostgreSQL can use each one only for lookups of its own column.
+ * The planner expects one row for a new customer, and would otherwise choose any index that starts
+ * with `customer`.
  */
 export const INDEXES = INDEXED.map((column) =>
   index(
@@ -36,13 +37,19 @@ export const INDEXES = INDEXED.map((column) =>
   ),
 );
 
-/** A record as `jsonb`. That type refuses an escaped NUL, so each Unicode escape becomes a tab. */
+/**
+ * Casts the column `data` to `jsonb`. That type rejects an escaped NUL, so the prefix of every
+ * Unicode escape is first replaced by an escaped tab.
+ */
 export const RECORD = String.raw`CAST(replace(data, '\u', '\t') AS jsonb)`;
 
-/** Selects the few accounts that remember a user to which they are not bound. */
+/**
+ * Selects the few accounts that refer to a user other than their current one: a former user
+ * (`former_ids`), or a user who has a guest's email (`namesake`).
+ */
 export const REMEMBERS_USERS = `(${RECORD} -> 'former_ids' <> '[]' OR ${RECORD} ->> 'namesake' IS NOT NULL)`;
 
-/** In PostgreSQL, an erasure uses this index to find accounts that remember the user. */
+/** When a user is erased, this PostgreSQL index finds the accounts that still refer to the user. */
 export const ERASURE_INDEX = index(
   'rollcall_by_former_user',
   `rollcall_accounts USING gin (${RECORD} jsonb_path_ops) WITH (fastupdate = off) ` +
@@ -50,8 +57,8 @@ export const ERASURE_INDEX = index(
 );
 
 /**
- * The tables for the copy of each directory. Each lookup fits only one index, so the planner cannot
- * choose the wrong one for a new customer.
+ * The tables for the local copy of each directory's users and groups. Each query fits only one
+ * index, so the planner cannot choose a wrong index for a customer that has no statistics yet.
  */
 export const COPY = [
   table(

@@ -1,4 +1,4 @@
-// Which accounts the rules may read in a step. Only these are loaded.
+// Loads only the accounts that rules/ needs to decide one step, such as a sign-in or an event.
 import type { Account, Customer, Message, Step } from '../records.js';
 import { isOutdated } from '../rules/events.js';
 import { fold, identify, sameAddress } from '../rules/identity.js';
@@ -71,8 +71,8 @@ async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Pr
 }
 
 /**
- * Adds the erased accounts of restored users. The search may read all accounts, so it runs only for
- * a restored user who has no bound account.
+ * Adds the erased accounts whose users a restored backup of Rollcall has brought back. The search
+ * may read all accounts, so it runs only for a restored user who has no linked account.
  */
 async function withErased<C>(store: Store<C>, loaded: Account[], step: Step): Promise<Account[]> {
   const accounts = new Map(loaded.map((account) => [account.id, account]));

@@ -9,12 +9,12 @@ import { chunks, type Sql } from './sql.js';
 /** A column of `rollcall_accounts`, and a value to look for. Without a value it matches nothing. */
 export type Match = [column: (typeof INDEXED)[number] | 'id', value: string | null | undefined];
 
-/** A match with its value as the table has it. */
+/** A column and a value to look for, in the form in which the table stores the value. */
 type Lookup = { column: string; value: string };
 
 /**
- * The longest value that is indexed as it is. An entry of a PostgreSQL index holds 2,704 bytes,
- * including the customer's name.
+ * Longer values are hashed before they are indexed. An entry of a PostgreSQL index holds at most
+ * 2,704 bytes, which must include the customer's name.
  */
 const INDEXED_BYTES_MAX = 2600;
 
@@ -25,8 +25,8 @@ const IDS_PER_STATEMENT = 100;
  */
 const UNITED_LOOKUPS_MAX = 24;
 
-// The subquery hides the name from PostgreSQL's planner. It would expect one row for a new
-// customer, and might then scan all of that customer's rows by the primary key.
+// Wrap the customer's name in a subquery, to hide it from PostgreSQL's planner. The planner would
+// expect only one row for a new customer, and might then scan all of that customer's rows.
 const SELECT_ACCOUNTS =
   'SELECT data FROM rollcall_accounts WHERE customer = (SELECT CAST(? AS TEXT))';
 const SELECT_BY_PART = `
@@ -46,10 +46,11 @@ export async function customerNames<C>(sql: Sql<C>): Promise<string[]> {
 }
 
 /**
- * Returns those rows of a query that have one of the ids in the column.
+ * Returns the rows of `query` whose `column` is one of `ids`.
  *
- * PostgreSQL takes longer to plan a lookup than to run it, so one plan serves all ids. `OFFSET 0`
- * keeps the planner from making it a join, which might scan all rows of a new customer.
+ * PostgreSQL takes longer to plan a lookup than to run it, so a LATERAL subquery reuses one plan
+ * for all ids. `OFFSET 0` stops the planner from flattening the subquery into a join, which might
+ * scan all rows of a new customer.
  */
 export async function rowsByIds<C>(
   sql: Sql<C>,
@@ -80,7 +81,10 @@ export class Store<C> {
     readonly name: string,
   ) {}
 
-  /** True if a callback has called the library since the lock, so earlier reads may be outdated. */
+  /**
+   * True if a callback has called the library since this store locked the customer. Records that
+   * this store read earlier may then be outdated.
+   */
   get isShared(): boolean {
     return lastLockers.get(Object(this.sql.connection)) !== this;
   }
@@ -121,12 +125,12 @@ export class Store<C> {
     return account;
   }
 
-  /** Returns the record that already has the id from `create`. */
+  /** Returns the stored account, if any, that already has an id that `create` returned. */
   occupant(id: string): Promise<Account | undefined> {
     return this.account(id);
   }
 
-  /** Returns the accounts that have any of the matches. */
+  /** Returns the accounts that match any of these (column, value) pairs. */
   async accounts(matches: Match[]): Promise<Account[]> {
     const lookups: Lookup[] = [];
     for (const [column, value] of matches) {
@@ -148,7 +152,10 @@ export class Store<C> {
     return this.#selectByColumn('user_id', userIds);
   }
 
-  /** Returns at least the accounts that have this user in `user_id`, `former_ids` or `namesake`. */
+  /**
+   * Returns the accounts that refer to this user in `user_id`, `former_ids` or `namesake`. The
+   * result may include other accounts too.
+   */
   async accountsThatKnow(userId: string): Promise<Account[]> {
     await this.flush();
     const customer = this.name;
@@ -180,12 +187,15 @@ export class Store<C> {
     );
   }
 
-  /** In a batch, caches these accounts for later lookups. A plain store does nothing. */
+  /** Does nothing here. `Batch` overrides it to cache these accounts for later lookups. */
   async preload(matches: Match[]): Promise<void> {
     void matches;
   }
 
-  /** In a batch, writes and empties the cache. Call it before SQL that bypasses the cache. */
+  /**
+   * Does nothing here. `Batch` overrides it to write and empty its cache. Call it before any SQL
+   * that bypasses the cache.
+   */
   async flush(): Promise<void> {}
 
   protected writeRows(accounts: Account[]): Promise<void> {
@@ -232,8 +242,8 @@ export function lookupBy(column: string): string {
 }
 
 /**
- * Sorts by id, so that every process takes the same one of two matching accounts. Of two records
- * with the same id, the later one stays.
+ * Sorts the accounts by id, so that all processes choose the same account if several match. If an
+ * id occurs twice, the later entry is kept.
  */
 export function inOrder(accounts: Account[]): Account[] {
   const byId = new Map(accounts.map((account) => [account.id, account]));
@@ -241,15 +251,16 @@ export function inOrder(accounts: Account[]): Account[] {
 }
 
 export function indexedColumns(account: Account): Match[] {
-  // Index `lost_id` too, so that a restored user finds its account.
+  // Fall back on `lost_id`, the user's id in a deleted or lost directory, so that the account is
+  // found again if the directory is restored.
   const userId = account.user_id ?? account.lost_id ?? null;
   const values = { ...account, user_id: userId, address: fold(account.email) };
   return INDEXED.map((column) => [column, values[column]]);
 }
 
 /**
- * Replaces a value that PostgreSQL cannot index by its hash, because the error would block the
- * customer's webhooks.
+ * Returns the value, or its hash if PostgreSQL cannot index the value. The INSERT would otherwise
+ * fail, and block the customer's webhooks.
  */
 function indexable(value: string): string {
   const fits = !value.includes('\0') && Buffer.byteLength(value) <= INDEXED_BYTES_MAX;

@@ -1,10 +1,10 @@
-// Calls that wait for one customer's lock queue up here, without a connection. Otherwise a busy or
-// blocked customer would take the whole pool, and stop all other customers.
+// Queues the calls that wait for a customer's lock in memory, before they take a database
+// connection. Otherwise one busy or blocked customer would use up the pool, and stop all others.
 import { LockTimeout } from './locks.js';
 
 /**
- * The most calls of one customer that get a connection: one holds the lock, and one waits in the
- * database, which times the wait.
+ * The most calls of one customer that may have a connection at once. One call holds the lock. The
+ * other waits for it in the database, where the lock timeout applies.
  */
 const RUNNING_MAX = 2;
 
@@ -15,8 +15,8 @@ export class Turns {
   readonly #queues = new Map<string, Queue>();
 
   /**
-   * Runs the work when its turn comes. Urgent work skips the queue, so that a flood of sign-ins
-   * cannot delay a deactivation.
+   * Runs the work once fewer than `RUNNING_MAX` of the customer's calls are running. Urgent work
+   * goes to the front of the queue, so that a flood of sign-ins cannot delay a deactivation.
    */
   async take<T>(customer: string, work: () => Promise<T>, isUrgent: boolean): Promise<T> {
     const queue = this.#queues.get(customer) ?? { running: 0, waiting: [] };

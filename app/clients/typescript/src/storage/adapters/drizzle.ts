@@ -33,8 +33,8 @@ export function drizzle<Transaction extends Executor>(
 ): Database<Transaction> {
   async function borrow<T>(work: (connection: Transaction) => Promise<T>): Promise<T> {
     prepare(db);
-    // Pass `db` itself as the connection, because the work only reads, and `db` has a transaction's
-    // methods for that.
+    // Pass `db` itself in place of a transaction. The work only reads, and `db` has the same query
+    // methods.
     const read = (): Promise<T> => work(db as Executor as Transaction);
     return driverOf(db) === POSTGRES_JS ? readFromPool(read) : read();
   }
@@ -59,8 +59,9 @@ export function drizzle<Transaction extends Executor>(
 }
 
 /**
- * Checks the dialect, guards a pool, and returns the driver's own object. This is delayed until the
- * first call, because an application's `db` may be a proxy that connects at its first use.
+ * Checks that `db` uses PostgreSQL, adds an error listener to its pool, and returns the underlying
+ * pool or client. This runs at each use and not in `drizzle()`, because an application's `db` may
+ * be a proxy that connects at its first use.
  */
 function prepare(db: Executor): unknown {
   const { dialect, session } = Object(db);
@@ -75,7 +76,7 @@ function driverOf(db: Executor): string {
   return Object(db).session?.constructor[Symbol.for('drizzle:entityKind')] ?? '';
 }
 
-/** Runs a transaction in which `client` stands in for the driver's own object. */
+/** Runs a Drizzle transaction on `client`, instead of the pool or client that `db` has. */
 function transactionThrough<Transaction, T>(
   db: DrizzleDatabase<Transaction>,
   client: object,
@@ -86,8 +87,8 @@ function transactionThrough<Transaction, T>(
   const standIn = Object.create(session, { client: { value: client } });
   const view = Object.create(primary, { session: { value: standIn } });
 
-  // Redirect the real session to the stand-in too, until the call has returned its promise. An
-  // application's proxy may bind `transaction` to the real database, which bypasses the view.
+  // Also redirect the real session to `standIn`, until `view.transaction` has returned its promise.
+  // If `db` is a proxy, it may bind `transaction` to the real database, which would bypass `view`.
   const own = Object.getOwnPropertyDescriptor(session, 'transaction');
   session.transaction = session.transaction.bind(standIn);
   try {
@@ -99,9 +100,9 @@ function transactionThrough<Transaction, T>(
 }
 
 /**
- * Runs a transaction on a connection that the adapter releases itself. Before 1.0, Drizzle ignores
- * its connection's errors, never releases it if BEGIN fails, and releases it in an open transaction
- * if ROLLBACK fails.
+ * Runs a transaction, and releases its connection here instead of leaving that to Drizzle. Drizzle
+ * before 1.0 has three faults: it does not listen for the connection's errors, it leaks the
+ * connection if BEGIN fails, and it returns an open transaction to the pool if ROLLBACK fails.
  */
 async function transactionOnPool<Transaction, T>(
   db: DrizzleDatabase<Transaction>,
@@ -147,21 +148,21 @@ async function transactionOnPool<Transaction, T>(
 }
 
 async function execute(connection: Executor, sql: string, params: Values): Promise<unknown[]> {
-  // Imitate the result of Drizzle's tag `sql`, to avoid an import. `execute` only calls its
-  // `toQuery`.
+  // Imitate the result of Drizzle's `sql` template tag, so that the library need not import
+  // Drizzle. `execute` calls only `toQuery` on it.
   const statement = { toQuery: () => ({ sql: numberParameters(sql), params }) };
   const result = await connection.execute({ getSQL: () => statement });
   const rows = driverOf(connection) === POSTGRES_JS ? result : Object(result).rows;
   if (!Array.isArray(rows)) throw new TypeError(WRONG_DRIVER);
-  // Drop the holes that postgres.js 3 leaves in the next result after a connection broke amid its
-  // rows.
+  // Remove empty slots from the array. If a connection breaks while rows arrive, postgres.js 3
+  // returns the next result as a sparse array.
   return Object.values(rows);
 }
 
 /**
- * Runs the work in a savepoint of postgres.js, which otherwise fails the transaction after any
- * error. Callbacks keep the connection that they have, so its statements are redirected to the
- * savepoint meanwhile.
+ * Runs the work through `savepoint` of postgres.js, because that driver otherwise fails the whole
+ * transaction after any error. Callbacks still use the outer `connection`, so its statements are
+ * redirected to the savepoint until the work ends.
  */
 async function contain<T>(connection: Executor, work: () => Promise<T>): Promise<T> {
   if (driverOf(connection) !== POSTGRES_JS) return work();

@@ -27,8 +27,8 @@ export function knex<Db extends KnexDatabase>(db: Db): Database<Db> {
     try {
       return await db.transaction((open) => work(open as Db), config);
     } catch (error) {
-      // Roll back or close the connection, because a timeout in the client may leave a transaction
-      // open, which must not reach the pool.
+      // Roll back, and close the connection if that fails. A client-side timeout may have left the
+      // transaction open, and the connection must not return to the pool in that state.
       await connection.query('ROLLBACK').catch(() => connection.end());
       throw error;
     } finally {

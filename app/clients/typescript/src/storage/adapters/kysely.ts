@@ -64,8 +64,8 @@ async function query(db: KyselyDatabase, text: string, parameters: Values): Prom
 }
 
 /**
- * Repeats ROLLBACK until it arrives or the connection is lost. A timeout in the client may leave
- * the transaction open, and Kysely cannot close a single connection.
+ * Repeats ROLLBACK until the server answers or the connection is lost. A client-side timeout may
+ * have left the transaction open, and Kysely offers no way to close just this connection.
  */
 async function rollBack(connection: KyselyDatabase): Promise<void> {
   try {

@@ -8,8 +8,8 @@ export interface ErrorSource {
 const guarded = new WeakSet<ErrorSource>();
 
 /**
- * Listens for `error`, because a lost connection would otherwise end the process. The listener has
- * nothing to do, since the queries fail too, and the pool discards the connection.
+ * Adds an empty `error` listener, because Node.js would otherwise exit when a connection is lost.
+ * No handling is needed: the queries fail too, and the pool discards the connection.
  */
 export function guard(source: ErrorSource): void {
   if (guarded.has(source)) return;
@@ -22,13 +22,16 @@ export function isPool(candidate: unknown): boolean {
   return typeof connect === 'function' && typeof totalCount === 'number';
 }
 
-/** Guards a pool, and each connection that it lends from now on. */
+/** Adds an `error` listener to a pool, and to each connection that is acquired from now on. */
 export function guardAll(pool: EventEmitter): void {
   guard(pool);
   if (!pool.listeners('acquire').includes(guard)) pool.on('acquire', guard);
 }
 
-/** The private parts of a pool. Its public `release` would throw if the borrower called it too. */
+/**
+ * The private members of a `pg` pool that remove a connection. The public `release` is not used,
+ * because it throws if the ORM releases the same connection too.
+ */
 interface PoolInternals {
   _clients?: unknown[];
   _remove(client: unknown): void;
@@ -37,7 +40,7 @@ interface PoolInternals {
 
 const tracked = new WeakSet<EventEmitter>();
 
-/** Makes a pool replace each connection that ends, even if its borrower never releases it. */
+/** Makes a pool replace each closed connection, even if the ORM never releases it. */
 export function replaceLostConnections(pool: EventEmitter): void {
   if (!pool.listeners('acquire').includes(track)) pool.on('acquire', track);
 }
@@ -52,14 +55,17 @@ function track(this: PoolInternals, client: EventEmitter): void {
   });
 }
 
-/** Concurrent calls of `findPools` share one patch of `emit`, because they may end in any order. */
+/**
+ * The results of the running `findPools` calls. The calls share one patch of `emit`, because
+ * separate patches could be undone in the wrong order.
+ */
 const searches = new Set<EventEmitter[]>();
 let stopWatching: (() => void) | undefined;
 
 /**
- * Finds a pool that an ORM keeps in private fields. Such a pool is visible only as the emitter of
- * `release`, so all emitters are watched while the ORM gives a connection back. The result also
- * has any other pool that got one back at that moment.
+ * Finds the `pg` pool that an ORM keeps in private fields. A pool emits `release` when it gets a
+ * connection back, so this function watches all event emitters while the ORM releases one. The
+ * result may include unrelated pools that emitted `release` at the same time.
  *
  * @param use Makes the ORM use a connection, and calls `watch` as late as it can before the release.
  */

@@ -1,10 +1,10 @@
-// What the adapter for Drizzle must do differently on postgres.js.
+// Workarounds that the Drizzle adapter needs for the driver postgres.js.
 import { setImmediate } from 'node:timers/promises';
 import { hasSqlState } from '../sql.js';
 
 type Work<T> = (scope: Scope) => Promise<T>;
 
-/** What postgres.js gives to the work of a transaction or a savepoint, as far as Drizzle uses it. */
+/** The methods that Drizzle uses on a transaction or savepoint of postgres.js. */
 export interface Scope {
   unsafe(...query: unknown[]): Promise<unknown>;
   savepoint<T>(work: Work<T>): Promise<T>;
@@ -17,7 +17,7 @@ export interface PostgresJs {
 /**
  * Stops a transaction from sending a statement after its connection is lost.
  *
- * Version 3 of the driver would write it to the closed socket, which ends the process. If the pool
+ * postgres.js 3 would write the statement to the closed socket, which ends the process. If the pool
  * has reconnected meanwhile, the statement would even run outside the transaction.
  */
 export class Fence implements PostgresJs {
@@ -32,8 +32,8 @@ export class Fence implements PostgresJs {
       return this.#stallIfLost(work(this.#fenced(scope)));
     };
     try {
-      // Watch for a lost connection here, because the driver rejects this promise once the socket
-      // has closed, without waiting for the work.
+      // Detect a lost connection by this promise. postgres.js rejects it as soon as the socket
+      // closes, even if `work` is still running.
       return await this.pool.begin(run).catch((error) => {
         if (hasBegun || !mayBeStale(error)) throw error;
         return this.pool.begin(run);
@@ -71,8 +71,8 @@ export class Fence implements PostgresJs {
         }
       };
       savepoint((scope) => this.#stallIfLost(run(scope))).then(resolve, (error) => {
-        // Skip the work's own error, because it may be about another connection, such as one to a
-        // mail server.
+        // Do not treat an error thrown by `work` as a lost database connection. It may concern
+        // another connection, such as one to a mail server.
         if (error !== errorOfWork) this.#notice(error);
         reject(error);
       });
@@ -80,8 +80,8 @@ export class Fence implements PostgresJs {
   }
 
   /**
-   * Never settles if the connection is lost, because the driver would then send COMMIT or ROLLBACK
-   * on it.
+   * Returns a promise that follows `work`, but never settles if the connection is lost. That keeps
+   * postgres.js from sending COMMIT or ROLLBACK on the lost connection.
    */
   #stallIfLost<T>(work: Promise<T>): Promise<T> {
     return work.finally(() => this.#loss && new Promise(() => {}));
@@ -98,8 +98,8 @@ export async function readFromPool<T>(read: () => Promise<T>): Promise<T> {
   try {
     return await read().catch((error) => (mayBeStale(error) ? read() : Promise.reject(error)));
   } catch (error) {
-    // Wait two turns of the event loop, so that Node.js emits `close`. Version 3 reports a socket's
-    // error before that, and would never answer a query that is sent in between.
+    // Wait two iterations of the event loop, until Node.js has emitted the socket's `close`.
+    // postgres.js 3 reports the error earlier, and a query that is sent before `close` would hang.
     await setImmediate();
     await setImmediate();
     throw error;
@@ -107,8 +107,8 @@ export async function readFromPool<T>(read: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Returns true if the error may be an earlier connection's. Version 3 keeps the error of a
- * terminated backend, and fails the next connection's first query.
+ * Returns true if the error may belong to an earlier connection. After PostgreSQL terminates a
+ * connection, postgres.js 3 keeps the error, and throws it at the next connection's first query.
  */
 function mayBeStale(error: unknown): boolean {
   return hasSqlState(error, '57P01');

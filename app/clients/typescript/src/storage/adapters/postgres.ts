@@ -22,8 +22,8 @@ export interface PostgresClient extends ErrorSource {
 export interface Pool<C> extends ErrorSource {
   connect(): Promise<C>;
   /**
-   * Repeats the second overload of `pg`, because TypeScript pairs overloads from the last one, and
-   * could not infer `C` otherwise.
+   * This overload exists only so that TypeScript can infer `C`. TypeScript matches overloads
+   * starting from the last, and the last `connect` of `pg` takes a callback.
    */
   connect(callback: never): void;
 }
@@ -32,11 +32,14 @@ export interface Pool<C> extends ErrorSource {
 // customer's lock would fail.
 const BEGIN = 'BEGIN ISOLATION LEVEL READ COMMITTED';
 
-/** The query behind `valid`. It is prepared, because planning it takes longer than running it. */
+/**
+ * The query that `Rollcall.valid` runs at each request. It is sent as a prepared statement, because
+ * planning it takes longer than running it.
+ */
 const READ_ACCOUNT = lookupBy('id');
 /**
- * Change this name whenever the statement changes, because processes may share a session through a
- * pooler.
+ * Change this name whenever the SQL changes. Behind a pooler such as PgBouncer, different versions
+ * of the library may share a database session and its prepared statements.
  */
 const PREPARED = { name: 'rollcall_account_1', text: numberParameters(READ_ACCOUNT) };
 
@@ -58,8 +61,8 @@ interface PreparingClient {
 export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C>): Database<C> {
   guard(pool);
   /**
-   * The connections that are lent for reads. They have no transaction that a failed statement could
-   * abort.
+   * The connections that `borrow` is using. Only these try the prepared statement, because they
+   * have no transaction that its failure could abort.
    */
   const borrowed = new WeakSet<C>();
   let prepares = true;
@@ -72,8 +75,8 @@ export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C
   }
 
   /**
-   * Lends a connection for reads. It is closed after an error, because it may still be busy with a
-   * read that timed out in the client.
+   * Runs read-only work on a pooled connection. After an error the connection is closed, because it
+   * may still be running a query that timed out in the client.
    */
   async function borrow<T>(work: (client: C) => Promise<T>): Promise<T> {
     const client = await connect();
@@ -91,8 +94,9 @@ export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C
   }
 
   /**
-   * Runs a transaction, and closes the connection if BEGIN, COMMIT or ROLLBACK fails. In the pool,
-   * a transaction that is still open would swallow the application's next writes.
+   * Runs a transaction, and closes the connection if BEGIN, COMMIT or ROLLBACK fails. If the
+   * connection returned to the pool with an open transaction, the application's next writes on it
+   * would never be committed.
    */
   async function transaction<T>(work: (client: C) => Promise<T>): Promise<T> {
     const client = await connect();
@@ -126,8 +130,8 @@ export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C
 }
 
 /**
- * Returns true for a real client of `pg`. Another driver may offer only what `PostgresClient`
- * demands.
+ * Returns true if the client comes from `pg` itself. A compatible driver may not support named
+ * prepared statements.
  */
 function isOfPg(client: object): client is PreparingClient {
   return 'escapeIdentifier' in client;
@@ -155,8 +159,8 @@ export function numberParameters(sql: string): string {
 }
 
 /**
- * Sends BEGIN, COMMIT or ROLLBACK. It throws if COMMIT rolls back, because PostgreSQL does that
- * without an error after a failed statement.
+ * Sends BEGIN, COMMIT or ROLLBACK. After a failed statement, PostgreSQL answers COMMIT by silently
+ * rolling back. This function throws in that case.
  */
 async function controlTransaction(client: PostgresClient, sql: string): Promise<void> {
   const { command } = await client.query(sql);

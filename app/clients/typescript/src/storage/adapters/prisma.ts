@@ -22,9 +22,11 @@ export type PrismaTransaction<Client> = RawQueries &
 const LIMITS = { maxWait: 30_000, timeout: 120_000 };
 
 /**
- * Finds the tables in all schemas, unless the application has chosen its search path. A host such
- * as Supabase gives its role a path that leads to `public`. So such a path counts as the
- * application's choice only if the connection has set it, or if it is exactly `public`.
+ * Lists the schemas that contain `rollcall_accounts`. It returns no rows if the application has
+ * chosen its own `search_path`.
+ *
+ * Hosts such as Supabase preset a path that resolves to `public`. So a path that resolves to
+ * `public` counts as chosen only if the connection has set it, or if it is exactly `public`.
  */
 const PLACES = `
   SELECT CAST(schemaname AS TEXT) AS schema, schemaname = current_schema() AS "isCurrent",
@@ -55,9 +57,9 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
   }
 
   /**
-   * Runs a transaction without leaking its connection. Prisma 6 never releases a connection of `pg`
-   * whose COMMIT or ROLLBACK has failed. So the pool must notice a lost connection by itself, and a
-   * deferred constraint must fail before the COMMIT.
+   * Wraps a transaction's work, so that its connection cannot leak. Prisma 6 never releases a `pg`
+   * connection whose COMMIT or ROLLBACK has failed. So this function makes the pool drop lost
+   * connections by itself, and checks deferred constraints before the COMMIT.
    */
   async function withoutLeaks<T>(work: Work<Connection, T>): Promise<Work<Connection, T>> {
     if (Object(client)._engineConfig?.adapter?.adapterName !== '@prisma/adapter-pg') return work;
@@ -96,8 +98,8 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
 
 /**
  * Throws if the tables would be created in the wrong schema. Raw queries ignore the option `schema`
- * of `@prisma/adapter-pg`. Applications with different schemas would share a second set of tables
- * in `public`, and admit each other's accounts.
+ * of `@prisma/adapter-pg`. Without this check, applications with different schemas would share one
+ * set of tables in `public`, and accept each other's accounts.
  */
 async function checkSchema(connection: RawQueries): Promise<void> {
   const places = (await connection.$queryRawUnsafe(PLACES)) as Place[];
