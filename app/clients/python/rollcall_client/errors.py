@@ -1,4 +1,4 @@
-"""The errors that an application catches. All can be pickled, which process pools need."""
+"""The errors that an application catches. They can be pickled, for use in process pools."""
 
 from typing import Any
 
@@ -35,7 +35,10 @@ class Refused(Exception):
 
 
 class Unavailable(Exception):
-    """Rollcall gave no usable answer, or the customer stayed locked. The person may try again."""
+    """Rollcall gave no usable answer, or the wait for the customer's database lock timed out.
+
+    The person may try again.
+    """
 
 
 class ApiError(Exception):

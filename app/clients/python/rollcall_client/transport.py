@@ -22,7 +22,7 @@ from urllib.parse import SplitResult, unquote, urlsplit
 # A connection is dropped after this idle time, because a firewall may have forgotten it, and a
 # request would then hang.
 MAX_IDLE_S = 30
-# A burst of threads leaves about this many connections open.
+# The most idle connections that are kept for a server. Concurrent threads may slightly exceed it.
 MAX_IDLE_CONNECTIONS = 32
 
 # The status, the headers and the body.
@@ -58,8 +58,8 @@ class HttpTransport:
     def __init__(
         self, *, ssl_context: ssl.SSLContext | None = None, proxy: str | bool | None = None
     ) -> None:
-        # Give each process its own lock, and use only a deque's atomic operations for the pool. A
-        # fork may copy a held lock, and nobody would release the copy.
+        # Share no lock across a fork, because a child that inherits a held lock would wait forever.
+        # So each process has its own lock, and the pool uses only a deque's atomic operations.
         self._idle: dict[tuple[str, str], deque[_IdleConnection]] = {}
         self._context_locks: dict[int, threading.Lock] = {}
         self._given_context = ssl_context
@@ -97,8 +97,9 @@ class HttpTransport:
 
         try:
             if kept := _take(idle):
-                # Retry on a new connection, because the server may close an idle one at any time.
-                # That is safe, because each write is a DELETE or has an Idempotency-Key.
+                # If the reused connection fails, retry on a new one, because the server may close
+                # an idle connection at any time. A retry is safe, because each write is a DELETE or
+                # has an Idempotency-Key.
                 with suppress(ConnectionError, ssl.SSLError):
                     return exchange(kept)
             return exchange(self._open(server, proxy, deadline))
@@ -117,7 +118,7 @@ class HttpTransport:
             self.close()
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """Pickles the settings without the connections, as a process pool needs."""
+        """Pickles only the settings, so that the transport can be passed to another process."""
         return partial(type(self), ssl_context=self._given_context, proxy=self._proxy), ()
 
     def _proxy_for(self, server: SplitResult) -> SplitResult | None:
@@ -163,7 +164,8 @@ class HttpTransport:
         """Builds the context once, because loading CA certificates costs more than a request."""
         with self._context_locks.setdefault(os.getpid(), threading.Lock()):
             if self._context is None:
-                # This is the default of http.client, which an application may replace (PEP 476).
+                # Use the same factory as http.client, because an application may have replaced it
+                # (PEP 476).
                 self._context = ssl._create_default_https_context()
             return self._context
 
@@ -207,7 +209,7 @@ def _keep(idle: deque[_IdleConnection], connection: HTTPConnection) -> None:
 
 
 def _parse_proxy(url: str) -> SplitResult:
-    with suppress(ValueError):  # The parser's error may quote the proxy's password.
+    with suppress(ValueError):  # Hide the parser's error, which may quote the proxy's password.
         proxy = urlsplit(url if "://" in url else f"http://{url}")
         if proxy.scheme == "http" and proxy.hostname and proxy.port != 0:
             return proxy

@@ -52,7 +52,7 @@ def scope_of(
 
 
 def verdict_of(outcome: steps.Outcome) -> Json:
-    """Returns the verdict as the cases spell it."""
+    """Converts an outcome to the format of `expect` in cases.json."""
     verdict = {"ended": sorted(outcome.ended)}
     if outcome.report:
         verdict["report"] = outcome.report

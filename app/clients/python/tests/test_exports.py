@@ -1,4 +1,7 @@
-"""Editors import a name from the module that defines it, so a released path must keep working."""
+"""Tests that each exported name can still be imported from the module where it was released.
+
+Applications depend on those paths, because editors auto-import a name from its defining module.
+"""
 from importlib import import_module
 
 import pytest

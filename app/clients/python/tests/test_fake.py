@@ -1,4 +1,4 @@
-"""An application's unit tests with the fake. TypeScript has the same in fake.test.cjs."""
+"""Uses `FakeServer` as an application's unit tests would. fake.test.cjs is the TypeScript twin."""
 import itertools
 import sqlite3
 import unittest

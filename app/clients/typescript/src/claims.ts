@@ -1,20 +1,20 @@
-// Makes the claims for `admit` from what a broker or a SAML library has verified.
+// Builds the claims for `admit` from a sign-in that an SSO broker or SAML library verified.
 import { Refused } from './errors.js';
 import { KEY_CLAIM, lastingKey, text, type Claims } from './rules/identity.js';
 
 const PERSISTENT = 'urn:oasis:names:tc:SAML:2.0:nameid-format:persistent';
 const TRANSIENT = 'urn:oasis:names:tc:SAML:2.0:nameid-format:transient';
 /**
- * The SAML attributes that may hold the external ID. The set-up page prescribes the first
- * attribute, and Entra ID always sends the second.
+ * The SAML attributes that may hold the external ID. The set-up page tells the customer to send the
+ * first attribute, and Entra ID always sends the second.
  */
 const KEY_ATTRIBUTES = [
   'externalId',
   'http://schemas.microsoft.com/identity/claims/objectidentifier',
 ];
 /**
- * The claims that may hold the external ID. In OpenID Connect, Entra ID's external ID is `oid`, and
- * that of most other providers is `sub`.
+ * The OpenID Connect claims that may hold the external ID. Entra ID puts it in `oid`, and most
+ * other providers put it in `sub`.
  */
 const KEY_CLAIMS = ['externalId', 'oid', 'sub'];
 const EMAIL_ATTRIBUTES = [
@@ -50,7 +50,10 @@ export type PolisProfile = {
 export type PolisOptions = {
   /** The part before `#tenant` in the issuer that you pass to `connect`. The default is `polis`. */
   issuer?: string;
-  /** Your product. Name it if Polis also serves others, whose tenants may have the same names. */
+  /**
+   * Your product's name in Polis. Set it if Polis also serves other products, whose tenants may
+   * have the same names.
+   */
   product?: string;
   /** The `clientID` of each of this tenant's connections, if a sign-in may choose among them. */
   connections?: readonly string[];
@@ -59,12 +62,12 @@ export type PolisOptions = {
 /**
  * Returns the claims of a sign-in through a broker, such as Auth0, Cognito, Keycloak or Polis.
  *
- * A broker has one issuer for all customers, and its subjects may be derived from a person's email.
- * So the issuer becomes `iss#connection`, which is what `connect` needs, and the external ID
- * becomes the subject.
+ * A broker has one issuer for all customers, so the returned issuer is `iss#connection`. Pass the
+ * same value to `connect`. The returned subject is the external ID, because the broker may derive
+ * its own subject from the person's email.
  *
  * @param claims The broker's verified claims, with `iss` and `email`.
- * @param connection The broker's verified name of the customer's connection.
+ * @param connection The name of the customer's SSO connection, as the broker has verified it.
  * @param key The value of the provider's external ID, wherever the broker puts it. It may be
  *   missing.
  * @throws {TypeError} The issuer or the connection is missing.
@@ -85,7 +88,7 @@ export function fromBroker(claims: Claims, connection: string, key: unknown): Cl
  * Returns the claims of a SAML sign-in. Each attribute becomes a claim of the same name.
  *
  * @param profile The verified assertion. Only a persistent NameID becomes the subject, because
- *   others change at each sign-in, or pass to other people.
+ *   other formats change at each sign-in, or can be reassigned to another person.
  * @throws {TypeError} The issuer is missing.
  */
 export function fromSaml(profile: SamlProfile): Claims {
@@ -116,17 +119,19 @@ export function fromPolis(profile: PolisProfile, options: PolisOptions = {}): Cl
   if (product && requested.product !== product) throw new Refused('other_issuer');
   if (!usedOwnConnection(requested, connections)) throw new Refused('other_issuer');
 
-  // Fall back on the profile itself, because `flattenRawClaims` makes Polis put the attributes
-  // there.
+  // Without `raw`, read the profile itself. Polis puts the provider's attributes there if its
+  // option `flattenRawClaims` is set.
   const attributes: Claims = Object(profile.raw ?? profile);
   const key = firstOf(attributes, requested.protocol === 'oidc' ? KEY_CLAIMS : KEY_ATTRIBUTES);
   return fromBroker({ ...attributes, iss: issuer, email }, requested.tenant, key);
 }
 
 /**
- * Returns true if the sign-in used one of the tenant's own connections. Polis repeats the tenant
- * that the browser has named, even if `client_id` or `idp_hint` has selected another tenant's
- * connection. If the provider began the sign-in, Polis reports the tenant that owns the connection.
+ * Returns true if the sign-in used an SSO connection that belongs to `requested.tenant`.
+ *
+ * Polis copies that field from the browser's request, even if `client_id` or `idp_hint` selected
+ * another tenant's connection. An IdP-initiated sign-in needs no check, because Polis then reports
+ * the tenant that owns the connection.
  */
 function usedOwnConnection(requested: PolisProfile['requested'], own: readonly string[]): boolean {
   if (requested.isIdPFlow === true) return true;

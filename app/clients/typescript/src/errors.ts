@@ -20,9 +20,8 @@ export class Refused extends Error {
   readonly name = 'Refused';
 
   /**
-   * The cause, as a code for programs. It can also be a `MemberReason`, which `hasReason` tests.
-   * The type omits those, so that code written for 0.7.0 that handles every `Reason` still
-   * compiles.
+   * The cause, as a code for programs. It can also be a `MemberReason`, although the type omits
+   * those values. Test for them with `hasReason`.
    */
   readonly reason: Reason;
 
@@ -35,6 +34,7 @@ export class Refused extends Error {
     readonly detail?: Detail,
   ) {
     super(`You have no access, because ${REFUSALS[reason]}. Ask your administrator.`);
+    // Keep the narrower type, so that an exhaustive `switch` written for 0.7.0 still compiles.
     this.reason = reason as Reason;
   }
 
@@ -44,7 +44,10 @@ export class Refused extends Error {
   }
 }
 
-/** Rollcall gave no usable answer, or the customer stayed locked. The person may try again. */
+/**
+ * Rollcall gave no usable answer, or the wait for the customer's database lock timed out. The
+ * person may try again.
+ */
 export class Unavailable extends Error {
   readonly name = 'Unavailable';
 }
@@ -65,7 +68,7 @@ export class ApiError extends Error {
   }
 }
 
-/** Rollcall has not signed this webhook in the last five minutes. */
+/** The webhook's signature is wrong, or older than five minutes. */
 export class BadSignature extends Error {
   readonly name = 'BadSignature';
 }

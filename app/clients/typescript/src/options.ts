@@ -8,7 +8,10 @@ import type { List } from './storage/rows.js';
 /** The application's id of an account. The library keeps it as text. */
 export type Id = string | number | bigint;
 
-/** A callback runs in the transaction that changes the library's tables. Use its `connection`. */
+/**
+ * A callback of the application. Run its queries on `connection`, so that they commit together with
+ * the library's changes.
+ */
 export type Callback<C, T = unknown> = (connection: C, account: Account) => T | Promise<T>;
 
 /** A callback of `Members` with the option `domains`. */
@@ -21,7 +24,7 @@ export type CallbackWithOwns<C, T = unknown> = (
 /** A group of a customer's directory, which most applications show as a team. */
 export type Group = {
   customer: string;
-  /** The id by which `account.groups` names it. */
+  /** The group's id, as it appears in `account.groups`. */
   id: string;
   /**
    * The provider's `externalId`, if it sends one. It stays the same if the group is created again.
@@ -29,8 +32,8 @@ export type Group = {
   key: string | null;
   name: string;
   /**
-   * False once the group is deleted. Keep the team, and reactivate it if a group with its `key`
-   * returns.
+   * False once the group is deleted. Keep the team, and reactivate it if a group with the same
+   * `key` (external ID) is created later.
    */
   open: boolean;
 };
@@ -65,38 +68,52 @@ export type Options<C> = ApiOptions & {
   database: Database<C>;
   /** The longest wait for a customer's lock in PostgreSQL. The default is half of `timeoutMs`. */
   lockTimeoutMs?: number;
-  /** Gives each admitted account a `ticket`, which `valid` checks at each request. */
+  /**
+   * Makes `admit` and `check` return a secret, `ticket`. Keep it in the session, and pass it to
+   * `valid` at each request.
+   */
   tickets?: boolean;
-  /** Creates an account for each assigned person once the directory is live. It needs `failed`. */
+  /**
+   * Creates an account for each assigned person once the directory is live. It requires the
+   * `failed` callback.
+   */
   provision?: boolean;
-  /** Adds an account to the application and returns its id, or null to decline. `changed` follows. */
+  /**
+   * Adds an account to the application and returns its id, or null to decline. The library then
+   * calls `changed` for the new account.
+   */
   create: Callback<C, Id | null>;
   /**
-   * Ends all sessions of this account, which may still be active. With `tickets` it is optional.
+   * Ends all sessions of this account. The account itself may still be active. With `tickets`, this
+   * callback is optional.
    */
   endSessions?: Callback<C>;
   /** Copies the fields that the application needs from a new or changed account. */
   changed?: Callback<C>;
   /** Shows a warning to the customer's administrators, or removes it if `message` is null. */
   warning?: (connection: C, customer: string, kind: WarningKind, message: string | null) => unknown;
-  /** Creates, renames or closes a team. `account.groups` lists only groups whose `open` is true. */
+  /**
+   * Creates, renames or deactivates a team. `account.groups` lists only groups whose `open` is
+   * true.
+   */
   group?: (connection: C, group: Group) => unknown;
   /** Selects an account's `profile` from its user's SCIM resource. Only the result is stored. */
   profile?: (resource: Resource, customer: string) => Profile | null;
   /**
-   * Reports a callback that threw during a webhook or `catchUp`. With this option, only that callback
-   * is rolled back, so its failure does not delay any deactivation. `catchUp` repeats it.
+   * Receives the error of a callback that threw during a webhook or `catchUp`. With this option,
+   * only that callback is rolled back, so its failure does not delay any deactivation. `catchUp`
+   * retries the callback.
    */
   failed?: (error: unknown, subject: Account | Group) => unknown;
-  /** @internal `Members` passes its `list` here. */
+  /** @internal The `list` callback of `Members`, which reads the application's table of members. */
   listMembers?: List<C>;
-  /** @internal `Members` passes its `domains` here. */
+  /** @internal True if `Members` has the option `domains`, so callbacks also receive `owns`. */
   passesOwns?: boolean;
 };
 
 export function validateOptions<C>(options: Partial<Options<C>>): void {
-  // Check this only with `create`, because a script that only makes links or declares roles passes
-  // no callbacks.
+  // Require a way to end sessions only if `create` is given. A script that only creates set-up
+  // links or declares roles passes no callbacks.
   if (options.create && !options.endSessions && !options.tickets) {
     throw new TypeError('Pass `endSessions` or `tickets: true`, or leavers stay signed in.');
   }
@@ -105,7 +122,7 @@ export function validateOptions<C>(options: Partial<Options<C>>): void {
   }
 }
 
-/** Returns true if the options need the library's copy of each directory. */
+/** Returns true if the options need a local copy of each directory's users and groups. */
 export function keepsCopy<C>(options: Options<C>): boolean {
   return Boolean(options.provision || options.group || options.profile);
 }

@@ -5,7 +5,10 @@ import driver from 'node-sqlite3-wasm';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 
-/** Takes a customer live. A status in `lists.status` fails each request for domains. */
+/**
+ * Connects a customer and makes its directory live. Set the returned `lists.status` to make each
+ * request for domains fail with that HTTP status.
+ */
 async function start(options = {}) {
   const fake = new FakeServer();
   const rows = new Map();
@@ -87,7 +90,8 @@ test('`connect` refuses a cluster without domains, and creates nothing', async (
   assert.throws(() => fake.customer('oak'), /`connect` first/);
 });
 
-// An older application may spread its own setting `domains` into the options.
+// Only `true` enables the option, because an older application may spread an unrelated setting
+// named `domains` into the options.
 for (const domains of [undefined, false, ['own.example']]) {
   test(`nothing changes if \`domains\` is ${domains}`, async (t) => {
     const callback = t.mock.fn(() => 'ann');

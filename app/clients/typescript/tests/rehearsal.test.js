@@ -1,11 +1,12 @@
-// Tests how `Members` withdraws announced users and sends reports, against the fake server.
+// Tests against the fake server how `Members` sends reports, and how it withdraws the users that it
+// created for existing members before going live.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import driver from 'node-sqlite3-wasm';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 
-/** Begins a rehearsal with these members. */
+/** Connects a customer that has these members. Its directory is not yet live. */
 async function start(names, options = {}) {
   const fake = new FakeServer();
   const rows = new Map(names.map((id) => [id, { id, email: `${id}@acme.example` }]));

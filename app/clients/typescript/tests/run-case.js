@@ -17,7 +17,10 @@ function fieldsOf(record, expected = {}) {
   return Object.fromEntries(Object.keys(expected).map((name) => [name, record[name] ?? null]));
 }
 
-/** The mutation tests pass their own `decide`, and a faster `equal`. */
+/**
+ * Runs the steps of one case, and checks each outcome. `decide` and `equal` are parameters, because
+ * the mutation tests pass a mutated `decide` and a faster `equal`.
+ */
 export function runCase(decide, defaults, testCase, equal) {
   let customer = { ...defaults.customer, ...testCase.customer };
   let accounts = testCase.accounts.map((account) => ({ ...defaults.account, ...account }));

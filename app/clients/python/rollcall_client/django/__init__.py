@@ -1,4 +1,4 @@
-"""The app for Django's INSTALLED_APPS: the tables, a system check, and the job's command.
+"""The Django app, with the tables, system checks and the command `rollcall_catch_up`.
 
 Django ships no types, so each module here tells mypy to accept its imports and base classes.
 """

@@ -1,4 +1,7 @@
-"""Shows the tables to `flush`, `dumpdata` and `loaddata`. Applications call `Members` instead."""
+"""Models that let Django's `flush`, `dumpdata` and `loaddata` see the library's tables.
+
+Applications should call `Members`, and not use these models.
+"""
 # mypy: disable-error-code="import, misc"
 from typing import Any
 
@@ -11,9 +14,9 @@ _Deleted = tuple[int, dict[str, int]]
 
 class _Rows(models.QuerySet):
     def using(self, alias: str | None) -> Any:
-        """Returns no rows from an unsupported database.
+        """Returns no rows from an unsupported database, such as MySQL.
 
-        `dumpdata` and the test runner also read databases, such as MySQL, that get no tables.
+        The library creates no tables there, but `dumpdata` and the test runner still query them.
         """
         rows = super().using(alias)
         return rows.none() if alias and connections[alias].vendor not in VENDORS else rows
@@ -30,10 +33,10 @@ class _Rows(models.QuerySet):
 
 
 class _CompositeRow(models.Model):
-    """A row whose key has several columns, which Django before 5.2 cannot declare.
+    """A row with a composite primary key, which Django before 5.2 cannot declare.
 
-    One of them is declared as `pk`, and each write also filters by the others. So the tables need
-    no further column, and a fixture replaces exactly the rows whose keys it has.
+    One key column is declared as `pk`, and each write also filters by the other key columns. So the
+    tables need no surrogate key, and loading a fixture overwrites only rows with the same full key.
     """
 
     key_columns: tuple[str, ...] = ()
@@ -57,8 +60,8 @@ class _CompositeRow(models.Model):
         return found
 
 
-# The names have a prefix, because Django's shell imports every model by its name, and these must
-# not hide the application's.
+# Prefix the models' names with `Rollcall`, because Django's shell imports all models by name, and a
+# name such as `Account` could hide a model of the application.
 class RollcallCustomer(models.Model):
     name = models.TextField(primary_key=True)
     data = models.TextField()

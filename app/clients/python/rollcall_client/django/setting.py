@@ -28,7 +28,8 @@ def load_members() -> Members:
 def check_setting(**_: object) -> list[checks.CheckMessage]:
     """Checks ROLLCALL_MEMBERS for Django's system check.
 
-    Builds and tests run without Rollcall's variables, so a missing one is only a warning.
+    A missing URL, token or secret is only a warning, because builds and tests run without those
+    environment variables.
     """
     if not getattr(settings, "ROLLCALL_MEMBERS", None):
         return [checks.Warning(_UNSET, id="rollcall_client.W001")]

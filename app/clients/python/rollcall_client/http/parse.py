@@ -7,8 +7,9 @@ from typing import Any
 def parse_json(text: bytes) -> Any:
     """Parses JSON, and replaces NUL in its string values by U+FFFD.
 
-    PostgreSQL cannot store NUL, so one such name would fail its webhook and block all later ones.
-    An `externalId` stays as it is, because a changed external ID could match another person.
+    PostgreSQL cannot store NUL, so a name with NUL would fail its webhook and block all later
+    webhooks. An `externalId` stays as it is, because a changed external ID could match another
+    person.
     """
     parsed = json.loads(text)
     return _without_nul(parsed) if rb"\u0000" in text else parsed

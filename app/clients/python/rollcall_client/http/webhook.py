@@ -15,7 +15,7 @@ TOLERANCE_S = 300
 
 
 def verify(secret: str, body: bytes, headers: Mapping[str, str]) -> Any:
-    """Returns the message of a signed request.
+    """Verifies a webhook's signature, and returns its parsed body.
 
     Args:
         secret: The endpoint's secret, with or without `whsec_`.

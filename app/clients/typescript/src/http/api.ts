@@ -1,4 +1,4 @@
-// Requests to Rollcall's HTTP API: their retries, and the errors that responses become.
+// Sends requests to Rollcall's HTTP API, retries them, and turns failures into exceptions.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -12,7 +12,8 @@ export const DEFAULT_TIMEOUT_MS = 10_000;
  */
 const BACKOFF_MS = [50, 100, 200];
 /**
- * Shorter tokens are not redacted, because they are placeholders that may occur in ordinary words.
+ * A token below this length is not redacted from errors. Such a token is only a placeholder, and
+ * redacting it could garble ordinary words.
  */
 const MIN_REDACTED_LENGTH = 8;
 
@@ -81,9 +82,7 @@ export class Api {
   #limitMs = Infinity;
   #retries = true;
 
-  /**
-   * Keeps the options without copying them. They are read at each request, so they may be getters.
-   */
+  /** Keeps `options` by reference and reads it at each request, so its fields may be getters. */
   constructor(options: ApiOptions) {
     this.#options = options;
   }
@@ -145,9 +144,9 @@ export class Api {
   }
 
   /**
-   * Looks up a user for a purpose other than a sign-in. Rollcall takes a lookup by external ID or
-   * email as evidence that single sign-on works or fails, so this method finds the user by a SCIM
-   * search, and then looks up the user's id.
+   * Looks up a user for a purpose other than a sign-in. Rollcall counts a request to `/access` by
+   * external ID or email as a sign-in, and uses it to judge whether SSO works. To avoid that, this
+   * method finds the user by a SCIM search, and then asks `/access` by id.
    */
   async search(customer: string, by: string, value: string): Promise<Answer> {
     if (by === 'id' || by === 'userName') return this.access(customer, { [by]: value });
@@ -161,7 +160,10 @@ export class Api {
     return users.length === 1 ? this.access(customer, { id: users[0].id }) : { reason: 'no_user' };
   }
 
-  /** Reports a sign-in that could not be looked up. It ignores errors (0.7.0 answers 400). */
+  /**
+   * Tells Rollcall about a sign-in for which no user could be looked up. Errors are ignored,
+   * because a server of release 0.7.0 answers this request with 400.
+   */
   async report(customer: string, query: Record<string, string>): Promise<void> {
     await this.tryRequest('GET', `${pathOf(customer)}/access?${new URLSearchParams(query)}`);
   }
@@ -175,19 +177,19 @@ export class Api {
     }
   }
 
-  /** Returns the same API with one brief attempt for each request. */
+  /** Returns a copy of this client that never retries, and has a third of the timeout. */
   hasty(): Api {
     return this.once(this.#timeoutMs / 3);
   }
 
-  /** Returns the same API with one attempt of at most `limitMs` for each request. */
+  /** Returns a copy of this client that never retries, and waits at most `limitMs`. */
   once(limitMs: number): Api {
     const limited = this.within(limitMs);
     limited.#retries = false;
     return limited;
   }
 
-  /** Returns the same API with a time limit of at most `limitMs`. */
+  /** Returns a copy of this client whose timeout is at most `limitMs`. */
   within(limitMs: number): Api {
     const limited = new Api(this.#options);
     limited.#limitMs = Math.max(0, Math.ceil(limitMs));
@@ -232,7 +234,10 @@ function validToken(given: string | undefined): string {
   return token;
 }
 
-/** Returns the time until the next attempt, or null for no retry. It consumes `backoff`. */
+/**
+ * Returns the time to wait before a retry, or null if the request is not retried. A delay that is
+ * taken from `backoff` is removed from that list.
+ */
 function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null {
   // Retry, because a node may have stopped, and the next attempt may reach another. Jitter spreads
   // the clients' retries.
@@ -240,7 +245,7 @@ function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null 
     const longestMs = backoff.shift();
     return longestMs === undefined ? null : longestMs * (0.5 + Math.random() / 2);
   }
-  // Retry even a write, because Rollcall has not carried out the request.
+  // After 429 or 503, retry even a write, because Rollcall has not carried out the request.
   if ([429, 503].includes(result.status) && !needsNewerFormat(result)) {
     const seconds = Number(result.headers.get('Retry-After'));
     return 1000 * (seconds > 1 ? seconds : 1);
@@ -287,7 +292,7 @@ function isRedirect(reply: Reply): boolean {
   return reply.status >= 300 && reply.status < 400;
 }
 
-/** Explains a response that came from a proxy or from another site. */
+/** Builds the error message for a response from a proxy or a site other than Rollcall. */
 function describeForeign(reply: Reply): string {
   const server = reply.headers.get('Server') ?? 'unnamed';
   const answered = `A server (${server}) answered ${reply.status}`;

@@ -3,8 +3,9 @@
 /**
  * Parses JSON, and replaces NUL in its string values by U+FFFD.
  *
- * PostgreSQL cannot store NUL, so one such name would fail its webhook and block all later ones. An
- * `externalId` stays as it is, because a changed external ID could match another person.
+ * PostgreSQL cannot store NUL, so a name with NUL would fail its webhook and block all later
+ * webhooks. An `externalId` stays as it is, because a changed external ID could match another
+ * person.
  */
 export function parseJson(text: string): unknown {
   return JSON.parse(text, text.includes('\\u0000') ? withoutNul : undefined);

@@ -10,7 +10,7 @@ const TOLERANCE_S = 300;
 export type HeaderList = Iterable<[string, string]> | Record<string, string | string[] | undefined>;
 
 /**
- * Returns the message of a signed request.
+ * Verifies a webhook's signature, and returns its parsed body.
  *
  * @param secret The endpoint's secret, with or without `whsec_`.
  * @param body The request's body as it was sent.
