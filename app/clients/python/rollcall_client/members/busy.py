@@ -12,8 +12,8 @@ _CUSTOMERS_PER_STATEMENT = 100
 def busy_customers(sql: Sql, names: list[str]) -> Iterator[str]:
     for chunk in chunks(names, _CUSTOMERS_PER_STATEMENT):
         idle: set[str] = set()
-        # If the query fails, treat all these customers as busy. The error is then reported for the
-        # customer that causes it.
+        # If the query fails, treat all these customers as busy. They are then processed one by one,
+        # so the error is reported only for the customer that causes it.
         with suppress(Exception):
             idle = _find_idle(sql, chunk)
         yield from (name for name in chunk if name not in idle)

@@ -38,9 +38,9 @@ def has_run_recently(sql: Sql) -> bool:
 
 
 def _age_s(sql: Sql) -> float:
-    """Returns the seconds since the last run.
+    """Returns the time since the job last ran.
 
-    A time far in the future counts as old, because it must come from a wrong clock.
+    A stored timestamp far in the future must come from a wrong clock, so it is treated as old.
     """
     with sql.committing():
         run = _runs(sql).get("last")

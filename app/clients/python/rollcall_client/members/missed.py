@@ -1,9 +1,9 @@
-"""Recovers from events that the library's tables have lost, and that no webhook will resend.
+"""Recovers from events that the application's database has lost.
 
-Rollcall never resends an acknowledged webhook. So if the application's database is restored, or
-loses commits in a failover, the lost events leave a gap in the sequence numbers. The reconciliation
-job then deactivates the leavers itself, because an endpoint may be down or have no `sync`. It
-requests a sync for all other changes.
+Events are lost if that database is restored from a backup, or loses commits in a failover. Rollcall
+never resends an acknowledged webhook, so a gap remains in the sequence numbers. The reconciliation
+job then requests a full sync. It also deactivates the leavers directly, because the webhook
+endpoint may be down, or may not have `sync` enabled.
 """
 from bisect import bisect_left, bisect_right
 from dataclasses import replace
@@ -29,18 +29,19 @@ _LEAVING = ["user.deactivated", "user.deleted"]
 
 
 def mend_gaps(engine: Engine, newest: int) -> None:
-    """Recovers from missing events up to `newest`, the directory's sequence number."""
+    """Recovers from lost events up to `newest`, the directory's latest sequence number."""
     # Ask Rollcall before reading the tables. In the other order, a webhook that is delivered
     # between the two reads would look lost.
     is_delivered = _is_all_delivered(engine)
     with engine.store.sql.committing():
         sequence = engine.store.customer().sequence
         noted, mended = read_gaps(engine.store)
-    # Ignore `mended` if it is ahead of the directory, which happens after a restore of Rollcall
-    # with a wrong clock.
+    # `mended` is the sequence number up to which gaps are repaired. Ignore it if it exceeds the
+    # directory's latest number, which happens if Rollcall was restored with a wrong clock.
     through = mended if mended is not None and mended <= newest else 0
     gaps = [gap for gap in noted if gap.last > through]
-    # Check for a gap at the end too, because in a quiet directory no later webhook reveals it.
+    # Also check whether the latest events are missing. A gap is normally noticed when the next
+    # webhook arrives, but a quiet directory may not send one.
     first = max(sequence, through) + 1
     if first <= newest and (is_delivered or _has_expired(engine, first)):
         gaps.append(Gap(first, newest))
@@ -76,7 +77,7 @@ def _has_expired(engine: Engine, sequence: int) -> bool:
 
 
 def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
-    """Returns True if an endpoint's filter on event types explains these gaps."""
+    """Returns True if the gaps contain only events that a webhook endpoint filters out."""
     received = {gap.last + 1 for gap in gaps if gap.last < applied}
     for types in map(_selection_of, endpoints_of(engine)):
         # Skip an endpoint that does not receive `user.created`, because it must belong to another
@@ -90,10 +91,10 @@ def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
 
 
 def _selection_of(endpoint: Json) -> list[str]:
-    """Returns the event types that an endpoint receives, without warnings.
+    """Returns the event types that the endpoint subscribes to, except for warning events.
 
-    A warning that follows a gap does not advance the customer's stored sequence number, so it would
-    look lost even though it was delivered.
+    A warning event right after a gap does not advance the customer's stored sequence number. It
+    would therefore look lost, even though it was delivered.
     """
     return [one for one in endpoint.get("types") or [] if not one.startswith("directory.warning")]
 
@@ -117,9 +118,9 @@ def _is_any_in(gaps: list[Gap], sequences: set[int]) -> bool:
 
 
 def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
-    """Matches the members who were assigned in the lost events.
+    """Matches members to the users that the provider provisioned in the lost events.
 
-    A sync is not enough, because it cannot match a person who has since left or changed email.
+    A full sync is not enough, because it cannot match a person who has since left or changed email.
     """
     with engine.store.sql.committing():
         accounts = engine.store.all_accounts()
@@ -163,7 +164,10 @@ def _close_unlisted(engine: Engine, newest: int) -> bool:
 
 
 def _deactivate_copies(writer: Writer, people: dict[str, Found], listed_at: int) -> None:
-    """Marks unlisted users as inactive, because a leaver who has no account could still get one."""
+    """Deactivates the users in the local copy whom the directory no longer lists as active.
+
+    Otherwise the library could still create an account for a leaver.
+    """
     if not writer.copy:
         return
     for copied in writer.copy.users.all():
@@ -174,7 +178,11 @@ def _deactivate_copies(writer: Writer, people: dict[str, Found], listed_at: int)
 
 
 def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | None:
-    """Looks up a suspected leaver again, who may have joined or returned since the listing."""
+    """Looks up a suspected leaver in Rollcall, and returns the person if they have left.
+
+    The lookup is needed because the person may have joined or returned since the directory was
+    listed.
+    """
     sequence = sequence_of(engine)
     answer = find_person(engine, user_id, account.user_key)
     if not has_left(answer):
@@ -182,15 +190,16 @@ def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | N
     if isinstance(answer, Found):
         return Found(replace(answer.user, id=user_id), sequence)
     if not answer.live and _may_be_withdrawn(engine, account, user_id):
-        return None  # Skip this member, because the sync will unbind it.
+        return None  # Keep the member, because the deleted user may be only a placeholder.
     user = User(user_id, external_id=account.user_key, name=account.name, email=account.email)
     return Found(user, sequence)
 
 
 def _may_be_withdrawn(engine: Engine, account: Account, user_id: str) -> bool:
-    """Returns True if the account's user may be an announcement that was withdrawn.
+    """Returns True if the missing user may be a placeholder that the library itself deleted.
 
-    This cannot be ruled out once events since the account's last update have expired.
+    Only the deletion event tells a placeholder from a leaver. So the answer is True if the user had
+    no external ID, and that event may have expired.
     """
     if account.user_key:
         return False

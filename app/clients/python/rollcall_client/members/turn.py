@@ -1,6 +1,6 @@
-"""Rotates through the customers, because each run of the job serves only some of them.
+"""Processes customers round-robin, because one run of the job may not have time for all.
 
-The position is stored, because each run may be a new process.
+The position is stored in the database, because each run may be a new process.
 """
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -22,10 +22,11 @@ class _Turn:
 
 
 def serve_in_turn(sql: Sql, task: str, customers: list[str], serve: Callable[[str], float]) -> None:
-    """Serves customers in turn until this run's budget is spent, and stores where it stopped.
+    """Processes customers round-robin, starting where the previous run stopped.
 
-    `customers` must be sorted. `serve` handles one customer, and returns the fraction of the budget
-    that it used.
+    `serve` handles one customer, and returns the fraction of the run's work budget that it used.
+    The loop stops once the budget is spent and at least a tenth of the customers are done.
+    `customers` must be sorted.
     """
     items = Items(Store(sql, NO_CUSTOMER), "turn", lambda data: _Turn(data["after"]))
     with sql.committing():

@@ -1,1 +1,1 @@
-"""Accounts before the first sign-in, and their groups and profiles."""
+"""Keeps a local copy of each directory, from which accounts, teams and profiles are made."""

@@ -1,4 +1,8 @@
-"""An index of groups by external ID, so that closing a team reads no other group."""
+"""An index of groups by external ID.
+
+When a group is deleted, the library looks for another group with the same external ID. The index
+avoids reading all groups for that.
+"""
 import hashlib
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -11,7 +15,8 @@ from ..storage.store import Store
 if TYPE_CHECKING:
     from .groups import CopiedGroup
 
-#: Release 0.8.0 wrote no index. The entry with this id says that it has been built.
+#: The id of a marker entry, which shows that the index has been built. Tables from release 0.8.0
+#: have groups but no index, so an empty index may be incomplete.
 _BUILT = "built"
 
 
@@ -37,7 +42,11 @@ class GroupKeys:
             self._entries.put(_hash_of(group.key), _Entry([*ids, group.id]))
 
     def find_open(self, key: str) -> list[str]:
-        """Returns the ids of the open groups with this external ID, and forgets the others."""
+        """Returns the ids of the existing groups with this external ID.
+
+        Groups that were deleted, or whose external ID has changed, are dropped from the index
+        entry.
+        """
         groups = [item.group for item in map(self._groups.get, self._ids_of(key)) if item]
         ids = [group.id for group in groups if group.open and group.key == key]
         if ids:
@@ -68,5 +77,5 @@ class GroupKeys:
 
 
 def _hash_of(key: str) -> str:
-    """Hashes an external ID, because it may be too long for an index of PostgreSQL."""
+    """Hashes an external ID, because the ID itself may be too long for a PostgreSQL index."""
     return hashlib.sha256(key.encode()).hexdigest()

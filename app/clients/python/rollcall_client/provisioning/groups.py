@@ -1,15 +1,16 @@
-"""Stores the directory's groups, and calls `group` to keep the application's teams in step.
+"""Stores the directory's groups, and syncs the application's teams through the `group` callback.
 
-A team is created before any account lists its group, and closed after the last account has left it.
+A team is created before any account lists its group. When the group is deleted, the team is
+deactivated (`open` is False) after the last account has left it.
 
-While a customer is disconnected, `group` is not called, so teams can outlast their directory. A new
-directory gives the same ids to other groups. These former teams are therefore stored separately,
-and are closed without removing their members when the customer connects.
+The callback does not run while a customer is disconnected, so teams can outlive a deleted
+directory. These "former teams" are stored separately, because a new directory reuses their ids for
+other groups. When the customer reconnects, they are deactivated but keep their members.
 """
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
 
-# The engine passes this object in, so only its type is needed.
+# Import `Callbacks` only for type hints. The engine creates the instance and passes it in.
 from ..engine.callbacks import Callbacks  # pylint: disable=deprecated-module
 from ..options import Group
 from ..rules.messages import GroupSummary, Json
@@ -23,14 +24,14 @@ CLOSED_PER_TRANSACTION = 1000
 
 @dataclass(frozen=True)
 class CopiedGroup:
-    #: The group as the directory has it.
+    #: The group's current state in the directory.
     group: Group
-    #: The group as the application has it, or None if `group` has never succeeded.
+    #: The state that the `group` callback last accepted, or None if no call has succeeded yet.
     told: Group | None
     sequence: int
-    #: True if the callback `group` has really run, and has missed nothing since. `told` cannot show
-    #: that, because it is also set without the callback. Releases up to 0.10.0 did not store this
-    #: field.
+    #: True if the `group` callback has run for this group, and has missed no change since. This
+    #: differs from `told`, which is set even if the application has no `group` callback. Releases
+    #: up to 0.10.0 did not store this field.
     heard: bool = False
 
     @property
@@ -56,9 +57,9 @@ def copied_groups(store: Store, kind: str = "group") -> Items[CopiedGroup]:
 
 
 class Groups:
-    """Keeps the copy's groups, and calls `group` when they change.
+    """Stores the directory's groups, and calls the `group` callback when they change.
 
-    `touch` notes that the accounts in a group must be brought up to date.
+    `touch` queues the accounts in a group for an update.
     """
 
     def __init__(
@@ -72,22 +73,25 @@ class Groups:
         self.keys = GroupKeys(store, self.items)
         #: Deleted groups that accounts may still list in `groups`.
         self.closing = Backlog(store, "closing", CLOSED_PER_TRANSACTION)
-        #: The groups that got their teams in this transaction, but that accounts already listed.
+        #: The groups that accounts already listed, but whose teams were only created in this
+        #: transaction. The `changed` callback must run again for their members.
         self.introduced: set[str] = set()
-        #: The groups whose members this transaction has changed without the callback `group`.
+        #: The groups whose members changed in this transaction while no `group` callback was
+        #: configured.
         self._missed: set[str] = set()
         self._customer = store.name
         self._callbacks = callbacks
         self._touch = touch
         self._is_connected = is_connected
         self._former = copied_groups(store, "former_group")
-        #: The ids of former teams that failed to close. It is unset until `close_former` has run.
+        #: The cached result of `close_former`: the ids of the teams that it failed to deactivate.
         self._unclosed: set[str] | None = None
-        #: The external IDs of the teams that this transaction has closed and not reopened.
+        #: The external IDs of the teams that this transaction has deactivated and not reactivated.
         self._closed_keys: set[str] = set()
 
     def put(self, summary: GroupSummary, sequence: int) -> None:
-        # Close the old team first, because a new directory gives the same ids to other groups.
+        # If a deleted group had this id, deactivate its team first. A recreated directory reuses
+        # the old ids for different groups.
         self._close(summary.id)
         key = summary.external_id and summary.external_id.replace("\0", "\ufffd")
         group = Group(self._customer, summary.id, key, summary.name, open=True)
@@ -109,19 +113,22 @@ class Groups:
         self.closing.add(group_id)
 
     def delete_older(self, sequence: float) -> None:
-        """Deletes the groups that no message has named since `sequence`."""
+        """Deletes the groups that were last written before this sequence number."""
         ids = [item.group.id for item in self.items.all() if item.sequence < sequence]
         self.items.load(ids)
         for group_id in ids:
             self.delete(group_id)
 
     def retire_all(self) -> None:
-        """Deletes all groups, and leaves their teams to `close_former`."""
+        """Deletes all groups, but remembers their teams for `close_former` to deactivate."""
         self._keep_as_former(self.items.all())
         self.items.clear()
 
     def close_former(self) -> set[str]:
-        """Closes the former teams, and returns the ids of those whose callback has failed."""
+        """Deactivates the teams that are left over from a deleted directory.
+
+        Returns the ids of the teams for which the `group` callback failed.
+        """
         if self._unclosed is None:
             self._unclosed = set()
             for item in self._former.all():
@@ -137,12 +144,13 @@ class Groups:
                 self.tell(item.group.id)
 
     def tell(self, group_id: str) -> None:
-        """Calls `group` if the application does not have this group's present state."""
+        """Calls the `group` callback if the group has changed since the last successful call."""
         item = self.items.get(group_id)
         if not item or not item.is_owed or not self._is_connected():
             return
-        # Close former teams first, because a script without callbacks may have connected the
-        # customer and left them open.
+        # Before creating a team, deactivate the teams left over from a deleted directory, which may
+        # use the same id. They are still active if a script without callbacks reconnected the
+        # customer.
         if not item.told and group_id in self.close_former():
             return
         if not item.group.open:
@@ -156,7 +164,7 @@ class Groups:
                 self.introduced.add(group_id)
 
     def introduce(self, ids: list[str]) -> None:
-        """Calls `group` for groups that were copied before the application had that callback."""
+        """Creates teams for groups that were stored before the `group` callback was added."""
         if not self._callbacks.app.group:
             return
         self.items.load(ids)
@@ -169,15 +177,20 @@ class Groups:
             self._missed.add(group_id)
 
     def close_deleted(self) -> None:
-        """Closes the teams of deleted groups. Call this only once all accounts are up to date."""
+        """Deactivates the teams of deleted groups.
+
+        Call this only after all accounts are updated, so that members leave a team before it is
+        deactivated.
+        """
         for group_id in self.closing.take():
             self._close(group_id)
 
     def reopen_by_key(self) -> None:
-        """Calls `group` again for each group with the external ID of a team that just closed.
+        """Reactivates the teams of groups that were recreated with the same external ID.
 
-        A sync adds a recreated group before it deletes the old one. An application that finds teams
-        by external ID has then closed the new group's team by mistake. This call reopens it.
+        A full sync adds the new group before it deletes the old one. If the application finds teams
+        by external ID, both groups share one team, which the deletion has just deactivated. So call
+        the `group` callback again for the new group.
         """
         for key in sorted(self._closed_keys):
             ids = self.filter_open(self.keys.find_open(key))
@@ -194,15 +207,15 @@ class Groups:
         self.closing.flush()
 
     def filter_open(self, ids: list[str]) -> list[str]:
-        """Returns the given groups that still exist and that the application knows."""
+        """Filters these ids to the groups that still exist and were passed to the application."""
         self.items.load(ids)
         items = [self.items.get(group_id) for group_id in ids]
         return [item.group.id for item in items if item and item.told and item.group.open]
 
     def _tell_again(self, item: CopiedGroup) -> None:
-        """Repeats the call of `group`.
+        """Calls the `group` callback again, although the group has not changed.
 
-        The call stays pending if it fails, and accounts keep the group in `groups`.
+        If the call fails, it is retried later. Meanwhile the group stays in `account.groups`.
         """
         self.items.put(item.group.id, replace(item, told=replace(item.group, open=False)))
         self.tell(item.group.id)

@@ -14,6 +14,7 @@ def default_profile(resource: Json, customer: str) -> Profile:
         "family_name": name.get("familyName"),
         "title": resource.get("title"),
         "department": enterprise.get("department"),
-        # The manager's name is left out, since it would outlast that person's erasure.
+        # Store only the manager's id. A name would stay in this profile even after the manager's
+        # personal data is erased.
         "manager": manager.get("value") if isinstance(manager, dict) else manager,
     }

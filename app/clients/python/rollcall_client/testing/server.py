@@ -1,4 +1,4 @@
-"""The fake's two ends: the transport that the library calls, and the sender of webhooks."""
+"""The fake server, which answers the library's requests and sends it signed webhooks."""
 
 import base64
 import hmac
@@ -35,14 +35,16 @@ class SignIn(TypedDict):
 
 
 class FakeServer:
-    """Stands in for Rollcall's server, in memory. The real library and its rules run against it.
+    """An in-memory fake of Rollcall's server. Your tests run the real library against it.
 
-    Several threads may send requests at once. Change a customer only between requests.
+    Several threads may send requests at once, but do not change a customer while a request is
+    running.
 
     Attributes:
         options: Keyword arguments for `Members`, `Rollcall`, or their asynchronous forms.
-        sign_in: Keyword arguments for `connect`. They fit the `claims` of the fake's people.
-        down: While this is true, requests fail with `Unavailable` at once, and webhooks wait.
+        sign_in: Keyword arguments for `connect`. Their issuer matches each `FakePerson`'s `claims`.
+        down: Set this to True to simulate an outage. Requests then fail immediately with
+            `Unavailable`, and webhooks stay queued.
     """
 
     def __init__(self) -> None:
@@ -72,7 +74,9 @@ class FakeServer:
         return FakeCustomer(self._directories[name], issuer)
 
     def deliver(self, receive: Callable[[bytes, Headers], object]) -> None:
-        """Sends the waiting webhooks in order. If `receive` raises, the next call repeats that one.
+        """Sends the queued webhooks in order.
+
+        If `receive` raises, the failed webhook stays queued, and the next call sends it again.
 
         Args:
             receive: `receive(body, headers)` passes a webhook to the application.
@@ -84,14 +88,14 @@ class FakeServer:
                 raise TypeError("`receive` is asynchronous, so use `deliver_async`.")
 
     async def deliver_async(self, receive: Callable[[bytes, Headers], Awaitable[object]]) -> None:
-        """Does what `deliver` does, but awaits `receive`, as `AsyncRollcall` needs."""
+        """Works like `deliver`, but awaits `receive`. Use it with `AsyncRollcall`."""
         for body, headers in self._webhooks():
             await receive(body, headers)
 
     def send(
         self, method: str, url: str, headers: Mapping[str, str], body: bytes | None, timeout: float
     ) -> Response:
-        """Answers a request of the library, as its `Transport`."""
+        """Answers a request from the library. This method implements `Transport`."""
         # Answer 500, because the library would retry most other failures, and slow the tests.
         if self.down:
             return 500, {}, b"{}"

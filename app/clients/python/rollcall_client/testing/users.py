@@ -1,4 +1,4 @@
-"""The fake's users, and the forms in which Rollcall shows them."""
+"""The fake server's users, and their JSON representations in responses and events."""
 
 from dataclasses import dataclass
 
@@ -12,7 +12,7 @@ class StoredUser:
     key: str | None
     name: str
     email: str
-    #: Further attributes of SCIM.
+    #: Additional SCIM attributes, such as `title`.
     attributes: Json
     active: bool = True
 

@@ -1,10 +1,12 @@
-// In a rehearsal, the library adds a user without an external ID for each member whom the provider
-// has not assigned. Such a user is called an announcement, and the set-up page lists it as losing
-// access. This file withdraws (deletes) the announcements that are no longer needed.
+// Withdraws (deletes) the placeholder users that are no longer needed.
+//
+// Before a customer goes live, the library adds a placeholder user to the directory for each member
+// whom the provider has not assigned. The set-up page lists these users as losing access. They have
+// no external ID, and the API calls them announcements.
 //
 // A reconciliation job of release 0.10.0 may share the tables, and it treats any deleted user as a
-// leaver. So before the deletion, the user is *retired*: it is bound to an account without a login,
-// which keeps every job from binding a member to it again.
+// leaver. So a placeholder is *retired* before it is deleted: the library links it to a dummy
+// account, which keeps every job from linking a member to it again.
 import { isUnknown } from '../customers/forget.js';
 import { vacatedId } from '../engine/creation.js';
 import type { Engine } from '../engine/engine.js';
@@ -25,14 +27,15 @@ const USERS_PER_TRANSACTION = 100;
 const USERS_PER_PAGE = 1000;
 
 /**
- * An outdated announcement, with the ids of its accounts and of the assigned users who have its
- * email.
+ * A placeholder user that is no longer needed. `accountIds` are the accounts that are or were
+ * linked to it. `holderIds` are the provisioned users who have the same email.
  */
 export type Outdated = { user: User; accountIds: string[]; holderIds: string[] };
 
 /**
- * Finds the outdated announcements, without taking the customer's lock. It asks Rollcall only if
- * the local copy has an outdated user or is missing events.
+ * Finds the placeholder users that are no longer needed, without locking the customer. To save
+ * requests, it queries Rollcall only if the local copy of the directory contains a candidate, or is
+ * missing events.
  */
 export async function findOutdated<C>(
   engine: Engine<C>,
@@ -66,8 +69,9 @@ export async function withdraw<C>(
 }
 
 /**
- * Unbinds members from announcements that were already withdrawn. A restore of the application's
- * database can bring such bindings back. Call this before treating a missing user as a leaver.
+ * Unlinks members from placeholder users that the library has already deleted. Restoring the
+ * application's database from a backup can bring these links back. Call this function before
+ * treating a missing user as a leaver, or these members would lose access.
  */
 export async function unbindWithdrawn<C>(engine: Engine<C>, name: string): Promise<void> {
   const accounts = await engine.read(name, (store) => store.allAccounts());
@@ -89,8 +93,8 @@ export async function unbindWithdrawn<C>(engine: Engine<C>, name: string): Promi
 }
 
 /**
- * Lists the announcements. The list is empty if the server is older than 0.11.0, or if the token
- * may only read.
+ * Fetches the placeholder users (announcements) that the library has added. The list is empty if
+ * the server is older than 0.11.0, or if the token is read-only.
  */
 async function listAnnouncements(api: Api, name: string): Promise<User[]> {
   const users: User[] = [];
@@ -109,8 +113,8 @@ async function listAnnouncements(api: Api, name: string): Promise<User[]> {
 }
 
 /**
- * Selects the outdated announcements. They include all retired users, so that a failed deletion is
- * retried.
+ * Selects the placeholder users that are no longer needed. A user that `retire` has already marked
+ * for deletion is always selected, so that a failed deletion is retried.
  */
 function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated[] {
   const assigned = people.map(({ user }) => user).filter((user) => user.externalId);
@@ -141,10 +145,15 @@ function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated
   });
 }
 
-/** Rechecks the users under the lock, retires the outdated ones, and returns their ids. */
+/**
+ * Marks placeholder users for deletion, and returns their ids. Each user is checked again under the
+ * customer's lock. If the user is still not needed, it is unlinked from its member and linked to a
+ * dummy account instead.
+ */
 async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string[]> {
   const { store, copy, customer } = writer;
-  // If the customer was forgotten meanwhile, taking the lock has recreated its row. Delete it.
+  // Locking a customer creates its row. If `forget` has deleted the customer in the meantime,
+  // delete that new row too.
   if (isUnknown(customer)) await store.deleteCustomer();
   if (!copy || !customer.connected || customer.live) return [];
   const users = portion.map(({ user }) => user);
@@ -175,8 +184,9 @@ async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string
 }
 
 /**
- * Reads these members. The ids of accounts without a login are not passed to `list`, because that
- * callback may cast each id to a number.
+ * Reads the accounts, and their rows in the application's table of members. Accounts without a
+ * login have made-up ids. These ids are not passed to the `list` callback, which may cast each id
+ * to a number.
  */
 async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise<Pair[]> {
   const accounts = await store.accounts(ids.map((id) => ['id', id]));
@@ -185,7 +195,10 @@ async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise
   return [...(await readPairs(app, store, logins)), ...vacated];
 }
 
-/** Unbinds an unassigned member from its announced user. Returns false for any other account. */
+/**
+ * Unlinks an account from its placeholder user. Returns false and changes nothing if the account is
+ * deactivated, has an external ID, or has no login.
+ */
 async function unbind<C>(writer: Writer<C>, account: Account): Promise<boolean> {
   if (!mayBeAnnounced(account)) return false;
   await writer.take({ do: 'spare', account: account.id, email: account.email, people: [] });
@@ -193,8 +206,8 @@ async function unbind<C>(writer: Writer<C>, account: Account): Promise<boolean> 
 }
 
 /**
- * Returns the id of the account's current user, or else of its last one. An account is bound to its
- * last user again when the customer reconnects.
+ * Returns the id of the user that the account is linked to, or was last linked to. The former user
+ * matters because reconnecting the customer restores that link.
  */
 function lastUserOf(account: Account): string | null {
   return account.user_id ?? account.former_ids.at(-1) ?? null;

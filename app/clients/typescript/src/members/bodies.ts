@@ -17,7 +17,7 @@ export type NodeResponse = {
   end(): unknown;
 };
 
-/** Returns null if the body is too long. The rest is not read. */
+/** Reads the body. Stops reading and returns null once the body exceeds the size limit. */
 export async function readBody(body: Chunks): Promise<Uint8Array | null> {
   const chunks = [];
   let bytes = 0;

@@ -9,8 +9,8 @@ const CUSTOMERS_PER_STATEMENT = 100;
 
 export async function* busyCustomers<C>(engine: Engine<C>, names: string[]): AsyncIterable<string> {
   for (const chunk of chunks(names, CUSTOMERS_PER_STATEMENT)) {
-    // If the query fails, treat all these customers as busy. The error is then reported for the
-    // customer that causes it.
+    // If the query fails, treat all these customers as busy. They are then processed one by one, so
+    // the error is reported only for the customer that causes it.
     const idle = await findIdle(engine, chunk).catch(() => new Set<string>());
     yield* chunk.filter((name) => !idle.has(name));
   }

@@ -19,14 +19,15 @@ import type { Store } from '../storage/store.js';
 
 const COMPARED_PER_TRANSACTION = 100;
 /**
- * The events that can take an email away from a user. Afterwards, a member who was invited with
- * that email can no longer be matched to the user.
+ * The events after which a user may no longer hold an email. A member who was invited with that
+ * email must be matched to the user before the event is applied.
  */
 const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 
 export class Comparison<C> {
   /**
-   * Maps each email and userName to the ids of its users in the local copy. It is filled on demand.
+   * Maps each email and userName to the ids of the users who have it. The map is filled from the
+   * local copy of the directory when needed.
    */
   readonly #holders = new Map<string | null, string[]>();
 
@@ -39,7 +40,7 @@ export class Comparison<C> {
     return new Comparison(engine, await engine.read(customer, (store) => store.customer()));
   }
 
-  /** Compares all of the customer's members with their accounts, and returns the members. */
+  /** Records all of the application's changes to the members, and returns the members. */
   async compareAll(): Promise<Pair[]> {
     if (!this.customer.connected) return [];
     let pairs = await this.#readPairs(null);
@@ -49,27 +50,31 @@ export class Comparison<C> {
     return pairs.filter(({ row }) => row);
   }
 
-  /** Compares the members whom these messages concern, and at most one batch of others. */
+  /**
+   * Records the application's changes to the members that these messages affect. If changes to
+   * other members are found too, at most one batch of those is recorded.
+   */
   async compareFor(messages: Message[]): Promise<void> {
     if (!this.customer.connected) return;
     const users = messages.flatMap(usersOf);
     const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
     const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
     for (const id of secondLoginsOf(accounts)) ids.add(id);
-    // Skip accounts that were deactivated before their webhook arrived, because they no longer show
-    // whether the application had removed the member.
+    // Ignore accounts that the library deactivated early, before their webhook arrived. Their
+    // records no longer show whether the application had already removed the member.
     const current = accounts.filter((one) => one.open || one.stamp <= this.customer.sequence);
     const served = new Set(current.filter((one) => !one.removed).map((one) => one.user_id));
-    // Compare all members if a user who is not matched to a member loses an email. That person may
-    // have accepted an invitation, and the library does not know the new member's id yet.
+    // If a user without a matching member is updated, deactivated or deleted, compare all members.
+    // The person may have just accepted an invitation, and the library does not know the new
+    // member's id yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
-    // Also compare all members before the directory's deletion removes them, because afterwards the
-    // application's own removals cannot be recognised.
+    // Also compare all members if the directory was deleted. That event removes the members, and
+    // afterwards the library could not tell which of them the application had removed itself.
     const isDeleted = messages.some(({ type }) => type === 'directory.deleted');
     const needsAll = isDeleted || !this.customer.live || losing.some(({ id }) => !served.has(id));
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
-    // Also compare all members if a person who loses an email was just removed by the application,
-    // because that person may have another login now.
+    // Also compare all members if the application has just removed the member of a user in
+    // `losing`, because that person may have switched to another login.
     const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');
     const unserved = new Set(removed.map(({ account }) => account?.user_id));
     if (!needsAll && losing.some(({ id }) => unserved.has(id))) {
@@ -84,7 +89,7 @@ export class Comparison<C> {
     await this.#apply([...changed.filter(isUrgent), ...others.slice(0, COMPARED_PER_TRANSACTION)]);
   }
 
-  /** Returns the ids of those members who should get a user, or get their former one back. */
+  /** Returns the ids of the members who must be linked to a new or former directory user. */
   findUnlisted(members: Pair[]): string[] {
     const seconds = secondLoginsOf(members.flatMap(({ account }) => account ?? []));
     const isDue = ({ row, account }: Pair): boolean => {
@@ -119,7 +124,8 @@ export class Comparison<C> {
   }
 
   /**
-   * Applies the differences. Removals come first, because a person may have moved to another login.
+   * Records the changes in batches. Removals come first, because a person may have switched from
+   * the removed login to a new one.
    */
   async #apply(changed: Pair[]): Promise<void> {
     const ordered = [...changed.filter(({ row }) => !row), ...changed.filter(({ row }) => row)];
@@ -182,8 +188,8 @@ async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promis
 }
 
 /**
- * Applies a change to a member's `keep` flag or email. If the change unbinds the member from its
- * user, the member is matched again.
+ * Applies a change to a member's `keep` flag or email. If the change unlinks the member from its
+ * directory user, the member is matched again.
  */
 async function spare<C>(writer: Writer<C>, pair: Pair, listed: Listed): Promise<void> {
   const { accounts } = await writer.take({ do: 'spare', ...listed });

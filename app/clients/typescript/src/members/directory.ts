@@ -27,7 +27,10 @@ export type Listing = {
 export class DirectoryReader {
   #backoffUntil = 0;
 
-  /** Returns null if the directory was replaced or restored, or cannot be read in time. */
+  /**
+   * Fetches the directory's state and its active people. Returns null if the directory was
+   * recreated, was restored from a backup, or cannot be read in time.
+   */
   async read<C>(engine: Engine<C>, customer: string): Promise<Listing | null> {
     if (performance.now() < this.#backoffUntil) return null;
     const deadline = performance.now() + WAIT_MS;
@@ -54,8 +57,8 @@ export class DirectoryReader {
 }
 
 /**
- * Returns true if the directory was restored from a backup. It may then lack joiners and show
- * leavers as active.
+ * Returns true if Rollcall warns that the directory was restored from a backup. A restored
+ * directory may be missing new employees, and may show leavers as active.
  */
 export function isRestored({ warnings = [] }: Directory): boolean {
   return warnings.some(({ kind }) => kind === 'restored');
@@ -91,7 +94,7 @@ export function hasLeft(answer: Answer): boolean {
   return answer.user ? !answer.user.active : answer.reason === 'no_user';
 }
 
-/** Yields the events of these types, from the newest back to `start`. */
+/** Yields the events of these types, newest first, down to the sequence number `start`. */
 export async function* readEvents(
   api: Api,
   name: string,

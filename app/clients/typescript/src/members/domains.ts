@@ -1,5 +1,6 @@
-// Fetches a customer's verified domains, and retries what the callbacks skipped without them.
-// Each transaction stores the work that remains, so the next run finishes it after a crash.
+// Fetches a customer's verified domains. When a domain is newly verified, the `create` and
+// `changed` callbacks run again, because they may have rejected emails in that domain. Each
+// transaction stores the remaining work, so that the next run can finish it after a crash.
 import type { Directory } from '../customers/connect.js';
 import { isUnknown } from '../customers/forget.js';
 import { catchUp } from '../engine/catch-up.js';
@@ -16,7 +17,10 @@ const FETCHES_MAX = 3;
 
 type Claim = { name: string; verified: boolean };
 
-/** Fails if the cluster cannot verify domains, because no joiner would then get an account. */
+/**
+ * Throws an error if the cluster is too old to verify domains. Without verified domains, no new
+ * employee would get an account.
+ */
 export async function requireDomains(api: Api): Promise<void> {
   try {
     if (await api.request('GET', '/domains').catch(unlessMissing)) return;
@@ -29,7 +33,8 @@ export async function requireDomains(api: Api): Promise<void> {
 }
 
 /**
- * @param known The stored domains as the caller has read them. They stay valid if the fetch fails.
+ * Fetches the verified domains, and reruns the callbacks that a new domain affects. `known` holds
+ * the domains that the caller read from the database. They stay in effect if the request fails.
  */
 export async function refreshDomains<C>(
   engine: Engine<C>,
@@ -46,8 +51,8 @@ export async function refreshDomains<C>(
 }
 
 /**
- * Returns the stored domains. Returns null if the customer is disconnected, or if its directory was
- * replaced.
+ * Fetches the verified domains from Rollcall, stores them, and returns them. Returns null if the
+ * customer has been disconnected, or its directory has been recreated.
  */
 async function fetchAndStore<C>(
   engine: Engine<C>,
@@ -89,8 +94,8 @@ async function replaceNames<C>(
 }
 
 /**
- * Queues `changed` for the members whose email change may have waited for a new domain. The search
- * takes no lock, because later webhooks already see the new domains.
+ * Queues the `changed` callback for members whose email change a new domain may allow. The search
+ * needs no lock, because the new domains are already stored, so any concurrent webhook sees them.
  */
 async function queueRenames<C>(
   engine: Engine<C>,
@@ -117,15 +122,17 @@ function writeIfConnected<C, T>(
   work: (writer: Writer<C>) => Promise<T>,
 ): Promise<T | null> {
   return engine.write(customer, async (writer) => {
-    // If the customer was forgotten meanwhile, taking the lock has recreated its row. Delete it.
+    // Locking a customer creates its row. If `forget` has deleted the customer in the meantime,
+    // delete that new row too.
     if (isUnknown(writer.customer)) await writer.store.deleteCustomer();
     return writer.customer.connected ? work(writer) : null;
   });
 }
 
 /**
- * Returns true if a newly verified domain may allow this login's email to change. `changed` is not
- * called for other members, because it would reset a role that was set by hand.
+ * Returns true if a newly verified domain may allow this login's email to change. Only these
+ * members are passed to `changed` again, because a needless call could reset a role that was set by
+ * hand.
  */
 function mayAllowRename({ names, added }: Domains, row: Row, email: string | null): boolean {
   // If `list` returns no email for the login, its domain is unknown, so check only the new email.

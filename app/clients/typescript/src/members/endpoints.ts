@@ -7,7 +7,7 @@ export type Endpoint = {
   sync: boolean;
   paused?: boolean;
   directory: string | null;
-  /** The endpoint gets only events of these types. An endpoint with `types` cannot have `sync`. */
+  /** If set, the endpoint receives only these event types, and cannot have `sync` enabled. */
   types?: string[] | null;
 };
 

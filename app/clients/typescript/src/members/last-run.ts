@@ -24,8 +24,8 @@ export async function hasRunRecently<C>(engine: Engine<C>): Promise<boolean> {
 }
 
 /**
- * Returns the time since the last run. A time far in the future counts as old, because it must come
- * from a wrong clock.
+ * Returns the time since the job last ran. A stored timestamp far in the future must come from a
+ * wrong clock, so it is treated as old.
  */
 async function ageMs<C>(engine: Engine<C>): Promise<number> {
   const run = await engine.read(NO_CUSTOMER, (store) =>

@@ -1,9 +1,9 @@
-// Recovers from events that the library's tables have lost, and that no webhook will resend.
+// Recovers from events that the application's database has lost.
 //
-// Rollcall never resends an acknowledged webhook. So if the application's database is restored, or
-// loses commits in a failover, the lost events leave a gap in the sequence numbers. The
-// reconciliation job then deactivates the leavers itself, because an endpoint may be down or have
-// no `sync`. It requests a sync for all other changes.
+// Events are lost if that database is restored from a backup, or loses commits in a failover.
+// Rollcall never resends an acknowledged webhook, so a gap remains in the sequence numbers. The
+// reconciliation job then requests a full sync. It also deactivates the leavers directly, because
+// the webhook endpoint may be down, or may not have `sync` enabled.
 import { sequenceOf } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { pathOf, type Api } from '../http/api.js';
@@ -21,7 +21,7 @@ import { endpointsOf, requestSync, type Endpoint } from './endpoints.js';
 const ASSIGNING = ['user.created', 'user.updated', 'user.reactivated'];
 const LEAVING = ['user.deactivated', 'user.deleted'];
 
-/** @param newest The directory's sequence number. */
+/** Recovers from lost events up to `newest`, the directory's latest sequence number. */
 export async function mendGaps<C>(engine: Engine<C>, name: string, newest: number): Promise<void> {
   const { api } = engine;
   // Ask Rollcall before reading the tables. In the other order, a webhook that is delivered between
@@ -29,12 +29,12 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   const isDelivered = await isAllDelivered(api, name);
   const { sequence } = await engine.read(name, (store) => store.customer());
   const { noted, mended } = await engine.read(name, readGaps);
-  // Start again from 0 if the sequence number has fallen, as after a restore of Rollcall with a
-  // wrong clock.
+  // `mended` is the sequence number up to which gaps are repaired. Ignore it if it exceeds the
+  // directory's latest number, which happens if Rollcall was restored with a wrong clock.
   const through = mended !== null && mended <= newest ? mended : 0;
   const gaps = noted.filter(({ last }) => last > through);
-  // Check the newest events too, because in a quiet directory no later webhook shows that they are
-  // missing.
+  // Also check whether the latest events are missing. A gap is normally noticed when the next
+  // webhook arrives, but a quiet directory may not send one.
   const first = Math.max(sequence, through) + 1;
   if (first <= newest && (isDelivered || (await hasExpired(api, name, first)))) {
     gaps.push({ first, last: newest });
@@ -66,7 +66,7 @@ async function hasExpired(api: Api, name: string, sequence: number): Promise<boo
   return oldest !== null && oldest.events.every((event) => event.sequence > sequence);
 }
 
-/** Returns true if an endpoint's filter on event types explains these gaps. */
+/** Returns true if the gaps contain only events that a webhook endpoint filters out. */
 async function areExplained(
   api: Api,
   name: string,
@@ -86,8 +86,9 @@ async function areExplained(
 }
 
 /**
- * Returns the endpoint's event types without warnings. A warning that follows a gap does not
- * advance the customer's stored sequence number, so it would look lost although it was delivered.
+ * Returns the event types that the endpoint subscribes to, except for warning events. A warning
+ * event right after a gap does not advance the customer's stored sequence number. It would
+ * therefore look lost, even though it was delivered.
  */
 function selectionOf({ types }: Endpoint): string[] {
   return (types ?? []).filter((type) => !type.startsWith('directory.warning'));
@@ -118,8 +119,8 @@ function isAnyIn(gaps: Gap[], sequences: Set<number>): boolean {
 }
 
 /**
- * Matches the members who were assigned in the lost events. A sync is not enough, because it cannot
- * match a person who has since left or changed email.
+ * Matches members to the users that the provider provisioned in the lost events. A full sync is not
+ * enough, because it cannot match a person who has since left or changed email.
  */
 async function matchUnmanaged<C>(engine: Engine<C>, name: string, gaps: Gap[]): Promise<void> {
   const accounts = await engine.read(name, (store) => store.allAccounts());
@@ -165,7 +166,10 @@ async function closeUnlisted<C>(engine: Engine<C>, name: string, newest: number)
   return hasFound;
 }
 
-/** Marks unlisted users as inactive, because a leaver who has no account could still get one. */
+/**
+ * Deactivates the users in the local copy whom the directory no longer lists as active. Otherwise
+ * the library could still create an account for a leaver.
+ */
 async function deactivateCopies<C>(
   copy: Copy<C>,
   people: Map<string, Found>,
@@ -178,7 +182,10 @@ async function deactivateCopies<C>(
   }
 }
 
-/** Looks up a suspected leaver again, who may have joined or returned since the listing. */
+/**
+ * Looks up a suspected leaver in Rollcall, and returns the person if they have left. The lookup is
+ * needed because the person may have joined or returned since the directory was listed.
+ */
 async function confirmLeaver<C>(
   engine: Engine<C>,
   account: Account,
@@ -189,15 +196,17 @@ async function confirmLeaver<C>(
   const sequence = await sequenceOf(api, customer);
   const answer = await findPerson(api, customer, id, externalId);
   if (!sequence || !hasLeft(answer)) return null;
-  // Skip a member whose announcement may have been withdrawn, because the sync will unbind it.
+  // Keep the member if the missing user may be only a placeholder that the library itself deleted.
+  // The full sync will unlink the member from that user.
   if (!answer.user && !answer.live && (await mayBeWithdrawn(engine, account, id))) return null;
   const user = answer.user ?? { externalId, name, email };
   return { user: { ...user, id, active: false }, sequence };
 }
 
 /**
- * Returns true if the account's user may be an announcement that was withdrawn. This cannot be
- * ruled out once events since the account's last update have expired.
+ * Returns true if the missing user may be a placeholder that the library itself deleted. Only the
+ * deletion event tells a placeholder from a leaver. So the answer is true if the user had no
+ * external ID, and that event may have expired.
  */
 async function mayBeWithdrawn<C>(
   engine: Engine<C>,

@@ -1,6 +1,7 @@
-// Reserves the logins that are not matched to a user, and may belong to leavers. Reserving a login
-// records its possible owners. This runs while the customer is still disconnected, because
-// afterwards any webhook could give the login to a new person with the same email.
+// Keeps a leaver's login from going to a new person with the same email. While a customer is
+// disconnected, logins are not matched to directory users. If an unmatched login has a leaver's
+// email, this module *reserves* the login: it records who may own it. This must happen before the
+// customer reconnects, because any webhook could then match the login to the wrong person.
 import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
 import { pathOf, type Api } from '../http/api.js';
@@ -26,7 +27,7 @@ export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Custom
   const pairs = await engine.read(name, (store) => readPairs(engine.options, store, null));
   const unlinked = pairs.filter(isUnlinked);
   if (unlinked.length === 0) return;
-  // Read events from the accounts' newest sequence number on. This covers the whole time since the
+  // Read the events since the last update of any account. They cover the whole time since the
   // customer disconnected, because accounts are not updated during that time.
   const start = pairs.reduce((newest, { account }) => Math.max(newest, account?.stamp ?? 0), 0);
   const copied = await engine.read(name, (store) => new Items<C, Found>(store, 'user').all());
@@ -35,9 +36,9 @@ export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Custom
 }
 
 /**
- * Reserves the logins of the users that these messages delete. This must happen now, while the
- * local copy still has their emails. By the time the customer reconnects, their events may have
- * expired or been erased.
+ * Records which logins may belong to users deleted while the customer is disconnected. This must
+ * happen now, while the local copy still has the users' emails. By the time the customer
+ * reconnects, their events may have expired or been erased.
  */
 export async function reserveLoginsOfDeleted<C>(
   engine: Engine<C>,
@@ -88,9 +89,9 @@ async function fetchMissed(api: Api, known: Customer, start: number): Promise<Fo
   return people.filter(({ sequence }) => start < sequence && sequence <= known.sequence);
 }
 
-/** Returns the user once for each email that the event may have freed. */
+/** Returns one entry for each email or userName that the user may have lost in this event. */
 function pastHoldersIn({ type, data, sequence }: UserEvent): Found[] {
-  if (!type.startsWith('user.')) return []; // A page may also have `events.lost`.
+  if (!type.startsWith('user.')) return []; // Skip other types, such as `events.lost`.
   const { userName, emails }: Previous = data.previous ?? {};
   const names = [userName, ...(emails ?? []).map(({ value }) => value)];
   if (type !== 'user.updated') names.push(data.user.email, data.user.userName);
@@ -122,8 +123,8 @@ async function reserve<C>(writer: Writer<C>, ids: string[], holders: Holders): P
     const people = holders.get(fold(row?.email));
     if (!row || !people) continue;
     if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
-    // Add the account without its email, so that the next comparison treats it as new, and removes
-    // it if it certainly belongs to a leaver.
+    // Add the account without its email, so that the next comparison treats the member as newly
+    // added. That comparison removes the member if the login clearly belongs to a leaver.
     await writer.take({ do: 'add', account: id });
     await writer.take({ do: 'reserve', account: id, email: row.email, keep: row.keep, people });
   }

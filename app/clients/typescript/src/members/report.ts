@@ -1,9 +1,9 @@
 // Tells Rollcall whether a customer's leavers have been removed from the application.
 //
-// The job reads the stored report before it removes leavers, so its counts cover all events up to
-// that report's `newest`. It sends the counts at the end of its run, so that listing one customer's
-// directory does not delay another customer's removals. A failed request is ignored, because
-// Rollcall itself warns when a confirmation is missing.
+// The reconciliation job first reads the directory's latest sequence number, and then removes the
+// leavers. Its report therefore covers all events up to that number. Reports are sent at the end of
+// the run, so that listing one customer's directory does not delay another customer's removals. A
+// failed request is ignored, because Rollcall itself warns when a report is missing.
 import type { Directory } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
@@ -22,8 +22,8 @@ const REPORTING_MS_PER_CALL = 60_000;
 const RECOUNTED_MEMBERS_PER_CALL = 5000;
 
 /**
- * The report that Rollcall has stored. Until a connected application has sent one, only `newest` is
- * a number.
+ * The application's last report, as Rollcall returns it. `newest` is the directory's latest
+ * sequence number. The other fields are null until a connected application has sent a report.
  */
 export type StoredReport = {
   newest: number;
@@ -39,16 +39,19 @@ type Tally = {
   remaining: number;
   withoutUser: number;
   /**
-   * The user ids of accounts that store no external ID. Either the user has no external ID, or it
-   * equals the userName or email.
+   * The user ids of members who may or may not be provisioned. Their accounts store no external ID,
+   * either because the user has none, or because it equals the userName or email.
    */
   doubtful: string[];
 };
 
-/** A customer that this run has reconciled. If `hasChanged` is true, its counts may be outdated. */
+/**
+ * A customer whose report is queued. `hasChanged` is true if its members may have changed since
+ * they were counted.
+ */
 type Turn = { name: string; stored: StoredReport; hasChanged: boolean };
 
-/** The reports of one call of `catchUp`. */
+/** Collects and sends the reports of removed leavers during one run of `catchUp`. */
 export class Reports<C> {
   readonly #turns: Turn[] = [];
   readonly #tallies = new Map<string, Tally>();
@@ -57,12 +60,12 @@ export class Reports<C> {
 
   constructor(readonly engine: Engine<C>) {}
 
-  /** Stores the counts of a comparison. They are used only to decide that no report is needed. */
+  /** Counts the members, so that the report can be skipped if the counts are unchanged. */
   noteMembers(name: string, members: Pair[]): void {
     this.#tallies.set(name, tallyOf(members));
   }
 
-  /** Returns the customers whose comparison has found a leaver who is still a member. */
+  /** Returns the customers that still have a leaver in the application's table of members. */
   withLeavers(): string[] {
     return [...this.#tallies].filter(([, tally]) => tally.remaining > 0).map(([name]) => name);
   }
@@ -73,8 +76,8 @@ export class Reports<C> {
   }
 
   /**
-   * Yields the queued customers until the time limit is reached. Customers whose directories need
-   * not be listed come first.
+   * Yields the queued customers until the time limit is reached. Reports that require listing the
+   * whole directory are slow, so they come last.
    */
   *due(): Generator<Turn> {
     this.#deadline = performance.now() + REPORTING_MS_PER_CALL;
@@ -107,8 +110,8 @@ export class Reports<C> {
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
     const report = { connected: true, sequence: stored.newest, ...counts };
     await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report);
-    // Check again, because this report may have overwritten the report of a concurrent
-    // `disconnect`.
+    // If `disconnect` ran concurrently, the request above may have overwritten its report. In that
+    // case, report the disconnection again.
     if (!(await this.#isConnected(name))) await reportDisconnection(engine.api, name);
   }
 
@@ -151,7 +154,10 @@ export class Reports<C> {
     return this.engine.read(name, async (store) => (await store.customer()).connected);
   }
 
-  /** Returns false for a replaced or restored directory, which cannot show who has left. */
+  /**
+   * Returns true if the directory can be trusted to show who has left. Returns false if the
+   * directory is unreachable, was recreated, or was restored from a backup.
+   */
   async #isFollowed(name: string): Promise<boolean> {
     const directory = await this.engine.api.tryRequest<Directory>('GET', pathOf(name));
     if (!directory || isRestored(directory)) return false;
@@ -159,7 +165,10 @@ export class Reports<C> {
   }
 }
 
-/** Returns null after any failure, such as the 404 of a server before 0.11.0. */
+/**
+ * Fetches the application's last report from Rollcall. Returns null after any failure, such as a
+ * 404 from a server older than 0.11.0.
+ */
 export async function readReport(api: Api, name: string): Promise<StoredReport | null> {
   const stored = await api.tryRequest<StoredReport>('GET', `${pathOf(name)}/report`);
   return Number.isInteger(stored?.newest) ? stored : null;

@@ -16,23 +16,20 @@ import type { DirectoryReader, Listing } from './directory.js';
 
 const NO_OWNER = 'The last owner is gone. Ask support to name another.';
 
-/** An assigned person who is not a member. */
+/** A person whom the provider has assigned, but who is not a member. */
 export type Waiting = {
   name: string | null;
   email: string | null;
   /**
-   * The id of a member who has or had this email. Inviting this person would give them that
-   * member's login.
+   * The id of another member who has or had this email, if any. Take care, because an invitation
+   * would give this person that member's login.
    */
   former: string | null;
   /** True if the application has removed this person. */
   removed: boolean;
 };
 
-/**
- * The result of `Members.status`. Every field is set. Two are optional only so that older code can
- * still build this type.
- */
+/** The result of `Members.status`. Every field is always set, including the two optional ones. */
 export type MembersStatus = {
   state: 'off' | 'rehearsal' | 'live';
   provider: Provider | null;
@@ -40,9 +37,15 @@ export type MembersStatus = {
   warnings: string[];
   /** The assigned people who are not members, and need an invitation. */
   waiting: Waiting[];
-  /** The people whose webhook or callback is late, or has failed. They need no invitation. */
+  /**
+   * The assigned people who are not members yet, because a webhook or callback is late or has
+   * failed. They need no invitation.
+   */
   pending: Waiting[];
-  /** The ids of members whom the provider has not assigned, including people's second logins. */
+  /**
+   * The ids of members whom the provider does not manage. If a person has two logins, the one that
+   * is not matched is listed too.
+   */
   unmanaged: string[];
   /**
    * The ids of members who should have been removed, whose roles are outdated, or whose `changed`
@@ -50,8 +53,8 @@ export type MembersStatus = {
    */
   failing: string[];
   /**
-   * Maps a member's id to the email at the provider. It includes only members whose login email
-   * differs from both that email and the userName.
+   * The members whose login email matches neither their email nor their userName at the provider.
+   * Maps each member's id to the email at the provider.
    */
   differing?: Record<string, string | null>;
   /**
@@ -81,7 +84,8 @@ export async function readStatus<C>(
   };
   const customer = await engine.read(name, (store) => store.customer());
   if (!customer.connected) return status;
-  // Read the tables before the directory, or a joiner would look like a member without a user.
+  // Read the local tables before the directory. In the other order, a person who joins between the
+  // two reads would seem to be missing from the directory.
   const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
   const listing = await reader.read(engine, name);
   const told = tables.copied.filter(({ user }) => user.active);
@@ -112,8 +116,8 @@ async function readTables<C>(
   const queued = await waitingIds(store, 'unprovided');
   const copied = await new Items<C, CopiedUser>(store, 'user').all();
   const first = await readPairs(app, store, null);
-  // Read seemingly removed members again, because one who joins between the reads of the two tables
-  // looks removed.
+  // Reread the members who seem to have been removed. Members and accounts are read in two queries,
+  // so a person who joins between them looks removed.
   const ids = first.filter((pair) => changeOf(customer, pair) === 'removed').map(({ id }) => id);
   const again = await readPairs(app, store, ids);
   const pairs = new Map([...first, ...again].map((pair) => [pair.id, pair]));
@@ -122,7 +126,7 @@ async function readTables<C>(
 
 function warningsOf(customer: Customer, directory: Listing, { pairs }: Tables): string[] {
   const warnings = { ...directory.warnings };
-  delete warnings.delivery; // Only the vendor can fix its endpoint.
+  delete warnings.delivery; // Hide this warning, because only the vendor can fix its webhooks.
   const hadOwner = customer.had_owner || pairs.some(({ account }) => account && isOwner(account));
   if (hadOwner && !pairs.some(({ row }) => row?.keep)) warnings.no_owner = NO_OWNER;
   return Object.values(warnings);
@@ -144,8 +148,8 @@ function addMember(status: Required<MembersStatus>, pair: Pair, { people }: List
 }
 
 /**
- * Returns true if the login no longer has the email by which a rehearsal matched it. The next
- * comparison ends that match.
+ * Returns true if the login was matched to a user by an email that it no longer has. If the
+ * customer is not live yet, the next comparison of members undoes that match.
  */
 function isStaleMatch({ row, account }: Pair): boolean {
   return Boolean(row && account && !account.user_key && hasMoved(account, row.email));
@@ -177,7 +181,10 @@ function findOutside(customer: Customer, { people }: Listing, tables: Tables): [
   const emails = new Map(tables.copied.map(({ user }) => [user.id, user.email]));
   const served = new Set<string | null>();
   const withheld = new Set<string>();
-  /** Maps each email's hash to the ids of its logins. `own` is a removed login's user id. */
+  /**
+   * Maps each email's hash to the logins that have or had the email. For a removed login, `own` is
+   * the id of the user that it belonged to.
+   */
   const holders = new Map<string, { id: string; own: string | null }[]>();
   for (const pair of tables.pairs) {
     const { id, row, account } = pair;

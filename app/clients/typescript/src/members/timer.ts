@@ -1,7 +1,9 @@
-// One run of the reconciliation job, `Members.catchUp`. It asks Rollcall last, so that an outage
-// delays no callback. If webhooks are late, the job fetches their events, but applies only the
-// deactivations. Binding or reactivating an account early would make its webhooks look outdated
-// when they arrive.
+// One run of the reconciliation job, `Members.catchUp`.
+//
+// The job does its local work before it contacts Rollcall, so that an outage does not delay the
+// callbacks. If webhooks are late, the job fetches their events, but applies only the
+// deactivations. If it also matched or reactivated accounts, their webhooks would later be ignored
+// as outdated.
 import { findDirectory, sequenceOf } from '../customers/connect.js';
 import { enrolNewMembers } from '../customers/enrolment.js';
 import { catchUp, finishRemovals } from '../engine/catch-up.js';
@@ -33,17 +35,23 @@ const ASKING_MS_PER_CALL = 30_000;
 const UNANSWERED_MAX = 3;
 
 export class Timer<C> {
-  /** For each customer that this call has compared, the ids of the members who need a user. */
+  /**
+   * Maps each customer checked in this run to the ids of its members who still need a user in the
+   * directory.
+   */
   readonly #unlisted = new Map<string, string[]>();
-  /** The customers whose comparison has failed in this call. */
+  /** The customers whose members could not be compared with their accounts in this run. */
   readonly #uncompared = new Set<string>();
-  /** The stored domains of each customer whose directory was reached in this call. */
+  /**
+   * The stored verified domains of each customer whose directory this run has reached. They are
+   * refreshed at the end of the run.
+   */
   readonly #domains = new Map<string, Domains>();
   readonly #asked = new Set<string>();
   #unansweredReports = 0;
   #wasRefused = false;
 
-  /** @param reports Null without the option `report`. */
+  /** @param reports Collects the reports for Rollcall. It is null if the `report` option is off. */
   constructor(
     readonly engine: Engine<C>,
     readonly reports: Reports<C> | null,
@@ -51,8 +59,8 @@ export class Timer<C> {
   ) {}
 
   /**
-   * @param number The only customer to serve. It is ignored if no customer has a numeric id,
-   *   because some schedulers pass a counter.
+   * Reconciles all customers, or only the customer whose id is `number`. If no customer has a
+   * numeric id, `number` is ignored, because it is probably a counter that a scheduler passed.
    */
   serveAll(number: string | null): Promise<void> {
     const { engine } = this;
@@ -72,9 +80,9 @@ export class Timer<C> {
   }
 
   /**
-   * Serves one customer. Applications call this after each accepted invitation, so it must be
-   * cheap. It retries the people whom `create` declined only if the job for all customers has not
-   * run recently.
+   * Reconciles one customer. Applications call this after each accepted invitation, so it must be
+   * cheap. It therefore does not retry the people whom `create` declined, as long as the job for
+   * all customers has run recently.
    */
   async serve(name: string): Promise<void> {
     await this.#compare(name);
@@ -111,9 +119,9 @@ export class Timer<C> {
   }
 
   /**
-   * Checks the directories of customers that still have leavers among their members. These
-   * customers do not wait for the rotation, which may reach them in a run that does not count their
-   * members.
+   * Checks the directories of customers that still have leavers among their members. Customers are
+   * normally checked round-robin, over several runs. These customers are checked now, because a
+   * later run may not count their members, and so would not report the leavers.
    */
   async #askOutOfTurn(): Promise<void> {
     let spent = 0;
@@ -174,8 +182,8 @@ export class Timer<C> {
     if (newest > sequence) await this.#closeLeaversAfter(name, sequence);
     if (lacksEvents && !isRestored(directory)) await mendGaps(engine, name, newest);
     if (directory.live || live) return;
-    // Compare again, because recovering lost events may have unbound a member, who then needs a new
-    // announcement.
+    // Compare the members again, because recovering lost events may have unlinked a member from a
+    // deleted placeholder user. That member needs a new placeholder.
     if (lacksEvents && !this.#uncompared.has(name)) await this.#compare(name);
     if (!directory.was_live) {
       await this.#attempt(name, async () => {
@@ -186,8 +194,8 @@ export class Timer<C> {
   }
 
   /**
-   * Finds the outdated announcements. After a failed comparison it returns none, so that a broken
-   * `list` is reported only once.
+   * Finds the placeholder users that are no longer needed. The search is skipped if comparing the
+   * customer's members has failed, so that a broken `list` callback is reported only once.
    */
   async #findOutdated(name: string, lacksEvents: boolean): Promise<Outdated[]> {
     return this.#uncompared.has(name) ? [] : findOutdated(this.engine, name, lacksEvents);
@@ -228,8 +236,8 @@ export class Timer<C> {
   }
 
   /**
-   * Fetches the verified domains. It runs after the directories are checked, so that neither a
-   * request nor the resulting joiners delay a leaver's removal.
+   * Fetches the customers' verified domains. This runs after leavers are removed, so that the
+   * requests and any new accounts do not delay a removal.
    */
   async #refreshDomains(): Promise<void> {
     let unanswered = 0;
@@ -254,8 +262,8 @@ export class Timer<C> {
   }
 
   /**
-   * Runs the work, and reports its error. A refused token is reported only once, because it fails
-   * for every customer.
+   * Runs the work, and passes any error to the `failed` callback. If Rollcall rejects the API
+   * token, every customer fails, so that error is reported only once.
    */
   async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     try {

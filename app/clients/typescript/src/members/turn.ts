@@ -1,5 +1,5 @@
-// Rotates through the customers, because each run of the job serves only some of them. The position
-// is stored, because each run may be a new process.
+// Processes customers round-robin, because one run of the job may not have time for all. The
+// position is stored in the database, because each run may be a new process.
 import type { Engine } from '../engine/engine.js';
 import { Items, NO_CUSTOMER } from '../storage/items.js';
 import { Store } from '../storage/store.js';
@@ -9,9 +9,9 @@ const CALLS_PER_ROUND = 10;
 type Turn = { after: string };
 
 /**
- * Serves customers in turn until this run's budget is spent, and stores where it stopped.
- * `customers` must be sorted. `serve` handles one customer, and returns the fraction of the budget
- * that it used.
+ * Processes customers round-robin, starting where the previous run stopped. `serve` handles one
+ * customer, and returns the fraction of the run's work budget that it used. The loop stops once the
+ * budget is spent and at least a tenth of the customers are done. `customers` must be sorted.
  */
 export async function serveInTurn<C>(
   engine: Engine<C>,

@@ -1,6 +1,6 @@
-// The library's copy of a customer's directory, from which accounts get their groups and profiles.
-// Each item has the sequence number of its last message, and a sync deletes the items that it
-// omits.
+// The library's local copy of a customer's directory. Accounts get their groups and profiles from
+// this copy. Each item stores the sequence number of the last message that wrote it, so that a full
+// sync can delete the items that it did not include.
 // eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
 import type { Account, Message, Profile } from '../records.js';
@@ -25,7 +25,10 @@ export type Obstacle = 'declined' | 'failed';
 
 export type CopiedUser = Found & {
   profile: Profile | null;
-  /** With `Members`, why `create` has not made an account. The user's next event clears this. */
+  /**
+   * Why the `create` callback has not made an account for this user. Only `Members` sets this
+   * field, and the user's next event clears it.
+   */
   obstacle?: Obstacle;
 };
 
@@ -42,15 +45,18 @@ export class Copy<C> {
   /** The creation time of the copied directory, stored under the customer's name. */
   readonly #directory: Items<C, { created: string }>;
   /**
-   * How much work this transaction may do. It is limited only with `provision`, because an
-   * application without it might never call `catchUp`.
+   * Limits how many accounts this transaction may update, and leaves the rest to `catchUp`. Without
+   * the `provision` option there is no limit, because the application might never call `catchUp`.
    */
   readonly allowance: Allowance;
   /** Accounts whose records are up to date, but whose callbacks have not run yet. */
   readonly postponed: Backlog<C>;
   /** Users whose accounts may have outdated groups or an outdated profile. */
   readonly stale: Backlog<C>;
-  /** Users whose accounts need `changed`, because one of their groups has become a team. */
+  /**
+   * Users for whom the `changed` callback must run again, because one of their groups now has a
+   * team, or a domain was verified.
+   */
   readonly untold: Backlog<C>;
   /** Users who may need an account. */
   readonly unprovided: Backlog<C>;
@@ -76,7 +82,7 @@ export class Copy<C> {
     this.declined = new Backlog(store, 'declined', LISTED_PER_TRANSACTION);
   }
 
-  /** Applies a message that is not outdated. */
+  /** Applies a webhook message to the copy. The caller has filtered out stale messages. */
   async apply(message: Message): Promise<void> {
     switch (message.type) {
       case 'user.created':
@@ -108,7 +114,7 @@ export class Copy<C> {
     }
   }
 
-  /** Reads what `describe` needs for these users, in a few statements. */
+  /** Preloads these users and their groups in bulk, for later calls of `describe`. */
   async load(userIds: string[]): Promise<void> {
     await this.users.load(userIds);
     await this.groups.items.load(await this.#memberships.groupsAbove(userIds));
@@ -119,8 +125,8 @@ export class Copy<C> {
     const user = await this.users.get(userId);
     account.profile = user?.profile ?? null;
     account.groups = await this.groups.filterOpen(await this.#memberships.groupsAbove([userId]));
-    // Take missing roles from the copy, because a rename can bind an invited member, and its event
-    // has no roles.
+    // If the account has no roles yet, use the roles of the stored user. This happens when an email
+    // change matches the user to an invited member, because that event carries no roles.
     if (this.callbacks.app.listMembers) account.roles ??= user?.roles ?? null;
   }
 
@@ -130,8 +136,9 @@ export class Copy<C> {
   }
 
   /**
-   * Empties the copy if it is of an earlier directory with the same name, or if `isOutdated`. It would
-   * otherwise provision people whom the directory no longer has. Returns true if it was emptied.
+   * Records which directory is being copied, and returns true if the copy was emptied. The copy is
+   * emptied if `isOutdated` is set, or if it came from an earlier directory with the same name.
+   * Otherwise the library would create accounts for people who are no longer in the directory.
    */
   async connect(created: string, isOutdated: boolean): Promise<boolean> {
     const mustClear = isOutdated || !(await isCopyOf(this.store, created));
@@ -157,7 +164,7 @@ export class Copy<C> {
     await this.groups.deleteOlder(Infinity);
   }
 
-  /** Closes the teams without removing their members, and deletes all of the copy's rows. */
+  /** Deletes the whole copy, and deactivates the teams without removing their members. */
   async forget(): Promise<void> {
     await this.groups.retireAll();
     await this.groups.closeFormer();
@@ -166,7 +173,7 @@ export class Copy<C> {
     await unmarkIfFinished(this.store);
   }
 
-  /** Removes and returns as many stale users as one transaction may refresh. */
+  /** Takes the next batch of users from the `stale` queue, and returns their ids. */
   async takeStale(): Promise<string[]> {
     await this.#expandStaleGroups();
     return this.stale.take();
@@ -181,11 +188,13 @@ export class Copy<C> {
   }
 
   /**
-   * Merges a person into the stored user, because an event has either the attributes or the roles.
+   * Merges an event's data into the stored user. An event carries either the attributes or the
+   * roles, so the missing part keeps its stored value.
    */
   async #putUser(person: Person, sequence: number): Promise<void> {
     const { user } = person;
-    // Delete a user whose event has only an id, because that user was erased.
+    // If the event has nothing but the user's id, the user's data was erased. Delete the user from
+    // the copy too.
     if (user.active === undefined) return this.deleteUser(user.id);
     const old = await this.users.get(user.id);
     this.users.put(user.id, {
@@ -223,9 +232,9 @@ export class Copy<C> {
   }
 
   /**
-   * Clears the directory's stored creation time if a user is older than that. This happens when a
-   * restore replaces a new directory with the deleted one, which `status` and the reconciliation
-   * job would otherwise ignore.
+   * Clears the directory's stored creation time if this user was created before it. An older user
+   * means that a backup has brought back an earlier directory with the same name. If the stored
+   * time stayed, `status` and the reconciliation job would ignore the restored directory.
    */
   async #noticeOlderDirectory({ resource }: Person): Promise<void> {
     const created = (resource?.meta as { created?: string } | undefined)?.created;
@@ -242,8 +251,8 @@ export class Copy<C> {
     // not name a group that has no team.
     const named = await this.#memberships.groupsAbove(users.map(({ user }) => user.id));
     await this.groups.introduce([...groups.map(({ group }) => group.id), ...named]);
-    // Queue only new memberships, because a sync mostly repeats known ones, which would fill the
-    // backlog.
+    // Refresh a member only if the membership is new. A full sync mostly repeats known memberships,
+    // which would fill the queue with needless work.
     for (const { member } of await this.#memberships.filterNew(members)) this.#touch(member);
     for (const membership of members) this.#memberships.add(membership, sequence);
   }

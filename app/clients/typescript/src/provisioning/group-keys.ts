@@ -1,12 +1,13 @@
-// An index that finds the groups with an external ID, so that closing a team reads no other group.
+// An index of groups by external ID. When a group is deleted, the library looks for another group
+// with the same external ID. The index avoids reading all groups for that.
 import { createHash } from 'node:crypto';
 import type { Group } from '../options.js';
 import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
 
 /**
- * The id of the entry that marks the index as built. It is needed because release 0.8.0 wrote no
- * index.
+ * The id of a marker entry, which shows that the index has been built. Tables from release 0.8.0
+ * have groups but no index, so an empty index may be incomplete.
  */
 const BUILT = 'built';
 
@@ -27,7 +28,10 @@ export class GroupKeys<C> {
     if (!ids.includes(id)) this.#entries.put(hashOf(key), { ids: [...ids, id] });
   }
 
-  /** Returns the ids of the open groups with this external ID, and forgets the others. */
+  /**
+   * Returns the ids of the existing groups with this external ID. Groups that were deleted, or
+   * whose external ID has changed, are dropped from the index entry.
+   */
   async findOpen(key: string): Promise<string[]> {
     const ids = [];
     for (const id of await this.#idsOf(key)) {
@@ -62,7 +66,7 @@ export class GroupKeys<C> {
   }
 }
 
-/** Hashes an external ID, which may otherwise be too long for an index of PostgreSQL. */
+/** Hashes an external ID, because the ID itself may be too long for a PostgreSQL index. */
 function hashOf(key: string): string {
   return createHash('sha256').update(key).digest('hex');
 }

@@ -1,9 +1,11 @@
-// Stores the directory's groups, and calls `group` to keep the application's teams in step. A team
-// is created before any account lists its group, and closed after the last account has left it.
+// Stores the directory's groups, and syncs the application's teams through the `group` callback.
 //
-// While a customer is disconnected, `group` is not called, so teams can outlast their directory. A
-// new directory gives the same ids to other groups. These former teams are therefore stored
-// separately, and are closed without removing their members when the customer connects.
+// A team is created before any account lists its group. When the group is deleted, the team is
+// deactivated (`open` is false) after the last account has left it.
+//
+// The callback does not run while a customer is disconnected, so teams can outlive a deleted
+// directory. These "former teams" are stored separately, because a new directory reuses their ids
+// for other groups. When the customer reconnects, they are deactivated but keep their members.
 import { isDeepStrictEqual } from 'node:util';
 // eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
@@ -17,15 +19,15 @@ import { GroupKeys } from './group-keys.js';
 const CLOSED_PER_TRANSACTION = 1000;
 
 export type CopiedGroup = {
-  /** The group as the directory has it. */
+  /** The group's current state in the directory. */
   group: Group;
-  /** The group as the application has it, or null if `group` has never succeeded. */
+  /** The state that the `group` callback last accepted, or null if no call has succeeded yet. */
   told: Group | null;
   sequence: number;
   /**
-   * True if the callback `group` has run for this group, and has missed no change since. `told`
-   * cannot show that, because it is also set when there is no such callback. Rows of 0.10.0 lack
-   * this field.
+   * True if the `group` callback has run for this group, and has missed no change since. This
+   * differs from `told`, which is set even if the application has no `group` callback. Releases up
+   * to 0.10.0 did not store this field.
    */
   heard?: boolean;
 };
@@ -39,17 +41,22 @@ export class Groups<C> {
   readonly keys: GroupKeys<C>;
   /** Deleted groups that accounts may still list in `groups`. */
   readonly closing: Backlog<C>;
-  /** The groups that got their teams in this transaction, but that accounts already listed. */
+  /**
+   * The groups that accounts already listed, but whose teams were only created in this transaction.
+   * The `changed` callback must run again for their members.
+   */
   readonly introduced = new Set<string>();
-  /** The groups whose members this transaction has changed without the callback `group`. */
+  /**
+   * The groups whose members changed in this transaction while no `group` callback was configured.
+   */
   readonly #missed = new Set<string>();
-  /** The external IDs of the teams that this transaction has closed and not reopened. */
+  /** The external IDs of the teams that this transaction has deactivated and not reactivated. */
   readonly #closedKeys = new Set<string>();
   readonly #former: Items<C, CopiedGroup>;
-  /** The ids of former teams that failed to close. It is unset until `closeFormer` has run. */
+  /** The cached result of `closeFormer`: the ids of the teams that it failed to deactivate. */
   #unclosed?: Set<string>;
 
-  /** @param touch Notes that the accounts in a group must be brought up to date. */
+  /** @param touch Queues the accounts in a group for an update. */
   constructor(
     readonly store: Store<C>,
     readonly callbacks: Callbacks<C>,
@@ -63,8 +70,8 @@ export class Groups<C> {
   }
 
   async put({ id, externalId, displayName }: GroupSummary, sequence: number): Promise<void> {
-    // First close a deleted group with this id, because a new directory of the same name gives the
-    // same ids to other groups.
+    // If a deleted group had this id, deactivate its team first. A recreated directory reuses the
+    // old ids for different groups.
     await this.#close(id);
     const key = externalId?.replaceAll('\0', '\ufffd') ?? null;
     const group = { customer: this.store.name, id, key, name: displayName, open: true };
@@ -84,7 +91,7 @@ export class Groups<C> {
     this.closing.add(id);
   }
 
-  /** Deletes the groups that no message has named since `sequence`. */
+  /** Deletes the groups that were last written before this sequence number. */
   async deleteOlder(sequence: number): Promise<void> {
     const older = (await this.items.all()).filter((item) => item.sequence < sequence);
     const ids = older.map((item) => item.group.id);
@@ -92,13 +99,16 @@ export class Groups<C> {
     for (const id of ids) await this.delete(id);
   }
 
-  /** Deletes all groups, and leaves their teams to `closeFormer`. */
+  /** Deletes all groups, but remembers their teams for `closeFormer` to deactivate. */
   async retireAll(): Promise<void> {
     await this.#keepAsFormer(await this.items.all());
     await this.items.clear();
   }
 
-  /** Closes the former teams, and returns the ids of those whose callback has failed. */
+  /**
+   * Deactivates the teams that are left over from a deleted directory. Returns the ids of the teams
+   * for which the `group` callback failed.
+   */
   async closeFormer(): Promise<Set<string>> {
     if (this.#unclosed) return this.#unclosed;
     this.#unclosed = new Set();
@@ -118,12 +128,13 @@ export class Groups<C> {
     }
   }
 
-  /** Calls `group` if the application does not have this group's present state. */
+  /** Calls the `group` callback if the group has changed since the last successful call. */
   async tell(id: string): Promise<void> {
     const item = await this.items.get(id);
     if (!item || !isOwed(item) || !this.isConnected()) return;
-    // Close the former teams first, because a script without callbacks may have connected the
-    // customer, and left former teams open.
+    // Before creating a team, deactivate the teams left over from a deleted directory, which may
+    // use the same id. They are still active if a script without callbacks reconnected the
+    // customer.
     if (!item.told && (await this.closeFormer()).has(id)) return;
     if (!item.group.open) return this.closing.add(id);
     if (!(await this.#call(item.group))) return;
@@ -133,7 +144,7 @@ export class Groups<C> {
     else if (heard && !item.heard) this.introduced.add(id);
   }
 
-  /** Calls `group` for groups that were copied before the application had that callback. */
+  /** Creates teams for groups that were stored before the `group` callback was added. */
   async introduce(ids: string[]): Promise<void> {
     if (!this.callbacks.app.group) return;
     await this.items.load(ids);
@@ -147,15 +158,19 @@ export class Groups<C> {
     if (!this.callbacks.app.group) this.#missed.add(id);
   }
 
-  /** Closes the teams of deleted groups. Call it only once all accounts are up to date. */
+  /**
+   * Deactivates the teams of deleted groups. Call this only after all accounts are updated, so that
+   * members leave a team before it is deactivated.
+   */
   async closeDeleted(): Promise<void> {
     for (const id of await this.closing.take()) await this.#close(id);
   }
 
   /**
-   * Calls `group` again for open groups with the external ID of a team that was just closed. A sync
-   * adds a recreated group before it deletes the old one, so an application that finds teams by
-   * external ID has just closed the new group's team by mistake. This call reopens it.
+   * Reactivates the teams of groups that were recreated with the same external ID. A full sync adds
+   * the new group before it deletes the old one. If the application finds teams by external ID,
+   * both groups share one team, which the deletion has just deactivated. So call the `group`
+   * callback again for the new group.
    */
   async reopenByKey(): Promise<void> {
     for (const key of [...this.#closedKeys]) {
@@ -174,7 +189,7 @@ export class Groups<C> {
     for (const part of [this.items, this.keys, this.closing]) await part.flush();
   }
 
-  /** Returns the given groups that still exist and that the application knows. */
+  /** Filters these ids to the groups that still exist and were passed to the application. */
   async filterOpen(ids: string[]): Promise<string[]> {
     await this.items.load(ids);
     const open = [];
@@ -186,8 +201,8 @@ export class Groups<C> {
   }
 
   /**
-   * Calls `group` again. If that fails, the call stays pending, and accounts keep the group in
-   * `groups`.
+   * Calls the `group` callback again, although the group has not changed. If the call fails, it is
+   * retried later. Meanwhile the group stays in `account.groups`.
    */
   async #tellAgain(item: CopiedGroup): Promise<void> {
     this.items.put(item.group.id, { ...item, told: { ...item.group, open: false } });

@@ -11,7 +11,8 @@ export function defaultProfile(resource: Resource): Profile {
     family_name: name.familyName ?? null,
     title: resource.title ?? null,
     department: department ?? null,
-    // The manager's name is left out, since it would outlast that person's erasure.
+    // Store only the manager's id. A name would stay in this profile even after the manager's
+    // personal data is erased.
     manager: typeof manager === 'string' ? manager : (manager?.value ?? null),
   };
 }

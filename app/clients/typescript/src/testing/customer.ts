@@ -1,4 +1,4 @@
-// What a test does in place of a customer's administrator and identity provider.
+// Lets a test act as a customer's administrator and identity provider.
 import { randomUUID } from 'node:crypto';
 import type { Resource } from '../records.js';
 import type { Directory } from './directory.js';
@@ -12,13 +12,19 @@ const DOMAIN_BYTES_MAX = 200;
 export type PersonDetails = {
   /** The email, which is also the `userName`. */
   email: string;
-  /** The default is the email. */
+  /** The display name. It defaults to the email. */
   name?: string;
-  /** Further attributes of SCIM, such as `title`, for the account's `profile`. Null removes one. */
+  /**
+   * Additional SCIM attributes, such as `title`, for the account's `profile`. Set an attribute to
+   * null to remove it.
+   */
   attributes?: Resource;
 };
 
-/** A connected customer. Lookups show each change at once, and its webhooks wait for `deliver`. */
+/**
+ * A connected customer of the fake server. The fake's API shows each change immediately, but
+ * webhooks are sent only when you call `deliver`.
+ */
 export class FakeCustomer {
   /** @internal */
   constructor(
@@ -27,8 +33,8 @@ export class FakeCustomer {
   ) {}
 
   /**
-   * Ends the rehearsal. It deactivates each existing account's user, unless `join` has provisioned
-   * that person.
+   * Takes the customer live, as its administrator would on the set-up page. This deactivates every
+   * user in the directory whom you have not provisioned with `join`.
    */
   goLive(): void {
     this.directory.goLive();
@@ -48,7 +54,8 @@ export class FakeCustomer {
   }
 
   /**
-   * Provisions a person, reusing the user of an existing account with this email, if any.
+   * Provisions a person, as the identity provider would. If the library has already added a user
+   * with this email for an existing account, that user is reused.
    *
    * @param details.key The provider's `externalId`. The default is a random UUID.
    * @throws {Error} A user has this external ID, or an active person has this email.
@@ -87,7 +94,7 @@ export class FakePerson {
     readonly directory: Directory,
     /** The `user_id` of the person's account. */
     readonly id: string,
-    /** The claims of the person's sign-in, for `admit`. `sub` and `oid` have the external ID. */
+    /** The person's ID token claims, to pass to `admit`. `sub` and `oid` hold the external ID. */
     public claims: { iss: string; sub: string; oid: string; email: string },
   ) {}
 
@@ -105,7 +112,10 @@ export class FakePerson {
     this.#update({ active: false });
   }
 
-  /** Reactivates the user. If an active person has the email by now, `change` it first. */
+  /**
+   * Reactivates the user. If another active person has taken the email, first call `change` to give
+   * this user a different email.
+   */
   rejoin(): void {
     this.#update({ active: true, userName: this.directory.user(this.id).email });
   }
@@ -127,7 +137,7 @@ export class FakeGroup {
   constructor(
     /** @internal Only the fake itself uses this field. */
     readonly directory: Directory,
-    /** The id by which `account.groups` names the group. */
+    /** The group's id, as it appears in `account.groups`. */
     readonly id: string,
   ) {}
 
@@ -159,7 +169,7 @@ export class FakeGroup {
     this.directory.updateRoles();
   }
 
-  /** Deletes the group. The next group with its external ID gets its roles. */
+  /** Deletes the group. A group created later with the same external ID inherits its roles. */
   delete(): void {
     this.directory.deleteGroup(this.id);
     this.directory.updateRoles();

@@ -1,5 +1,5 @@
-// One directory of the fake: its state, and the events of each change.
-// A write ends with `updateRoles`, because role events come after the write's other events.
+// Holds one directory of the fake server, and emits the events for each change. Call `updateRoles`
+// at the end of each write, because Rollcall sends role events after the write's other events.
 import { randomUUID } from 'node:crypto';
 import type { Role } from '../customers/roles.js';
 import type { GroupSummary, Resource, User } from '../rules/messages.js';
@@ -17,7 +17,10 @@ export type Settings = { name: string; leavers_lose_groups?: boolean; default_ro
 export type StoredGroup = { summary: GroupSummary; members: Set<string>; roles: string[] };
 export type Lookup = 'id' | 'externalId' | 'userName' | 'email';
 
-/** Orders members as Rollcall does: by the number in their id, and a user before a group. */
+/**
+ * Sorts members in Rollcall's order: by the number in their id, and a user before a group with the
+ * same number.
+ */
 function byId(first: string, second: string): number {
   const number = (id: string): number => Number(id.replace('g', ''));
   return number(first) - number(second) || first.localeCompare(second);
@@ -28,19 +31,26 @@ export class Directory {
   readonly events: Event[] = [];
   readonly undelivered = new Set<Event>();
   readonly users = new Map<string, StoredUser>();
-  /** The ids of the users that the library has added, and that nobody has written since. */
+  /**
+   * The ids of the placeholder users that the library has added for existing members. An id is
+   * dropped once its user is updated.
+   */
   readonly announcements = new Set<string>();
   readonly customRoles = new Map<string, Role>();
   readonly verifiedDomains = new Set<string>();
   /**
-   * Each user's roles, from the time that the directory is live with a mapping or a default role.
+   * Each user's roles. The map stays empty until the directory is live, and has a default role or a
+   * group that grants a role.
    */
   readonly roles = new Map<string, string[]>();
-  /** The application's last report. */
+  /** The body of the application's last `PUT` to `/report`, which confirms removals. */
   report: object = {};
   live = false;
   readonly #groups = new Map<string, StoredGroup>();
-  /** Deleted groups by external ID. The next group with that external ID gets their roles. */
+  /**
+   * Deleted groups, keyed by external ID. A new group with the same external ID inherits the
+   * deleted group's roles.
+   */
   readonly #deletedGroups = new Map<string | null, StoredGroup>();
   #rolesHaveBegun = false;
   #lastUserId = 0;
@@ -213,7 +223,7 @@ export class Directory {
 
   #rolesOf(id: string): string[] {
     const groups = new Set(this.#groupsOf(id));
-    // The loop also visits the groups that it adds.
+    // Collect all ancestor groups. The loop also visits the parents that it adds along the way.
     for (const group of groups) {
       for (const parent of this.#groupsOf(group.summary.id)) groups.add(parent);
     }
@@ -230,7 +240,7 @@ export class Directory {
     for (const group of this.#groupsOf(member)) this.removeMember(group.summary.id, member);
   }
 
-  /** Frees a userName by renaming the leaver or library-added user that has it. */
+  /** Frees a userName by renaming the deactivated or placeholder user who has it. */
   #freeUserName(userName: string, forId?: string): void {
     const [holder] = this.find('userName', userName);
     if (!holder || holder.id === forId) return;

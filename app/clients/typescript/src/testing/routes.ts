@@ -15,7 +15,7 @@ const NO_DIRECTORY: Reply = [
   { reason: 'no_directory', detail: 'The customer has no directory. Call `connect` first.' },
 ];
 
-/** The paths are relative to a directory. */
+/** The routes of one directory. Their paths are relative to `/directories/{name}/`. */
 const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['GET', /^$/, (directory) => [200, describe(directory)]],
   ['PATCH', /^$/, changeSetting],
@@ -59,7 +59,7 @@ export function respond(directories: Map<string, Directory>, request: Request): 
   const directory = directories.get(name);
   if (!directory) return NO_DIRECTORY;
   if (method === 'DELETE' && rest.length === 0) {
-    directories.delete(name); // Only `forget` asks for this, and it needs no webhook.
+    directories.delete(name); // Send no webhook, because the only caller, `forget`, needs none.
     return [204, {}];
   }
   for (const [routeMethod, path, handler] of ROUTES) {

@@ -1,4 +1,4 @@
-// The fake's two ends: the `fetch` that the library calls, and the sender of webhooks.
+// The fake server, which answers the library's requests and sends it signed webhooks.
 import { createHmac } from 'node:crypto';
 import type { SignIn } from '../customers/connect.js';
 import type { ApiOptions } from '../http/api.js';
@@ -10,14 +10,17 @@ import { respond, type Reply } from './routes.js';
 const ISSUER = 'https://idp.invalid';
 const KEY = 'the key of the fake, for tests only';
 
-/** Passes a webhook to the application, and throws unless it was applied. */
+/** A function that passes a webhook to the application. It must throw if the webhook fails. */
 export type Receiver = (body: string, headers: Record<string, string>) => unknown;
 
-/** Stands in for Rollcall's server, in memory. The real library and its rules run against it. */
+/** An in-memory fake of Rollcall's server. Your tests run the real library against it. */
 export class FakeServer {
   readonly #directories = new Map<string, Directory>();
 
-  /** While this is true, requests fail with `Unavailable` at once, and webhooks wait. */
+  /**
+   * Set this to true to simulate an outage. Requests then fail immediately with `Unavailable`, and
+   * webhooks stay queued.
+   */
   down = false;
 
   /** Spread these into the options of `Members` or `Rollcall`. */
@@ -32,7 +35,7 @@ export class FakeServer {
     },
   };
 
-  /** Pass this to `connect`. It fits the `claims` of the fake's people. */
+  /** The options to pass to `connect`. Their issuer matches each `FakePerson`'s `claims`. */
   readonly signIn: SignIn = { issuer: ISSUER, provider: 'okta' };
 
   /**
@@ -50,7 +53,10 @@ export class FakeServer {
     return new FakeCustomer(directory, options.issuer ?? ISSUER);
   }
 
-  /** Sends the waiting webhooks in order. If `receive` throws, the next call repeats that one. */
+  /**
+   * Sends the queued webhooks in order. If `receive` throws, the failed webhook stays queued, and
+   * the next call sends it again.
+   */
   async deliver(receive: Receiver): Promise<void> {
     for (const { undelivered } of this.#directories.values()) {
       for (const event of undelivered) {

@@ -1,4 +1,4 @@
-// The fake's users, and the forms in which Rollcall shows them.
+// The fake server's users, and their JSON representations in responses and events.
 import type { Resource, User } from '../rules/messages.js';
 
 export type StoredUser = {
@@ -8,7 +8,7 @@ export type StoredUser = {
   name: string;
   email: string;
   active: boolean;
-  /** Further attributes of SCIM. */
+  /** Additional SCIM attributes, such as `title`. */
   attributes: Resource;
 };
 
