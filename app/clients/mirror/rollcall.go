@@ -3,7 +3,7 @@
 // Package rollcall makes an application's memberships follow each customer's directory in Rollcall.
 //
 // Require the module or copy this file, implement App, and call CatchUp every minute for each
-// customer. Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md the rules.
+// customer. Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
 // The file has four parts: the decision, the job, the tables and the requests.
 package rollcall
 
@@ -28,11 +28,11 @@ import (
 // Version is the release of Rollcall that this file belongs to.
 const Version = "0.11.0"
 
-// App is the application's side. An org is a customer's id, and a login is an account's id.
+// App has the callbacks that the application implements. An org is a customer's id, and a login is an account's id.
 type App interface {
 	// List returns all of the customer's members, by login.
 	List(ctx context.Context, db *sql.DB, org string) (map[string]Member, error)
-	// Create returns a new member's login, or "" to decline.
+	// Create finds or adds a login for the person, and returns its id. It returns "" to decline the person.
 	Create(ctx context.Context, tx *sql.Tx, org string, person Person) (string, error)
 	// Changed writes the membership, or deletes it if person is nil. The membership may already be gone.
 	Changed(ctx context.Context, tx *sql.Tx, org, login string, person *Person) error
@@ -40,21 +40,22 @@ type App interface {
 
 // A Member is a login that belongs to the customer.
 type Member struct {
-	Email string `json:"email"` // It is "" unless it is verified.
+	Email string `json:"email"` // The verified email, or "" if it is not verified.
 	Name  string `json:"name"`
 	Keep  bool   `json:"keep"` // The member stays when the directory goes live, even if unassigned.
 }
 
-// A Person is an active user of the directory. One with an external ID is assigned.
+// A Person is an active user of the directory. A person is "assigned" if the identity provider has given the user
+// an external ID.
 type Person struct {
 	ID        string   `json:"id"`
-	Key       string   `json:"key"` // The provider's externalId, whose case matters.
+	Key       string   `json:"key"` // The provider's externalId, which is case-sensitive.
 	Name      string   `json:"name"`
 	Email     string   `json:"email"`
 	UserName  string   `json:"user_name"`
-	Roles     []string `json:"roles"`     // Nil leaves the roles alone, whereas empty means none.
+	Roles     []string `json:"roles"`     // If nil, keep the member's roles. If empty, remove them all.
 	Confirmed bool     `json:"confirmed"` // False after a restore, until the provider writes the user.
-	Version   string   `json:"version"`   // A hash of name, addresses and roles.
+	Version   string   `json:"version"`   // A hash of the name, email, userName and roles.
 }
 
 // Status is the result of a run.
@@ -82,7 +83,8 @@ func WithDomains(ctx context.Context, domains ...string) context.Context {
 	return context.WithValue(ctx, domainsKey{}, func() []string { return domains })
 }
 
-// isInDomains folds only ASCII, because Unicode would turn the Kelvin sign into a k.
+// isInDomains checks whether the email is in a verified domain. It lowercases only ASCII letters, because Unicode
+// lowercasing would turn a look-alike, such as the Kelvin sign, into a k.
 func isInDomains(email string, domains []string) bool {
 	_, domain, _ := strings.Cut(email, "@")
 	domain = strings.Map(lowerASCII, domain)
@@ -101,7 +103,7 @@ func lowerASCII(letter rune) rune {
 	return letter
 }
 
-// Part 1: the decision. It reads and writes nothing.
+// Part 1: the decision. This part is pure: it uses neither the database nor the network.
 //
 // cases.json is a list of {"name", "facts", "expect"}. "facts" has the JSON fields of the type
 // facts, of which only the last two are optional. "expect" is the plan, with people shortened:
@@ -112,11 +114,11 @@ func lowerASCII(letter rune) rune {
 //	announce, unmanaged  logins, in order
 //	differing            an object from login to email
 //
-// A case of rule 15 also has "outdated", the result of that function.
+// A case of rule 15 also has "outdated", the ids that the function outdated must return.
 
-// A link records which person owns or owned a login, and outlasts the membership. An empty link has three
-// empty strings. A link is open while it has a state, and is closed once its person has left.
-// Rule 6 makes closed links that have only an id. Links are compared by value.
+// A link records which user of the directory a login belongs to, and is kept after the membership ends. A link is
+// "open" until its person has left. It is then "closed", which means that its state is empty. In an "empty" link,
+// all three fields are empty.
 type link struct {
 	ID    string `json:"id"`
 	Key   string `json:"key"`
@@ -128,12 +130,14 @@ const (
 	stateOut = "out"
 	// stateLeaving lasts from the start of a removal until List no longer returns the member.
 	stateLeaving = "leaving"
-	// contestedSuffix is appended to a link's version if the provider may give the login's email to another person.
+	// contestedSuffix marks a login whose email differs from its person's. The provider may give that email
+	// to somebody else. The mark is appended to the version in the link's state.
 	contestedSuffix = "!"
-	// doubt is appended to a link's version when an email changes, once for each of the two emails (old and new)
-	// that is outside the verified domains.
+	// doubt marks a change of email that Changed may have skipped. The link's state gets one mark if the old email
+	// is outside the verified domains, and one if the new email is. See rule 14.
 	doubt = "?"
-	// maxDoubts is the number of doubt marks that a link gets if Changed ran while the domains were unknown.
+	// maxDoubts is the number of "?" marks that a link gets if Changed ran while the verified domains could not be
+	// read. Changed is then called again once they can be read.
 	maxDoubts = 3
 )
 
@@ -164,11 +168,11 @@ type leaver struct {
 	ID    string `json:"id"`
 	Email string `json:"email"`
 	Key   string `json:"key"`
-	// An inactive user still exists, so Rollcall refuses another with its email.
+	// True if the user is deactivated but not deleted. Rollcall then refuses a new user with the same email.
 	Inactive bool `json:"inactive"`
 }
 
-// facts is all that a run has read. Addresses are in lower case, and a missing string is "".
+// facts holds everything that a run has read. Emails and userNames are in lower case, and a missing string is "".
 type facts struct {
 	Live     bool              `json:"live"`     // False in a rehearsal.
 	WasLive  bool              `json:"was_live"` // False until the directory first goes live.
@@ -178,12 +182,12 @@ type facts struct {
 	People   []Person          `json:"people"`
 	Leavers  []leaver          `json:"leavers"`
 
-	VerifiedDomains []string `json:"domains"`         // Nil without the option, or if they are unknown.
+	VerifiedDomains []string `json:"domains"`         // Nil if Mirror.Domains is off, or the request failed.
 	DomainsUnknown  bool     `json:"domains_unknown"` // The request for the domains has failed.
 }
 
-// Rule 14: doubts counts how many of the old and new emails are outside the verified domains, because Changed may
-// skip such a rename.
+// Rule 14: doubts counts how many of two emails, the login's and the person's, are outside the verified domains.
+// Changed may skip the rename while the count is above zero.
 func (f *facts) doubts(email string, person Person) int {
 	if f.DomainsUnknown {
 		return maxDoubts
@@ -217,26 +221,26 @@ const (
 	actionRemove action = "remove" // Calls Changed without a person.
 	actionChange action = "change" // Calls Changed.
 	actionCreate action = "create" // Calls Create, and then Changed. The step's login is "".
-	actionLink   action = "link"   // Calls nothing.
+	actionLink   action = "link"   // Only saves the link, and runs no callback.
 )
 
-// A step is an action on one login, and the link to save when it has succeeded.
+// A step is an action on one login, and the link to save once the action has succeeded.
 type step struct {
 	action action
 	login  string
 	link   link
-	person *Person // It is nil unless the action is change or create.
+	person *Person // Nil unless the action is change or create.
 }
 
 type plan struct {
 	steps     []step
 	waiting   []Person
-	announce  []string // The logins to post as users without an external ID, for the set-up page's list.
+	announce  []string // The logins that the set-up page should list as unassigned.
 	unmanaged []string
 	differing map[string]string
 }
 
-// A decision is the working state of decide. Where two entries share a map's key, the later wins.
+// A decision is the working state of decide. If two entries have the same key in a map, the later entry wins.
 type decision struct {
 	facts
 	plan
@@ -251,14 +255,14 @@ type decision struct {
 	leaversWith       map[string][]string // Leavers' ids, by email.
 }
 
-// decide applies rules 3 to 9 and 14.
+// decide plans the steps of a run, by rules 3 to 9 and 14. It is a pure function.
 func decide(f facts) plan {
 	d := newDecision(f)
 	d.matchByLink()
 	d.matchByAddress(func(person *Person) string { return person.Email })
 	d.matchByAddress(func(person *Person) string { return person.UserName })
 
-	// Rule 10: removals come first and creations last, so that no leaver waits for a joiner.
+	// Rule 10: put removals first and creations last, so that adding people never delays a removal.
 	var changes []step
 	for _, login := range d.logins {
 		next := d.stepFor(login)
@@ -266,8 +270,8 @@ func decide(f facts) plan {
 			d.steps = append(d.steps, next)
 			continue
 		}
-		// Drop a step that changes no stored link. A member without a link gets an empty one, so that rule 8 protects
-		// that login too.
+		// Skip steps that leave the stored link unchanged. A member without a link does get an empty link stored,
+		// so that rule 8 never gives that login to a new person.
 		if stored, exists := d.Links[login]; !exists || stored != next.link {
 			changes = append(changes, next)
 		}
@@ -318,8 +322,8 @@ func has[V any](entries map[string]V, key string) bool {
 	return exists
 }
 
-// Rule 3: linkOf reads a login's link, and fills in a missing external ID from the linked user, if that user has
-// left. A new provider's user may have left before a run stored that ID.
+// Rule 3: linkOf returns a login's link. After a change of provider, a user may leave before any run has stored the
+// new external ID in the link. In that case, the ID is taken from the leaver.
 func (d *decision) linkOf(login string) link {
 	stored := d.Links[login]
 	if stored.awaitsKey() {
@@ -328,8 +332,8 @@ func (d *decision) linkOf(login string) link {
 	return stored
 }
 
-// Rule 3: a link finds its person by id, which survives a change of provider, or else by external ID, which
-// survives a deletion. A missing link reads as an empty one, here and below.
+// Rule 3: matchByLink finds each link's person by user id, or else by external ID. The user id stays the same when
+// the provider changes, and the external ID stays the same when a user is deleted and created again.
 func (d *decision) matchByLink() {
 	byID := map[string]*Person{}
 	byKey := map[string]*Person{}
@@ -352,9 +356,8 @@ func (d *decision) matchByLink() {
 	}
 }
 
-// Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
-// person who is not a member is matched to the unmatched member whose email is the person's email, or else the
-// person's userName.
+// Rule 4: matchByAddress matches the remaining assigned people to members by email, because an invited or older
+// account has no link to its person yet. It runs twice: first with each person's email, and then with the userName.
 func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	free := map[string]string{}
 	for _, login := range d.logins {
@@ -376,8 +379,8 @@ func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	}
 }
 
-// isFree checks whether the login may be matched by email. An open link without a person is a leaver's, so a
-// new person with that email must not take it.
+// isFree checks whether the login may be matched by email. If its link is still open but matches no active user,
+// the login belongs to a leaver. A new person with the same email must not get that login.
 func (d *decision) isFree(login string) bool {
 	email := d.Members[login].Email
 	if email == "" || d.personOf[login] != nil {
@@ -387,9 +390,9 @@ func (d *decision) isFree(login string) bool {
 	return !stored.isOpen() || d.isSuperseded(stored, email)
 }
 
-// isSuperseded checks whether a new provider has replaced the link's user. A new provider that knows a person
-// by another email creates a second user, and going live deactivates the first. The login is then matched by email
-// again.
+// isSuperseded checks whether a new provider has replaced the link's user. If the new provider knows the person by
+// a different email, it creates a second user, and going live deactivates the first user. The login may then be
+// matched by email again.
 func (d *decision) isSuperseded(stored link, email string) bool {
 	if stored.Key != "" || stored.isLeaving() || stored.isContested() {
 		return false
@@ -415,7 +418,8 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	member, isMember := d.Members[login]
 	isRemovable := isMember && !member.Keep
 
-	// Rule 5: keep a member whose user a restore has lost, because that person has not left.
+	// Rule 5: keep a member whose user is missing after a restore of Rollcall. That person joined after the backup,
+	// and has not left.
 	if d.Restored && !stored.hasLeft() && !has(d.leaverByID, stored.ID) {
 		return step{actionLink, login, stored, nil}
 	}
@@ -426,16 +430,18 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	if stored.isOpen() {
 		return d.stepWithoutKey(login, stored)
 	}
-	// Rule 6: remove a member with a leaver's email, because going live deactivates the users that rule 9 added for
-	// unassigned members. The link remembers that leaver, so that a member who is invited again stays.
+	// Rule 6: remove a member who has a leaver's email. This is how going live removes unassigned members: it
+	// deactivates the users that rule 9 added for them. Store the leaver's id in the link, so that the member is
+	// not removed again after a new invitation.
 	if ids := d.leaversWith[member.Email]; len(ids) > 0 && isMember && d.isUnlisted(member) {
-		// If several leavers have the email, the owner is unknown, so even an invited member is removed.
+		// If several leavers have the email, remove the member even after a new invitation, because the login could
+		// belong to any of them.
 		if len(ids) > 1 {
 			return removeIf(isRemovable, login, link{ID: "-"})
 		}
 		if id := ids[0]; id != strings.TrimPrefix(stored.ID, "-") {
-			// Prefix the id with "-", so that rule 3 cannot match it, if the login may be somebody else's: the
-			// leaver has another login, or the login has had another leaver.
+			// The login may not be this leaver's if the leaver has another login, or if the link names another
+			// user. Prefix the id with "-" in that case, so that the leaver does not get this login on returning.
 			if d.linkedIDs[id] || stored.ID != "" {
 				id = "-" + id
 			}
@@ -445,14 +451,15 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	return step{actionLink, login, stored, nil}
 }
 
-// Rule 6: stepWithoutKey decides on an open link without an external ID. Either its removal is unfinished, or a
-// new provider has not assigned the person.
+// Rule 6: stepWithoutKey handles an open link that has no external ID and matches no active user. Either an earlier
+// removal is unfinished, or the customer's new provider has not assigned the person.
 func (d *decision) stepWithoutKey(login string, stored link) step {
 	member, isMember := d.Members[login]
 	if stored.isLeaving() || !member.Keep {
 		return removeIf(isMember, login, stored.closed())
 	}
-	// A contested link stays open, or rule 4 would give the login to another person with its email.
+	// Leave the link open if the login's email may be somebody else's ("contested"). Otherwise rule 4 would match
+	// the login to that other person.
 	if stored.isContested() {
 		return step{actionLink, login, stored, nil}
 	}
@@ -471,20 +478,22 @@ func (d *decision) isUnlisted(member Member) bool {
 	return member.Email != "" && !d.activeEmails[member.Email]
 }
 
-// Rule 7: Changed is called only when the person's version changes, so a role given by hand lasts until then.
+// Rule 7: stepForMember plans a call of Changed if the person's name, email, userName or roles have changed. Other
+// runs leave the member alone, so a role that was set by hand lasts until the next change.
 func (d *decision) stepForMember(login string, stored link, person Person) step {
 	d.servedKeys[person.Key] = true
-	// Rule 7: finish the removal, because only a restore has made this leaver active again.
+	// Rule 7: finish the removal, because it was a restore that reactivated this leaver, not the provider.
 	if !person.Confirmed && stored.isLeaving() {
 		return step{actionRemove, login, link{person.ID, person.Key, stateOut}, nil}
 	}
-	// A restore may have brought back older roles, so a change waits until the provider writes the user again.
+	// Rule 7: after a restore, postpone changes until the provider has written the user again, because the backup
+	// may have outdated roles.
 	if !person.Confirmed && stored.isOpen() && stored.State != stateOut {
 		return step{actionLink, login, link{person.ID, person.Key, stored.State}, nil}
 	}
 	email := d.Members[login].Email
-	// Keep the member's email if it equals the userName, because a rename would lock the member out. The person is
-	// a copy.
+	// If the member signs in with the userName, pass that to Changed as the email, because a rename would lock the
+	// member out.
 	if email != "" && email == person.UserName {
 		person.Email = email
 	}
@@ -502,7 +511,8 @@ func (d *decision) stepForMember(login string, stored link, person Person) step 
 	return step{actionLink, login, next, nil}
 }
 
-// Rule 14: Changed is repeated once Owns accepts an email that it rejected at the last call.
+// Rule 14: isDue checks whether Changed must be called. It must if the person has changed, or if Owns now accepts
+// an email that it rejected at the last call.
 func (d *decision) isDue(stored link, email string, person Person) bool {
 	if stored.version() != person.Version {
 		return true
@@ -521,8 +531,8 @@ func (d *decision) nextLink(stored link, email string, person Person) link {
 	return link{person.ID, person.Key, person.Version + strings.Repeat(doubt, doubts)}
 }
 
-// Rule 4: isContested checks whether the login's email may now be another person's. The link remembers that,
-// because a new provider's user with that email would look like the same person.
+// Rule 4: isContested checks whether the provider may have given the login's email to another person. The result is
+// stored in the link, because after a change of provider that person would look like the login's owner.
 func (d *decision) isContested(stored link, email string, person Person) bool {
 	if stored.isContested() {
 		return true
@@ -540,16 +550,16 @@ func (d *decision) stepForFormerMember(login string, stored link, person Person)
 	if stored.hasLeft() && person.Confirmed {
 		return step{actionChange, login, d.nextLink(stored, "", person), &person}
 	}
-	// Rule 7: wait for an invitation, because the application has removed this member, or a restore has revived a
-	// leaver.
+	// Rule 7: do not add this person without an invitation. Either the application has removed the member, or a
+	// restore has reactivated a leaver.
 	if d.Live && isAssigned(&person) {
 		d.waiting = append(d.waiting, person)
 	}
 	return step{actionLink, login, link{person.ID, person.Key, stateOut}, nil}
 }
 
-// Rule 8: addJoiners plans one login for each assigned person without one, even if two pages list that person.
-// An unconfirmed person must wait, because a restore may have revived a leaver.
+// Rule 8: addJoiners plans a login for each assigned person who has none, and skips duplicates in the list. After a
+// restore, a person waits until the provider writes the user again, because the backup may show a leaver as active.
 func (d *decision) addJoiners() {
 	for i := range d.People {
 		person := &d.People[i]
@@ -565,8 +575,9 @@ func (d *decision) addJoiners() {
 	}
 }
 
-// Rule 9: members whom the provider has not assigned stay, so that invitations keep working. The first rehearsal
-// announces them (adds a user for each), so that the set-up page can show who would lose access.
+// Rule 9: noteUnmanaged records a member whom the provider has not assigned. The member stays, so that invitations
+// keep working. Until the directory first goes live, the member is also announced (added to Rollcall as a user), so
+// that the set-up page can show who would lose access.
 func (d *decision) noteUnmanaged(login string) {
 	member, isMember := d.Members[login]
 	if !isMember || isAssigned(d.personOf[login]) {
@@ -583,8 +594,7 @@ func (d *decision) noteUnmanaged(login string) {
 	}
 }
 
-// Rule 15: outdated returns the ids of the users without an external ID whom the set-up page should no longer
-// list.
+// Rule 15: outdated finds the unassigned users whom the set-up page should no longer list as losing access.
 func outdated(f facts, p plan) []string {
 	if f.WasLive {
 		return nil
@@ -596,8 +606,8 @@ func outdated(f facts, p plan) []string {
 			losing[member.Email] = true
 		}
 	}
-	// Keep the users that members are linked to, or those members would be removed. A restore can take such a user
-	// back to before the provider assigned it.
+	// Keep any user that a member is linked to, because deleting the user would remove the member. A linked user
+	// can lack an external ID after a restore of an older backup.
 	memberIDs := map[string]bool{}
 	for login := range f.Members {
 		memberIDs[f.Links[login].ID] = true
@@ -620,7 +630,7 @@ type Mirror struct {
 	DB      *sql.DB // The database that has the memberships.
 	Dialect Dialect
 	App     App
-	Timeout time.Duration // The limit for each request, 10 s by default.
+	Timeout time.Duration // The timeout for each request, 10 s by default.
 	Budget  time.Duration // After this time, 30 s by default, a run only removes members.
 	Domains bool          // Customers verify their domains, and Create and Changed can call Owns.
 	Report  bool          // Each run tells Rollcall whether leavers lost access. Set it in only one application.
@@ -632,7 +642,7 @@ const defaultTimeout = 10 * time.Second
 type Options struct {
 	Provider  string         // For example "okta", "entra", "google" or "other".
 	Name      string         // The customer's name, for a new directory.
-	ReturnURL string         // Where the set-up page leads back to.
+	ReturnURL string         // The URL to which the set-up page links back.
 	Contact   string         // Where the set-up page sends people for help.
 	Settings  map[string]any // Further fields of a new directory, such as "default_role".
 }
@@ -649,8 +659,8 @@ var (
 	errOvertaken = errors.New("rollcall: another job has changed the links")
 )
 
-// Connect begins a rehearsal, and returns a secret set-up link. It can be repeated, and changes
-// no member.
+// Connect creates the customer's directory, and returns a secret set-up link. The directory begins in a rehearsal,
+// in which runs remove leavers but add nobody. The call can be repeated, and changes no member.
 func (m Mirror) Connect(ctx context.Context, org string, options Options) (string, error) {
 	if err := m.createDirectory(ctx, org, options); err != nil {
 		return "", err
@@ -664,8 +674,8 @@ func (m Mirror) Connect(ctx context.Context, org string, options Options) (strin
 	return m.createSetupLink(ctx, org, options)
 }
 
-// Rule 1: accept a different directory only if it has never been live and has no leavers. The stored ids mean
-// nothing there, and members who share an email with its leavers would be removed.
+// Rule 1: adoptDirectory records which directory the customer uses. It refuses an unknown directory that has been
+// live or has leavers, because a run would remove the members who have those leavers' emails.
 func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -685,7 +695,7 @@ func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
 	return m.follow(ctx, org, found.Created)
 }
 
-// Disconnect keeps the customer's members, and makes later runs do nothing.
+// Disconnect stops provisioning for the customer. Its members stay, and later runs do nothing.
 func (m Mirror) Disconnect(ctx context.Context, org string) error {
 	if err := m.follow(ctx, org, ""); err != nil {
 		return err
@@ -694,9 +704,9 @@ func (m Mirror) Disconnect(ctx context.Context, org string) error {
 	return nil
 }
 
-// CatchUp reconciles one customer's members with its directory. Leavers may keep their access while this call
-// returns an error or Failing. With Report, Rollcall warns of that. Errors of individual steps go to the standard
-// logger.
+// CatchUp reconciles one customer's members with its directory. If it returns an error, or Failing is not empty,
+// leavers may still have access. With the option Report, Rollcall warns of such leavers. Errors of individual steps
+// go to the standard logger.
 func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -736,8 +746,8 @@ func (r *run) withOwns(ctx context.Context) context.Context {
 	return context.WithValue(ctx, domainsKey{}, func() []string { return r.factsWithDomains(ctx).VerifiedDomains })
 }
 
-// Rule 14: the domains are read at their first use, so that neither a removal nor an idle run waits
-// for them. A failure does not end the run.
+// Rule 14: factsWithDomains fetches the verified domains on first use, so that removals and idle runs do not wait
+// for that request. A failure is only logged, because leavers must still be removed.
 func (r *run) factsWithDomains(ctx context.Context) facts {
 	r.domainsOnce.Do(func() {
 		var err error
@@ -751,14 +761,14 @@ func (r *run) factsWithDomains(ctx context.Context) facts {
 
 func (r *run) hasLink(login string) bool { return has(r.Links, login) || r.saved[login] }
 
-// Rule 2: everything is read before anything changes. The people are read after the tables,
-// or somebody who joins meanwhile would look like a leaver.
+// Rule 2: read loads all facts before the run changes anything. It reads the database before Rollcall's users,
+// because otherwise a person who joins between the two reads would look like a leaver.
 func (r *run) read(ctx context.Context) error {
 	err := r.readState(ctx)
 	if err != nil {
 		return err
 	}
-	// Rule 16: read the report first, so that the facts are at least as new as its sequence.
+	// Rule 16: read the report first, so that the run confirms only events that it has seen.
 	r.lastReport = r.impatient().requestReport(ctx, "GET", r.org, nil)
 	if r.Links, err = r.readLinks(ctx, r.org); err != nil {
 		return err
@@ -775,7 +785,7 @@ func (r *run) read(ctx context.Context) error {
 	if err = r.addLeaversKeys(ctx); err != nil {
 		return err
 	}
-	// Read the directory again, because it may have been replaced or restored between the pages.
+	// Read the directory again, because it may have been replaced or restored while the lists were read.
 	after, err := r.ownDirectory(ctx)
 	r.Restored = r.Restored || after.isRestored()
 	return err
@@ -799,8 +809,8 @@ func (r *run) readState(ctx context.Context) error {
 	return nil
 }
 
-// Rule 1: ownDirectory reads the directory and checks its creation time, because another cluster may use the
-// same name.
+// Rule 1: ownDirectory reads the directory and checks its creation time, because a wrong URL could lead to another
+// cluster's directory of the same name.
 func (r *run) ownDirectory(ctx context.Context) (directory, error) {
 	found, err := r.readDirectory(ctx, r.org)
 	if err == nil && found.Created != r.directory {
@@ -839,12 +849,13 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 	}
 	r.status.Differing = p.differing
 	for _, next := range p.steps {
-		// Rule 10: end a long run early, because it delays the next run's removals.
+		// Rule 10: skip the remaining steps once the time budget is spent, because a long run would delay the next
+		// run's removals.
 		if next.action != actionRemove && (r.isLate() || !r.attempt(ctx, next)) {
 			r.noteUnfinished(next)
 		}
 	}
-	// Rule 15: only log a failed withdrawal, because the next run repeats it.
+	// Rule 15: only log a failure to delete the outdated users, because the next run tries again.
 	if err := r.withdrawAll(ctx, outdated(r.facts, p)); err != nil {
 		log.Print(err)
 	}
@@ -873,14 +884,16 @@ func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 	}
 	body := map[string]any{"connected": true, "sequence": *newest, "remaining": remaining, "unmanaged": unmanaged}
 	r.impatient().requestReport(ctx, "PUT", r.org, body)
-	// If Disconnect ran meanwhile, repeat its report, because this run's report may have replaced it.
+	// If the customer was disconnected meanwhile, report the disconnection again, because the request above may
+	// have overwritten it.
 	if known, err = r.readCustomer(ctx, r.org); err == nil && known.directory == "" {
 		r.reportDisconnection(ctx, r.org)
 	}
 	return err
 }
 
-// Rule 15: withdrawAll deletes each given user that Rollcall lists as announced with this token.
+// Rule 15: withdrawAll deletes the given users, but only those that this token has announced (added for the set-up
+// page's list).
 func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 	if len(ids) == 0 || r.isOvertaken || r.isLate() {
 		return nil
@@ -900,8 +913,8 @@ func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// Rule 9: announceAll announces the members. If the directory is frozen or full, a later run announces the
-// rest.
+// Rule 9: announceAll adds a user for each of these members, so that the set-up page lists them as losing access.
+// If the directory is frozen or full, a later run adds the rest.
 func (r *run) announceAll(ctx context.Context, logins []string) error {
 	for _, login := range logins {
 		if r.isOvertaken || r.isLate() {
@@ -950,7 +963,8 @@ func (r *run) removeLeavers(ctx context.Context, steps []step) (remaining int, e
 	return remaining, nil
 }
 
-// Rule 11: remove marks the link as leaving first, so that the login is protected even if Changed fails.
+// Rule 11: remove marks the link as leaving, and then calls Changed to end the membership. The mark is committed
+// first, so that no new person is matched to the login if Changed fails.
 func (r *run) remove(ctx context.Context, login string, mark link) bool {
 	isMarked := r.Links[login] == mark || r.attempt(ctx, step{actionLink, login, mark, nil})
 	return isMarked && r.attempt(ctx, step{actionRemove, login, mark, nil})
@@ -958,8 +972,9 @@ func (r *run) remove(ctx context.Context, login string, mark link) bool {
 
 func (r *run) isLate() bool { return time.Now().After(r.deadline) }
 
-// Rule 12: being absent from a list proves nothing, so Rollcall is asked about each leaver.
-// If Rollcall returns an active user who was not listed, the whole plan cannot be trusted.
+// Rule 12: confirmRemoval looks the leaver up in Rollcall before the removal, because the list of people may be
+// incomplete. If it finds an active user who was not listed, the run fails, since the whole plan relies on that
+// list.
 func (r *run) confirmRemoval(ctx context.Context, s step) error {
 	lookups := map[string]string{"id": s.link.ID, "externalId": s.link.Key}
 	if s.link.Key == "" {
@@ -1006,7 +1021,8 @@ func (r *run) attempt(ctx context.Context, s step) bool {
 	return err == nil
 }
 
-// Rule 10: the callbacks' writes and the link commit together, so that a crash leaves both or neither.
+// Rule 10: commit runs the callbacks and saves the link in one transaction, so that a crash cannot separate the
+// two.
 func (r *run) commit(ctx context.Context, s step) error {
 	tx, err := r.DB.BeginTx(ctx, nil)
 	if err != nil {
@@ -1058,7 +1074,8 @@ func (r *run) noteUnfinished(s step) {
 	}
 }
 
-// Rule 11: a callback can silently do nothing, so a link closes only when List no longer returns the member.
+// Rule 11: closeLinks records a removal as finished only if List no longer returns the member, because Changed may
+// have silently done nothing.
 func (r *run) closeLinks(ctx context.Context, removals []step, members map[string]Member) {
 	for _, removal := range removals {
 		if has(members, removal.login) {
@@ -1098,8 +1115,8 @@ func (d Dialect) Bind(query string) string {
 }
 
 type customer struct {
-	directory string // When the connected directory was created, or "" without one.
-	revision  int64  // It rises with each change of the links.
+	directory string // The directory's creation time, or "" if the customer is not connected.
+	revision  int64  // A counter that rises with each change of the links.
 }
 
 func (m Mirror) readCustomer(ctx context.Context, org string) (customer, error) {
@@ -1112,8 +1129,8 @@ func (m Mirror) readCustomer(ctx context.Context, org string) (customer, error) 
 	return known, nil
 }
 
-// follow binds the customer to a directory, or to none. The links are emptied and not deleted,
-// so that rule 8 still protects former members' logins.
+// follow stores the creation time of the customer's directory, or an empty string to disconnect. It empties the
+// links instead of deleting them, so that rule 8 never gives a former member's login to a new person.
 func (m Mirror) follow(ctx context.Context, org, created string) error {
 	onConflict := "ON CONFLICT (customer) DO UPDATE SET"
 	if m.Dialect == MariaDB || m.Dialect == MySQL {
@@ -1155,8 +1172,8 @@ func (m Mirror) readLinks(ctx context.Context, org string) (map[string]link, err
 	return links, rows.Err()
 }
 
-// Rule 13: advance raises the revision, which locks the customer until the commit. It fails if another job has
-// written meanwhile, because this plan could then readmit a leaver.
+// Rule 13: advance increments the revision, which locks the customer's row until the commit. It fails if another
+// run has written meanwhile, because this run's plan is then outdated and could readmit a leaver.
 func (r *run) advance(ctx context.Context, tx *sql.Tx) error {
 	query := "UPDATE rollcall_directories SET revision = revision + 1 WHERE customer = ? AND revision = ?"
 	result, err := tx.ExecContext(ctx, r.Dialect.Bind(query), r.org, r.revision)
@@ -1170,8 +1187,8 @@ func (r *run) advance(ctx context.Context, tx *sql.Tx) error {
 	return err
 }
 
-// saveLink saves a link without an upsert, which would overwrite another login's link if the column ignored
-// case.
+// saveLink inserts or updates a link. It avoids an upsert, which could overwrite another login's link if the login
+// column is case-insensitive.
 func (r *run) saveLink(ctx context.Context, tx *sql.Tx, login string, l link) error {
 	query := "INSERT INTO rollcall_links (user_id, user_key, state, customer, login) VALUES (?, ?, ?, ?, ?)"
 	if r.hasLink(login) {
@@ -1268,8 +1285,8 @@ func (m Mirror) createSetupLink(ctx context.Context, org string, options Options
 	return token.URL, err
 }
 
-// announce adds a user for the member. A member whose email Rollcall already has, or refuses, just stays
-// unmanaged.
+// announce adds a user for the member, so that the set-up page lists the member as losing access. If Rollcall
+// rejects the email as taken or invalid, the member is not listed.
 func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 	body := map[string]any{"name": member.Name, "email": member.Email}
 	if strings.TrimSpace(member.Name) == "" {
@@ -1279,7 +1296,8 @@ func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 		http.StatusConflict, http.StatusUnprocessableEntity)
 }
 
-// readAnnouncedIDs returns none if the cluster is older than 0.11.0.
+// readAnnouncedIDs returns the ids of the users that announce has added, or none if the cluster is older than
+// 0.11.0.
 func (m Mirror) readAnnouncedIDs(ctx context.Context, org string) (map[string]bool, error) {
 	var answer json.RawMessage
 	err := m.request(ctx, "GET", pathOf(org)+"/announcements", nil, &answer, http.StatusNotFound)
@@ -1302,7 +1320,8 @@ func isNotFound(answer json.RawMessage) bool {
 	return json.Unmarshal(answer, &problem) == nil && problem.Status == http.StatusNotFound
 }
 
-// withdraw tolerates 404, because the provider, going live or another job may already have ended the announcement.
+// withdraw deletes a user that announce has added. It ignores a 404, because the provider may have assigned the
+// user, the directory may have gone live, or another run may have deleted the user.
 func (m Mirror) withdraw(ctx context.Context, org, id string) error {
 	return m.request(ctx, "DELETE", pathOf(org)+"/announcements/"+id, nil, new(any), http.StatusNotFound)
 }
@@ -1312,17 +1331,19 @@ type report struct {
 	Sequence  int64
 	Remaining int
 	Unmanaged int
-	Newest    *int64 // The directory's sequence, or nil if it is unknown.
+	Newest    *int64 // The sequence number of the directory's newest event, or nil if it is unknown.
 }
 
-// impatient shortens the time limit for a run's report, because the request delays removals.
+// impatient returns a copy with a fifth of the timeout. A run uses it for /report, because removals wait for those
+// requests.
 func (m Mirror) impatient() Mirror {
 	m.Timeout = orDefault(m.Timeout, defaultTimeout) / 5
 	return m
 }
 
-// Rule 16: requestReport does nothing without the option, and only logs a failure. It tolerates
-// the 403 or 404 of an older cluster, and the 409 after another job's later report.
+// Rule 16: requestReport reads or writes the report of removals, if the option Report is set. It ignores 403 and
+// 404, which an older cluster answers, and 409, which means that another run has sent a newer report. Other
+// failures are only logged.
 func (m Mirror) requestReport(ctx context.Context, method, org string, body map[string]any) report {
 	if !m.Report {
 		return report{}
@@ -1350,7 +1371,7 @@ func (m Mirror) readDirectory(ctx context.Context, org string) (directory, error
 	return found, err
 }
 
-// readDomains returns the verified domains, or nil without the option.
+// readDomains returns the verified domains, or nil unless the option Domains is set.
 func (m Mirror) readDomains(ctx context.Context, org string) ([]string, error) {
 	if !m.Domains {
 		return nil, nil
@@ -1416,7 +1437,8 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	}
 	var leavers []leaver
 	for _, one := range events {
-		// Skip withdrawn announcements, which are not leavers, and the notice of expired events, which has no user.
+		// Skip users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also skip the
+		// notice that older events have expired, which has no user.
 		if deleted := one.Data.User; deleted != nil && !one.Data.Withdrawn {
 			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID, false})
 		}
@@ -1427,8 +1449,8 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	return leavers, nil
 }
 
-// addLeaversKeys fetches the leavers' external IDs that rule 3 needs, because the list of inactive users has
-// none.
+// addLeaversKeys fetches the external ID of each leaver whose link lacks it. Rule 3 needs these IDs, and the list
+// of inactive users does not include them.
 func (r *run) addLeaversKeys(ctx context.Context) error {
 	ids := map[string]bool{}
 	for _, stored := range r.Links {
@@ -1505,7 +1527,7 @@ func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, e
 
 // request decodes a successful answer, or one with a tolerated status, into result.
 func (m Mirror) request(ctx context.Context, method, path string, body map[string]any, result any, tolerated ...int) error {
-	route, _, _ := strings.Cut(path, "?") // The query may hold an email.
+	route, _, _ := strings.Cut(path, "?") // Keep the query out of errors, because it may hold an email.
 	status, text, err := m.send(ctx, method, path, body)
 	if err != nil {
 		return fmt.Errorf("rollcall: %s %s: %w; %s", method, route, err, adviceFor(0))
@@ -1516,7 +1538,7 @@ func (m Mirror) request(ctx context.Context, method, path string, body map[strin
 	}
 	if !isAccepted {
 		var problem struct{ Detail string }
-		_ = json.Unmarshal(text, &problem) // A proxy's page has no detail.
+		_ = json.Unmarshal(text, &problem) // Ignore a failure, because a proxy's error page is not JSON.
 		detail := strings.ReplaceAll(problem.Detail, m.Token, "")
 		if status == http.StatusTooManyRequests || status == http.StatusInsufficientStorage {
 			return fmt.Errorf("rollcall: %s %s: status %d %s; %w", method, route, status, detail, errLimited)
@@ -1548,12 +1570,12 @@ func (m Mirror) send(ctx context.Context, method, path string, body map[string]a
 	request.Header.Set("User-Agent", "rollcall-mirror-go/"+Version)
 	client := http.Client{
 		Timeout: orDefault(m.Timeout, defaultTimeout),
-		// Follow no redirect, because it could carry the token elsewhere.
+		// Do not follow redirects, because they could send the token to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return 0, nil, errors.Unwrap(err) // The wrapper only adds the URL, with its query.
+		return 0, nil, errors.Unwrap(err) // Drop the URL from the error, because it may hold an email.
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)

@@ -36,7 +36,7 @@ const NO_DOMAINS = 'Rollcall: this cluster does not verify domains; '
     . 'finish its upgrade to 0.11.0 or later, or drop the option `domains`';
 
 /**
- * The application's side. An org is a customer's id, and a login is an account's id.
+ * The callbacks that the application implements. An org is a customer's id, and a login is an account's id.
  *
  * With the option `domains`, `create` and `changed` get a further argument. Declare it as
  * `?Closure $owns = null`. `$owns($email)` is true if the customer has verified the email's domain.
@@ -46,7 +46,7 @@ interface App
     /** @return array<Member> all of the customer's members, by login */
     public function list(PDO $db, string $org): array;
 
-    /** Returns a new member's login, or null to decline. */
+    /** Finds or adds a login for the person, and returns its id. It returns null to decline the person. */
     public function create(PDO $db, string $org, Person $person): ?string;
 
     /** Writes the membership, or deletes it if the person is null. The membership may already be gone. */
@@ -59,7 +59,7 @@ final class Member
     public readonly string $email;
 
     /**
-     * @param ?string $email only if it is verified
+     * @param ?string $email the verified email, or null if it is not verified
      * @param bool $keep the member stays when the directory goes live, even if unassigned
      */
     public function __construct(?string $email, public readonly string $name = '', public readonly bool $keep = false)
@@ -68,16 +68,19 @@ final class Member
     }
 }
 
-/** An active user of the directory. Addresses are in lower case, and a missing string is ''. */
+/**
+ * An active user of the directory. A person is "assigned" if the identity provider has given the user an external
+ * ID. The email and userName are in lower case, and a missing string is ''.
+ */
 final class Person
 {
     /**
      * The defaults are for tests of callbacks, as in `new Person(email: 'ann@maple.example')`.
      *
-     * @param string $key the provider's externalId, whose case matters
-     * @param ?list<string> $roles null leaves the roles alone, whereas empty means none
+     * @param string $key the provider's externalId, which is case-sensitive
+     * @param ?list<string> $roles if null, keep the member's roles; if empty, remove them all
      * @param bool $confirmed false after a restore, until the provider writes the user
-     * @param string $version a hash of name, addresses and roles
+     * @param string $version a hash of the name, email, userName and roles
      */
     public function __construct(
         public readonly string $id = '',
@@ -127,8 +130,8 @@ final class Status
 }
 
 /**
- * Records which person owns or owned a login, and outlasts the membership. A link is closed once its person has
- * left.
+ * Records which user of the directory a login belongs to, and is kept after the membership ends. A link is "open"
+ * until its person has left. It is then "closed", which means that its state is empty.
  */
 final class Link
 {
@@ -136,14 +139,20 @@ final class Link
     public const OUT = 'out';
     /** The state from the start of a removal until `list` no longer returns the member. */
     public const LEAVING = 'leaving';
-    /** This mark is appended to a link's version if the provider may give the login's email to another person. */
+    /**
+     * Marks a login whose email differs from its person's. The provider may give that email to somebody else.
+     * The mark is appended to the version in the link's state.
+     */
     public const CONTESTED = '!';
     /**
-     * When an email changes, this mark is appended to the link's version once for each of the two emails (old and
-     * new) that is outside the verified domains.
+     * Marks a change of email that `changed` may have skipped. The link's state gets one mark if the old email is
+     * outside the verified domains, and one if the new email is. See rule 14.
      */
     public const DOUBT = '?';
-    /** The number of doubt marks that a link gets if `changed` ran while the domains were unknown. */
+    /**
+     * The number of '?' marks that a link gets if `changed` ran while the verified domains could not be read.
+     * `changed` is then called again once they can be read.
+     */
     public const MAX_DOUBTS = 3;
 
     /** @param string $state the person's version that was last applied, or OUT or LEAVING, or '' if closed */
@@ -212,13 +221,13 @@ final class Leaver
         public readonly string $id,
         public readonly string $email,
         public readonly string $key = '',
-        /** An inactive user still exists, so Rollcall refuses another with its email. */
+        /** True if the user is deactivated but not deleted. Rollcall then refuses a new user with the same email. */
         public readonly bool $inactive = false,
     ) {
     }
 }
 
-/** All that a run has read. */
+/** The input of `decide`: everything that a run has read from the database and from Rollcall. */
 final class Facts
 {
     /**
@@ -226,7 +235,7 @@ final class Facts
      * @param array<Member> $members by login
      * @param list<Person> $people
      * @param list<Leaver> $leavers
-     * @param ?list<string> $domains the verified domains; null without the option, or if they are unknown
+     * @param ?list<string> $domains the verified domains; null if that option is off, or the request failed
      * @param bool $domainsUnknown the request for the domains has failed
      */
     public function __construct(
@@ -263,8 +272,8 @@ final class Facts
     }
 
     /**
-     * Returns true if the email is in a verified domain. It folds only ASCII, because mb_strtolower would turn
-     * the Kelvin sign into a k.
+     * Checks whether the email is in a verified domain. It lowercases only ASCII letters, because Unicode
+     * lowercasing would turn a look-alike, such as the Kelvin sign, into a k.
      */
     public function owns(?string $email): bool
     {
@@ -272,8 +281,8 @@ final class Facts
     }
 
     /**
-     * Rule 14: counts how many of the old and new emails are outside the verified domains, because `changed` may
-     * skip such a rename.
+     * Rule 14: counts how many of two emails, the login's and the person's, are outside the verified domains.
+     * `changed` may skip the rename while the count is above zero.
      */
     public function doubts(string $email, Person $person): int
     {
@@ -292,11 +301,11 @@ enum Action: string
     case Remove = 'remove';
     case Change = 'change';
     case Create = 'create';
-    /** Calls no callback. */
+    /** Only saves the link, and runs no callback. */
     case Link = 'link';
 }
 
-/** An action on one login, and the link to save when it has succeeded. */
+/** An action on one login, and the link to save once the action has succeeded. */
 final class Step
 {
     public function __construct(
@@ -322,14 +331,14 @@ final class Plan
     public array $differing = [];
 }
 
-/** Applies rules 3 to 9 and 14. It reads and writes nothing. */
+/** Plans the steps of a run, by rules 3 to 9 and 14. It is a pure function. */
 function decide(Facts $facts): Plan
 {
     return (new Decision($facts))->plan();
 }
 
 /**
- * Rule 15: finds the users without an external ID whom the set-up page should no longer list.
+ * Rule 15: finds the unassigned users whom the set-up page should no longer list as losing access.
  *
  * @return list<string> their ids
  */
@@ -343,8 +352,8 @@ function outdated(Facts $facts, Plan $plan): array
     $losing = array_diff_key(array_column($removable, null, 'email'), $facts->assignedByAddress());
     $isOutdated = fn (Person $person): bool => !$person->isAssigned() && !isset($losing[$person->email]);
     $others = array_filter($facts->people, $isOutdated);
-    // Keep the users that members are linked to, or those members would be removed. A restore can take such a user
-    // back to before the provider assigned it.
+    // Keep any user that a member is linked to, because deleting the user would remove the member. A linked user
+    // can lack an external ID after a restore of an older backup.
     $memberIds = array_column(array_intersect_key($facts->links, $facts->members), 'id');
     return array_values(array_diff(array_column($others, 'id'), $memberIds));
 }
@@ -354,7 +363,7 @@ final class Matching
 {
     /** @var array<Person> by login */
     private array $people = [];
-    /** @var array<Person> those who are members, by external ID */
+    /** @var array<Person> the people who are members, by external ID */
     private array $members = [];
     /** @var array<Leaver> by id */
     private readonly array $leavers;
@@ -378,8 +387,8 @@ final class Matching
     }
 
     /**
-     * Rule 3: reads a login's link, and fills in a missing external ID from the linked user, if that user has left.
-     * A new provider's user may have left before a run stored that ID.
+     * Rule 3: returns a login's link. After a change of provider, a user may leave before any run has stored the
+     * new external ID in the link. In that case, the ID is taken from the leaver.
      */
     public function linkOf(string $login): Link
     {
@@ -388,8 +397,8 @@ final class Matching
     }
 
     /**
-     * Rule 3: a link finds its person by id, which survives a change of provider, or else by external ID, which
-     * survives a deletion.
+     * Rule 3: finds each link's person by user id, or else by external ID. The user id stays the same when the
+     * provider changes, and the external ID stays the same when a user is deleted and created again.
      */
     private function matchByLink(): void
     {
@@ -405,9 +414,8 @@ final class Matching
     }
 
     /**
-     * Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
-     * person who is not a member is matched to the unmatched member whose email is the person's email, or else the
-     * person's userName.
+     * Rule 4: matches the remaining assigned people to members by email, because an invited or older account has no
+     * link to its person yet. It runs twice: first with each person's email, and then with the userName.
      *
      * @param callable(Person): string $addressOf
      */
@@ -438,8 +446,8 @@ final class Matching
     }
 
     /**
-     * Checks whether the login may be matched by email. An open link without a person is a leaver's, so a new
-     * person with that email must not take it.
+     * Checks whether the login may be matched by email. If its link is still open but matches no active user, the
+     * login belongs to a leaver. A new person with the same email must not get that login.
      */
     private function isFree(string $login): bool
     {
@@ -452,8 +460,9 @@ final class Matching
     }
 
     /**
-     * Checks whether a new provider has replaced the link's user. A new provider that knows a person by another
-     * email creates a second user, and going live deactivates the first. The login is then matched by email again.
+     * Checks whether a new provider has replaced the link's user. If the new provider knows the person by a
+     * different email, it creates a second user, and going live deactivates the first user. The login may then be
+     * matched by email again.
      */
     private function isSuperseded(Link $link, string $email): bool
     {
@@ -483,7 +492,7 @@ final class Decision
     private readonly array $inactiveByEmail;
     /** @var array<int> */
     private readonly array $leaverCountByEmail;
-    /** @var array<Person> those who need no new login, by external ID */
+    /** @var array<Person> the people who need no new login, by external ID */
     private array $served = [];
 
     public function __construct(private readonly Facts $facts)
@@ -500,7 +509,7 @@ final class Decision
         $this->leaverCountByEmail = array_count_values(array_column($facts->leavers, 'email'));
     }
 
-    /** Rule 10: removals come first and creations last, so that no leaver waits for a joiner. */
+    /** Rule 10: put removals first and creations last, so that adding people never delays a removal. */
     public function plan(): Plan
     {
         $removals = [];
@@ -511,7 +520,8 @@ final class Decision
                 $removals[] = $step;
                 continue;
             }
-            // A member without a link gets an empty one, so that rule 8 protects that login too.
+            // Skip steps that leave the stored link unchanged. A member without a link does get an empty link
+            // stored, so that rule 8 never gives that login to a new person.
             if (!$step->link->equals($this->facts->links[$login] ?? null)) {
                 $changes[] = $step;
             }
@@ -538,7 +548,8 @@ final class Decision
 
     private function stepWithoutPerson(string $login, Link $link, ?Member $member): Step
     {
-        // Rule 5: keep a member whose user a restore has lost, because that person has not left.
+        // Rule 5: keep a member whose user is missing after a restore of Rollcall. That person joined after the
+        // backup, and has not left.
         if ($this->facts->restored && !$link->hasLeft() && !isset($this->leaverById[$link->id])) {
             return new Step(Action::Link, $login, $link);
         }
@@ -553,33 +564,37 @@ final class Decision
     }
 
     /**
-     * Rule 6: decides on an open link without an external ID. Either its removal is unfinished, or a new
-     * provider has not assigned the person.
+     * Rule 6: handles an open link that has no external ID and matches no active user. Either an earlier removal is
+     * unfinished, or the customer's new provider has not assigned the person.
      */
     private function stepWithoutKey(string $login, Link $link, ?Member $member): Step
     {
         if ($link->isLeaving() || !$member?->keep) {
             return self::removeIf($member !== null, $login, $link->closed());
         }
-        // A contested link stays open, or rule 4 would give the login to another person with its email.
+        // Leave the link open if the login's email may be somebody else's ("contested"). Otherwise rule 4 would
+        // match the login to that other person.
         return new Step(Action::Link, $login, $link->isContested() ? $link : $link->closed());
     }
 
     /**
-     * Rule 6: removes a member with a leaver's email, because going live deactivates the users that rule 9 added
-     * for unassigned members. The link remembers that leaver, so that a member who is invited again stays.
+     * Rule 6: remove a member who has a leaver's email. This is how going live removes unassigned members: it
+     * deactivates the users that rule 9 added for them. Store the leaver's id in the link, so that the member is
+     * not removed again after a new invitation.
      */
     private function stepByEmail(string $login, Link $link, ?Member $member): Step
     {
         if ($member !== null && $this->isUnlisted($member)) {
-            // If several leavers have the email, the owner is unknown, so even an invited member is removed.
+            // If several leavers have the email, remove the member even after a new invitation, because the login
+            // could belong to any of them.
             if (($this->leaverCountByEmail[$member->email] ?? 0) > 1) {
                 return self::removeIf(!$member->keep, $login, new Link('-'));
             }
             $leaver = $this->leaverByEmail[$member->email] ?? null;
             if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
-                // Prefix the id with "-", so that rule 3 cannot match it, if the login may be somebody else's: the
-                // leaver has another login, or the login has had another leaver.
+                // The login may not be this leaver's if the leaver has another login, or if the link names another
+                // user. Prefix the id with "-" in that case, so that the leaver does not get this login on
+                // returning.
                 $isDoubtful = isset($this->linkById[$leaver->id]) || $link->id !== '';
                 $id = $isDoubtful ? "-{$leaver->id}" : $leaver->id;
                 return self::removeIf(!$member->keep, $login, new Link($id));
@@ -599,20 +614,23 @@ final class Decision
     }
 
     /**
-     * Rule 7: `changed` is called only when the person's version changes, so a role given by hand lasts until then.
+     * Rule 7: plans a call of `changed` if the person's name, email, userName or roles have changed. Other runs
+     * leave the member alone, so a role that was set by hand lasts until the next change.
      */
     private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
     {
         $this->served[$person->key] = $person;
-        // Rule 7: finish the removal, because only a restore has made this leaver active again.
+        // Rule 7: finish the removal, because it was a restore that reactivated this leaver, not the provider.
         if (!$person->confirmed && $link->isLeaving()) {
             return new Step(Action::Remove, $login, $person->link()->withState(Link::OUT));
         }
-        // A restore may have brought back older roles, so a change waits until the provider writes the user again.
+        // Rule 7: after a restore, postpone changes until the provider has written the user again, because the
+        // backup may have outdated roles.
         if (!$person->confirmed && $link->isOpen() && $link->state !== Link::OUT) {
             return new Step(Action::Link, $login, new Link($person->id, $person->key, $link->state));
         }
-        // Keep the member's email if it equals the userName, because a rename would lock the member out.
+        // If the member signs in with the userName, pass that to `changed` as the email, because a rename would
+        // lock the member out.
         if ($member->email !== '' && $member->email === $person->userName) {
             $person = $person->withEmail($member->email);
         }
@@ -630,7 +648,10 @@ final class Decision
         return new Step(Action::Link, $login, $next);
     }
 
-    /** Rule 14: `changed` is repeated once `owns` accepts an email that it rejected at the last call. */
+    /**
+     * Rule 14: checks whether `changed` must be called. It must if the person has changed, or if `owns` now accepts
+     * an email that it rejected at the last call.
+     */
     private function isDue(Link $link, string $email, Person $person): bool
     {
         if ($link->version() !== $person->version) {
@@ -650,8 +671,8 @@ final class Decision
     }
 
     /**
-     * Rule 4: checks whether the login's email may now be another person's. The link remembers that, because a
-     * new provider's user with that email would look like the same person.
+     * Rule 4: checks whether the provider may have given the login's email to another person. The result is stored
+     * in the link, because after a change of provider that person would look like the login's owner.
      */
     private function isContested(Link $link, string $email, Person $person): bool
     {
@@ -673,8 +694,8 @@ final class Decision
         if ($link->hasLeft() && $person->confirmed) {
             return new Step(Action::Change, $login, $this->nextLink($link, '', $person), $person);
         }
-        // Rule 7: wait for an invitation, because the application has removed this member, or a restore has
-        // revived a leaver.
+        // Rule 7: do not add this person without an invitation. Either the application has removed the member, or a
+        // restore has reactivated a leaver.
         if ($this->facts->live && $person->isAssigned()) {
             $this->plan->waiting[] = $person;
         }
@@ -682,8 +703,9 @@ final class Decision
     }
 
     /**
-     * Rule 8: plans one login for each assigned person without one, even if two pages list that person. An
-     * unconfirmed person must wait, because a restore may have revived a leaver.
+     * Rule 8: plans a login for each assigned person who has none, and skips duplicates in the list. After a
+     * restore, a person waits until the provider writes the user again, because the backup may show a leaver as
+     * active.
      */
     private function addJoiners(): void
     {
@@ -701,8 +723,9 @@ final class Decision
     }
 
     /**
-     * Rule 9: members whom the provider has not assigned stay, so that invitations keep working. The first
-     * rehearsal announces them (adds a user for each), so that the set-up page can show who would lose access.
+     * Rule 9: records a member whom the provider has not assigned. The member stays, so that invitations keep
+     * working. Until the directory first goes live, the member is also announced (added to Rollcall as a user), so
+     * that the set-up page can show who would lose access.
      */
     private function noteUnmanaged(string $login): void
     {
@@ -718,7 +741,10 @@ final class Decision
     }
 }
 
-/** The polling client that the application calls. It serves all customers, and commits by itself. Tests may mock it. */
+/**
+ * The polling client that the application calls. One instance serves all customers, and runs its own transactions.
+ * The class is not final, so that tests can mock it.
+ */
 class Mirror
 {
     private readonly Http $http;
@@ -728,7 +754,7 @@ class Mirror
     /**
      * @param string $token an API token with the role `support`
      * @param PDO|Closure(): PDO $db the database that has the memberships; in Laravel, `DB::getPdo(...)`
-     * @param float $timeout the limit for each request, in seconds
+     * @param float $timeout the timeout for each request, in seconds
      * @param float $budget after this many seconds, a run only removes members
      * @param ?Closure(Closure): mixed $transaction runs its argument in a transaction on $db, and throws
      *     unless that commits; Laravel needs `DB::transaction(...)`, because it counts transactions itself
@@ -754,11 +780,12 @@ class Mirror
     }
 
     /**
-     * Begins a rehearsal. It can be repeated, and changes no member.
+     * Creates the customer's directory, and returns a secret set-up link. The directory begins in a rehearsal, in
+     * which runs remove leavers but add nobody. The call can be repeated, and changes no member.
      *
      * @param string $provider for example 'okta', 'entra', 'google' or 'other'
      * @param array<string, mixed> $settings further fields of a new directory, such as `default_role`
-     * @return string a secret set-up link, whose page shows $name, $returnUrl and $contact
+     * @return string the set-up link, whose page shows $name, $returnUrl and $contact
      */
     public function connect(
         string $org,
@@ -778,7 +805,7 @@ class Mirror
         return $this->domains ? str_replace('#', '?domains#', $link) : $link;
     }
 
-    /** Keeps the customer's members, and makes later runs do nothing. */
+    /** Stops provisioning for the customer. Its members stay, and later runs do nothing. */
     public function disconnect(string $org): void
     {
         (new Store($this->db, $org))->follow('');
@@ -786,8 +813,8 @@ class Mirror
     }
 
     /**
-     * Reconciles one customer's members with its directory. Leavers may keep their access while this call throws or
-     * returns `failing`. With `report`, Rollcall warns of that.
+     * Reconciles one customer's members with its directory. If it throws, or `failing` is not empty, leavers may
+     * still have access. With the option `report`, Rollcall warns of such leavers.
      */
     public function catchUp(string $org): Status
     {
@@ -807,8 +834,8 @@ class Mirror
     }
 
     /**
-     * Rule 1: accept a different directory only if it has never been live and has no leavers. The stored ids mean
-     * nothing there, and members who share an email with its leavers would be removed.
+     * Rule 1: records which directory the customer uses. It refuses an unknown directory that has been live or has
+     * leavers, because a run would remove the members who have those leavers' emails.
      */
     private static function adopt(Directory $directory, Store $store): void
     {
@@ -838,7 +865,7 @@ final class Limited extends RuntimeException
 {
 }
 
-/** @internal Logs the errors that do not end a call. */
+/** @internal Logs the errors after which the mirror carries on. */
 final class Log
 {
     public function __construct(private readonly Closure $onError)
@@ -850,7 +877,7 @@ final class Log
         try {
             ($this->onError)($error);
         } catch (Throwable) {
-            error_log((string) $error); // A broken logger must not hold up the next leaver.
+            error_log((string) $error); // A broken logger must not stop the remaining removals.
         }
     }
 }
@@ -859,7 +886,8 @@ final class Log
 final class Report
 {
     /**
-     * The share of `timeout` that a run's report request gets. It is small, because the request delays removals.
+     * The fraction of `timeout` that a run allows for a request to /report. It is small, because removals wait for
+     * those requests.
      */
     private const PATIENCE = 0.2;
 
@@ -889,7 +917,8 @@ final class Report
             return;
         }
         $this->request('PUT', $result);
-        // If `disconnect` ran meanwhile, repeat its report, because this run's report may have replaced it.
+        // If the customer was disconnected meanwhile, report the disconnection again, because the request above may
+        // have overwritten it.
         if ($store->isDisconnected()) {
             $this->disconnect();
         }
@@ -935,7 +964,7 @@ final class Run
     public function call(float $budget): Status
     {
         $found = $this->ownDirectory();
-        $this->report?->read(); // Rule 16: the facts must be at least as new as the report's sequence.
+        $this->report?->read(); // Rule 16: read this first, so that the run confirms only events that it has seen.
         $this->facts = $this->readFacts($found);
         $plan = decide($this->facts);
 
@@ -949,7 +978,8 @@ final class Run
     }
 
     /**
-     * Rule 1: reads the directory and checks its creation time, because another cluster may use the same name.
+     * Rule 1: reads the directory and checks its creation time, because a wrong URL could lead to another cluster's
+     * directory of the same name.
      *
      * @return array<string, mixed>
      */
@@ -963,8 +993,8 @@ final class Run
     }
 
     /**
-     * Rule 2: everything is read before anything changes. The people are read after the tables,
-     * or somebody who joins meanwhile would look like a leaver.
+     * Rule 2: loads all facts before the run changes anything. It reads the database before Rollcall's users,
+     * because otherwise a person who joins between the two reads would look like a leaver.
      *
      * @param array<string, mixed> $found
      */
@@ -974,14 +1004,15 @@ final class Run
         $members = $this->members();
         $people = $this->directory->people();
         $leavers = $this->withKeys($this->directory->leavers(), $links);
-        // Read the directory again, because it may have been replaced or restored between the pages.
+        // Read the directory again, because it may have been replaced or restored while the lists were read.
         $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
         $restored = in_array('restored', array_column($warnings, 'kind'), true);
         return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
     }
 
     /**
-     * Rule 14: the domains are read at their first use, so that neither a removal nor an idle run waits for them.
+     * Rule 14: fetches the verified domains on first use, so that removals and idle runs do not wait for that
+     * request.
      */
     private function factsWithDomains(): Facts
     {
@@ -989,7 +1020,7 @@ final class Run
     }
 
     /**
-     * Rule 14: a failure does not end the run, because leavers must still be removed.
+     * Rule 14: fetches the verified domains. A failure is only logged, because leavers must still be removed.
      *
      * @return array{domains?: list<string>, domainsUnknown?: true}
      */
@@ -1004,7 +1035,8 @@ final class Run
     }
 
     /**
-     * Fetches the leavers' external IDs that rule 3 needs, because the list of inactive users has none.
+     * Fetches the external ID of each leaver whose link lacks it. Rule 3 needs these IDs, and the list of inactive
+     * users does not include them.
      *
      * @param list<Leaver> $leavers
      * @param array<Link> $links
@@ -1039,7 +1071,8 @@ final class Run
         }
         $this->status->differing = $plan->differing;
         foreach (array_diff_key($plan->steps, $removals) as $step) {
-            // Rule 10: end a long run early, because it delays the next run's removals.
+            // Rule 10: skip the remaining steps once the time budget is spent, because a long run would delay the
+            // next run's removals.
             if ($this->isLate() || !$this->attempt($step)) {
                 $this->noteUnfinished($step);
             }
@@ -1049,8 +1082,8 @@ final class Run
     }
 
     /**
-     * Rule 15: deletes each given user that Rollcall lists as announced with this token. After a failure,
-     * the next run tries again.
+     * Rule 15: deletes the given users, but only those that this token has announced (added for the set-up page's
+     * list). After a failure, the next run tries again.
      *
      * @param list<string> $ids
      */
@@ -1072,7 +1105,8 @@ final class Run
     }
 
     /**
-     * Rule 9: announces the members. If the directory is frozen or full, a later run announces the rest.
+     * Rule 9: adds a user for each of these members, so that the set-up page lists them as losing access. If the
+     * directory is frozen or full, a later run adds the rest.
      *
      * @param list<string> $logins
      */
@@ -1115,7 +1149,10 @@ final class Run
         return count(array_filter($steps, fn (Step $step): bool => isset($members[$step->login])));
     }
 
-    /** Rule 11: marks the link as leaving first, so that the login is protected even if `changed` fails. */
+    /**
+     * Rule 11: marks the link as leaving, and then calls `changed` to end the membership. The mark is committed
+     * first, so that no new person is matched to the login if `changed` fails.
+     */
     private function remove(string $login, Link $mark): bool
     {
         if (!$mark->equals($this->facts->linkOf($login)) && !$this->attempt(new Step(Action::Link, $login, $mark))) {
@@ -1125,8 +1162,8 @@ final class Run
     }
 
     /**
-     * Rule 12: being absent from a list proves nothing, so Rollcall is asked about each leaver.
-     * If Rollcall returns an active user who was not listed, the whole plan cannot be trusted.
+     * Rule 12: looks the leaver up in Rollcall before the removal, because the list of people may be incomplete. If
+     * it finds an active user who was not listed, the run fails, since the whole plan relies on that list.
      */
     private function confirmRemoval(Step $step): void
     {
@@ -1218,7 +1255,8 @@ final class Run
     }
 
     /**
-     * Rule 11: a callback can silently do nothing, so a link closes only when `list` no longer returns the member.
+     * Rule 11: records a removal as finished only if `list` no longer returns the member, because `changed` may
+     * have silently done nothing.
      *
      * @param list<Step> $removals
      * @param array<Member> $members by login
@@ -1235,10 +1273,10 @@ final class Run
     }
 }
 
-/** @internal One customer's rows. */
+/** @internal Reads and writes one customer's rows in the mirror's two tables. */
 final class Store
 {
-    /** When the connected directory was created, or '' without one. */
+    /** The creation time of the customer's directory, or '' if the customer is not connected. */
     public readonly string $directory;
     /** The revision rises with each change of the links. */
     private int $revision;
@@ -1279,8 +1317,8 @@ final class Store
     }
 
     /**
-     * Binds the customer to a directory, or to none. The links are emptied and not deleted,
-     * so that rule 8 still protects former members' logins.
+     * Stores the creation time of the customer's directory, or an empty string to disconnect. It empties the links
+     * instead of deleting them, so that rule 8 never gives a former member's login to a new person.
      */
     public function follow(string $created): void
     {
@@ -1296,7 +1334,7 @@ final class Store
     }
 
     /**
-     * Rule 10: the callbacks' writes and the link commit together, so that a crash leaves both or neither.
+     * Rule 10: runs the callbacks and saves the link in one transaction, so that a crash cannot separate the two.
      *
      * @param callable(): string $callbacks returns the link's login
      * @return ?Throwable the error of a hook that ran after the commit
@@ -1342,9 +1380,9 @@ final class Store
     }
 
     /**
-     * Rule 13: raises the revision, which locks the customer until the commit. It fails if another job has
-     * written meanwhile, because this plan could then readmit a leaver. It comes before any read, because only
-     * then does SQLite wait for another writer instead of failing.
+     * Rule 13: increments the revision, which locks the customer's row until the commit. It fails if another run
+     * has written meanwhile, because this run's plan is then outdated and could readmit a leaver. Call it first in
+     * the transaction: after a read, SQLite fails instead of waiting for another writer.
      */
     private function advance(): void
     {
@@ -1354,7 +1392,10 @@ final class Store
         }
     }
 
-    /** Saves a link without an upsert, which would overwrite another login's link if the column ignored case. */
+    /**
+     * Inserts or updates a link. It avoids an upsert, which could overwrite another login's link if the login
+     * column is case-insensitive.
+     */
     private function save(string $login, Link $link): void
     {
         $sql = $this->hasLink($login)
@@ -1370,7 +1411,7 @@ final class Store
     }
 }
 
-/** @internal The application's connection, and its way of running a transaction. */
+/** @internal Runs queries and transactions on the application's database connection. */
 final class Database
 {
     public function __construct(private readonly PDO|Closure $db, private readonly ?Closure $framework)
@@ -1393,7 +1434,10 @@ final class Database
         return $statement;
     }
 
-    /** Reads in the framework's transaction, which renews a lost connection and avoids the replicas. */
+    /**
+     * Runs a read inside the framework's transaction, because the framework then reconnects if necessary, and uses
+     * the primary instead of a replica.
+     */
     public function read(Closure $work): mixed
     {
         return $this->framework === null ? $work() : $this->transaction($work);
@@ -1420,8 +1464,8 @@ final class Database
         try {
             ($this->framework)($checkedWork);
         } catch (PDOException $error) {
-            // Run a query to throw the true cause, because a PDO that lost its connection in a transaction only
-            // refuses to begin another. Laravel's queue worker restarts only when it sees the lost connection.
+            // A PDO that lost its connection during a transaction reports this misleading error. Run a query to
+            // throw the real error, because Laravel's queue worker restarts only when it sees a lost connection.
             if ($error->getMessage() === 'There is already an active transaction') {
                 $this->query('SELECT 1');
             }
@@ -1500,14 +1544,17 @@ final class Directory
         return $this->http->request('POST', '/tokens', $body)['url'];
     }
 
-    /** Adds a user for the member. A member whose email Rollcall already has, or refuses, just stays unmanaged. */
+    /**
+     * Adds a user for the member, so that the set-up page lists the member as losing access. If Rollcall rejects
+     * the email as taken or invalid, the member is not listed.
+     */
     public function announce(Member $member): void
     {
         $body = ['name' => trim($member->name) === '' ? $member->email : $member->name, 'email' => $member->email];
         $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422]);
     }
 
-    /** @return list<string> none if the cluster is older than 0.11.0 */
+    /** @return list<string> the ids of the users that `announce` has added; none if the cluster is older than 0.11.0 */
     public function announcedIds(): array
     {
         $users = $this->http->request('GET', "{$this->path}/announcements", tolerated: [404]);
@@ -1518,14 +1565,18 @@ final class Directory
         return array_map(strval(...), array_column($users, 'id'));
     }
 
-    /** Tolerates 404, because the provider, going live or another job may already have ended the announcement. */
+    /**
+     * Deletes a user that `announce` has added. It ignores a 404, because the provider may have assigned the user,
+     * the directory may have gone live, or another run may have deleted the user.
+     */
     public function withdraw(string $id): void
     {
         $this->http->request('DELETE', "{$this->path}/announcements/$id", tolerated: [404]);
     }
 
     /**
-     * Tolerates the 403 or 404 of an older cluster, and the 409 after another job's later report.
+     * Reads or writes the report of removals. It ignores 403 and 404, which an older cluster answers, and 409,
+     * which means that another run has sent a newer report.
      *
      * @param array<string, bool|int> $body
      * @return array<mixed>
@@ -1566,8 +1617,8 @@ final class Directory
     /** @return list<Leaver> */
     public function leavers(): array
     {
-        // Skip withdrawn announcements, which are not leavers, and the notice of expired events, which has no
-        // user.
+        // Skip users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also skip the
+        // notice that older events have expired, which has no user.
         $userOf = fn (array $event): ?array =>
             empty($event['data']['withdrawn']) ? $event['data']['user'] ?? null : null;
         $deleted = array_filter($this->readPages("{$this->path}/events?type=user.deleted", 'events', $userOf));
@@ -1686,7 +1737,10 @@ final class Http
         }
     }
 
-    /** Each call of Mirror gets its own handle, because libcurl renews a handle's connection only five times. */
+    /**
+     * Gives the clone its own curl handle. Each call of Mirror uses a new clone, because libcurl reconnects a
+     * handle only five times.
+     */
     public function __clone()
     {
         $this->curl = curl_copy_handle($this->curl);
@@ -1696,7 +1750,7 @@ final class Http
      * @param 'GET'|'POST'|'PUT'|'DELETE' $method
      * @param array<string, mixed> $body
      * @param list<int> $tolerated
-     * @param float $patience the share of the time limit that this request gets
+     * @param float $patience the fraction of the timeout that this request gets
      * @return array<mixed> a successful answer, or one with a tolerated status
      */
     public function request(
@@ -1731,7 +1785,7 @@ final class Http
 
     private function failure(string $method, string $path, string $cause, ?int $status = null): RuntimeException
     {
-        $route = explode('?', $path)[0]; // The query may hold an email.
+        $route = explode('?', $path)[0]; // Keep the query out of errors, because it may hold an email.
         $cause = str_replace($this->token->getValue(), '', $cause);
         $advice = match ($status) {
             401, 403 => 'check that the token is valid and has the role support',

@@ -49,7 +49,7 @@ final class Shop implements App
         if (!self::isTaken($db, $person->email)) {
             query($db, 'INSERT INTO logins (email, name, verified) VALUES (?, ?, true)', $person->email, $person->name);
         }
-        // MySQL finds rene@ when it is asked for rené@, so the email is compared again.
+        // Compare the email again, because MySQL ignores accents, and finds rene@ for rené@.
         $login = query($db, 'SELECT id, email FROM logins WHERE email = ? AND verified', $person->email)->fetch();
         return $login && mb_strtolower($login['email']) === $person->email ? (string) $login['id'] : null;
     }
@@ -74,7 +74,7 @@ final class Shop implements App
         self::rename($db, $org, $login, $person->email, $owns);
     }
 
-    /** Renames only within verified domains, and never another customer's member. */
+    /** Changes the login's email, if both emails are in verified domains and no other customer shares the login. */
     private static function rename(PDO $db, string $org, string $login, string $email, Closure $owns): void
     {
         $old = value($db, 'SELECT email FROM logins WHERE id = ?', $login);
@@ -102,7 +102,7 @@ function query(PDO $db, string $sql, string ...$values): PDOStatement
     return $statement;
 }
 
-/** Returns the first row's only column, or null without a row. */
+/** Returns the first row's only column, or null if there is no row. */
 function value(PDO $db, string $sql, string ...$values): ?string
 {
     $value = query($db, $sql, ...$values)->fetchColumn();

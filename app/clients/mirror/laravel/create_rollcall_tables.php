@@ -29,7 +29,10 @@ return new class extends Migration {
         });
     }
 
-    /** The tables stay, because they may be older than this migration, and the links protect leavers' logins. */
+    /**
+     * Keeps the tables, because they may be older than this migration, and their rows keep a new person from
+     * getting a leaver's login.
+     */
     public function down(): void
     {
     }

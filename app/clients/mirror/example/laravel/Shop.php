@@ -11,7 +11,10 @@ use Rollcall\App;
 use Rollcall\Member;
 use Rollcall\Person;
 
-/** The callbacks of docs/guides/mirror.md in Laravel. Queries and models join the transaction without $db. */
+/**
+ * The callbacks of docs/guides/mirror.md in Laravel. They do not need $db, because Laravel's queries and models
+ * already run in the mirror's transaction.
+ */
 class Shop implements App
 {
     public function list(PDO $db, string $org): array
@@ -35,7 +38,7 @@ class Shop implements App
             $fields = ['email' => $person->email, 'name' => $person->name, 'verified' => true];
             return (string) DB::table('logins')->insertGetId($fields);
         }
-        // MySQL finds rene@ when it is asked for rené@, so the email is compared again.
+        // Compare the email again, because MySQL ignores accents, and finds rene@ for rené@.
         return $login->verified && mb_strtolower($login->email) === $person->email ? (string) $login->id : null;
     }
 
@@ -59,7 +62,7 @@ class Shop implements App
         $this->rename($account, $person->email, $owns);
     }
 
-    /** Renames only within verified domains, and never another customer's member. */
+    /** Changes the login's email, if both emails are in verified domains and no other customer shares the login. */
     private function rename(object $account, string $email, Closure $owns): void
     {
         if ($account->email === $email || DB::table('logins')->where('email', $email)->exists()) {

@@ -9,7 +9,7 @@ class CreateRollcallTables < ActiveRecord::Migration[6.1]
     compare_exactly if mysql?
   end
 
-  # Keeps tables that are in use, because without its link a leaver's login could go to a new person.
+  # Drops the tables only if they are unused, because their rows keep a new person from getting a leaver's login.
   def down
     return say('The tables stay, because they have rows.') if select_value('SELECT 1 FROM rollcall_directories')
 
@@ -35,8 +35,8 @@ class CreateRollcallTables < ActiveRecord::Migration[6.1]
     end
   end
 
-  # Detects a table whose id has a type that Rails does not know. SQLite accepts `id serial` from the SQL of
-  # Rollcall 0.10.0, but Rails leaves that table out of schema.rb.
+  # Detects a SQLite table that was created with `id serial`, as in the guide of Rollcall 0.10.0. Rails does not
+  # know that type, and would leave the table out of schema.rb.
   def unknown_id_type? = connection.columns(:rollcall_links).any? { |column| column.sql_type == 'serial' }
 
   def rebuild_links
