@@ -10,9 +10,10 @@ from .steps import Accepted, Add, Refusal, Verdict
 
 
 def add(draft: Draft, step: Add) -> Verdict:
-    """Registers an account, but leaves a bound or erased one unchanged.
+    """Registers an account that the application has created.
 
-    The application may repeat this call, which must not undo what the directory has said.
+    An account that is erased or already linked to a user is left unchanged, so that a repeated call
+    cannot undo the directory's changes.
     """
     if _invites_member(draft, step):
         return Refusal("exists")
@@ -33,13 +34,14 @@ def add(draft: Draft, step: Add) -> Verdict:
     if step.open:
         set_open(account)
 
-    # Ignore `user_id` once the directory has updated the account, because the library's binding is
-    # then the newer one.
+    # Use the caller's `user_id` only if the directory has never updated the account (`stamp` is 0).
+    # Otherwise the library's own data is newer than the caller's.
     if step.user_id and not account.stamp:
         user = User(step.user_id)
         displaced = draft.bound_to(user)
         if displaced and displaced.removed:
-            # Clear its identity, because no erasure would find it any more.
+            # Clear the old record's identity now, because erasing the user will no longer find that
+            # record.
             forget_identity(displaced)
         attach(draft, account, user)
         account.stamp = draft.customer.sequence
@@ -48,10 +50,10 @@ def add(draft: Draft, step: Add) -> Verdict:
 
 
 def _add_key(draft: Draft, account: Account, step: Add) -> None:
-    """Stores the external ID of the account's last sign-in.
+    """Stores the external ID that the application has passed to `add`.
 
-    The external ID finds the account even if a new app registration or a broker changes the
-    subject.
+    A new app registration or a sign-in broker may change the person's `sub` claim, and the external
+    ID then still finds the account.
     """
     customer = draft.customer
     key = lasting_key(step.key, account.email)
@@ -67,11 +69,11 @@ def _add_key(draft: Draft, account: Account, step: Add) -> None:
 
 
 def _invites_member(draft: Draft, step: Add) -> bool:
-    """Returns True if the step invites somebody who is already a member.
+    """Returns True if the call invites an email that an active member already has.
 
-    That second account would stay unbound until a new person with the same email got it.
+    Such an invitation is refused, because it would stay unused until a new person got that email.
     """
-    # Allow it, because `Members` deactivates a second login when its person leaves.
+    # Allow the duplicate, because `Members` deactivates it when the member leaves.
     if draft.features.members:
         return False
     if not draft.features.provision or not draft.customer.live:
@@ -91,12 +93,16 @@ def _is_new_invitation(known: Account | None, step: Add) -> bool:
 
 
 def bind(draft: Draft, account_id: str, user_id: str) -> Verdict:
-    """Repairs a binding. The wrong person may have used the account, so its sessions end."""
+    """Links the account to the given user, to repair a wrong or missing match.
+
+    The account's sessions end, because the wrong person may have used the account.
+    """
     answer = draft.ask("id", user_id)
     if isinstance(answer, NotFound):
         return Refusal(answer.reason)
 
-    # Clear this person's identity from other accounts, so that the next sign-in finds this one.
+    # Clear this person's identity from other accounts, so that the next sign-in finds the chosen
+    # account.
     key = key_of(answer.user)
     displaced = draft.bound_to(answer.user)
     for other in draft.accounts:
@@ -106,7 +112,7 @@ def bind(draft: Draft, account_id: str, user_id: str) -> Verdict:
 
     account = draft.find_or_create(account_id)
     forget_identity(account)
-    account.user_id = None  # That user may be another person's, so it becomes no former id.
+    account.user_id = None  # Keep the old id out of `former_ids`: it may be another person's.
     attach(draft, account, answer.user)
     update(draft, account, answer, Evidence.WRITE)
     draft.end_sessions(account)
@@ -114,9 +120,10 @@ def bind(draft: Draft, account_id: str, user_id: str) -> Verdict:
 
 
 def erase(draft: Draft, account: Account) -> Account:
-    """Deactivates the account, and deletes its personal data.
+    """Deactivates the account, and erases its personal data.
 
-    The ids of its users stay, so that a restore of Rollcall does not bring the person back.
+    The user ids are kept, so that the person stays locked out if Rollcall is restored from an older
+    backup.
     """
     user_ids = [account.user_id, *account.former_ids]
     draft.customer.deleted = [user for user in draft.customer.deleted if user["id"] not in user_ids]

@@ -1,4 +1,4 @@
-"""Whether an account may be used, once the application knows which account it is."""
+"""Decides whether an account that the application has already identified may be used."""
 from .binding import Evidence, is_invitation, update
 from .draft import Draft
 from .events import find_account, follow
@@ -7,7 +7,7 @@ from .messages import Answer, Found, NotFound, User
 from .records import Account, Customer
 from .steps import Accepted, Parameter, Refusal, Verdict
 
-#: An id that no user has. Looking it up shows whether the directory is live.
+#: An id that no user has. The rules look it up just to learn whether the directory is live.
 NOBODY = "0"
 
 
@@ -59,10 +59,10 @@ def refuse_closed(user: User) -> Verdict:
 
 
 def _seek_user(draft: Draft, account: Account) -> Found | None:
-    """Looks up a user for an account that has none, binds the two, and returns the user.
+    """Searches the directory for the user of an unlinked account, and links the two.
 
-    No event has bound them if the account was added after the user's last event, or if a new user's
-    event is still on its way.
+    A webhook normally links them. But the account may have been added after the user's last event,
+    or the webhook may not have arrived yet.
     """
     for by, value in _lookups_for(draft.customer, account):
         answer = draft.ask(by, value)

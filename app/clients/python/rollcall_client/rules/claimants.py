@@ -1,7 +1,8 @@
-"""Reserves logins that may belong to leavers.
+"""Keeps a login that may be a leaver's from being matched to another person.
 
 While a customer is disconnected, `Members` cannot tell when a login was invited. If a leaver had
-the login's email in that time, the login may be the leaver's, so nobody else is matched to it.
+the login's email during that time, the login may be the leaver's. Its possible owners are therefore
+stored in `claimants`, and nobody else is matched to it.
 """
 from .binding import has_name_of
 from .draft import Draft
@@ -12,7 +13,7 @@ from .steps import Listed
 
 
 def reserve(draft: Draft, step: Listed) -> None:
-    """Records the step's people as the possible owners of this login."""
+    """Adds `step.people` to the login's possible owners (`claimants`)."""
     account = draft.with_id(step.account)
     if not account or not is_known_only_by_email(account):
         return
@@ -22,9 +23,11 @@ def reserve(draft: Draft, step: Listed) -> None:
 
 
 def close_reserved(draft: Draft, user: User) -> None:
-    """Deactivates a reserved login when its email's new holder leaves too.
+    """Deactivates the logins that have this leaver's email and may be an earlier leaver's.
 
-    All its possible owners have then left. `user` is the user before it left.
+    Whichever of these people owns such a login, its owner has now left.
+
+    `user` is the user as it was before the deactivation.
     """
     if not user.active or not user.external_id:
         return

@@ -50,9 +50,10 @@ def _rewind(draft: Draft, sequence: int) -> None:
 
 
 def _keep_added_keys(draft: Draft, step: Connect) -> None:
-    """Keeps the external IDs from `add` that belong to this tenant, in the provider's spelling.
+    """Checks the external IDs that `add` stored before the first `connect`.
 
-    The issuers and the provider are not known before `connect`.
+    The customer's issuers and provider were unknown until now. IDs from other issuers are dropped,
+    and the rest are converted to the provider's format.
     """
     for account in draft.accounts:
         key = account.entered_key if uses_issuer(step, account.issuer) else None
@@ -61,9 +62,10 @@ def _keep_added_keys(draft: Draft, step: Connect) -> None:
 
 
 def _mark_subjects_as_former(draft: Draft, step: Connect) -> None:
-    """Marks the stored subjects as belonging to a former provider.
+    """Marks the accounts' stored `sub` claims as coming from a former provider.
 
-    A broker keeps its issuer when the provider changes, but the same people may get new subjects.
+    A sign-in broker keeps its issuer when the customer changes providers, but it may give the same
+    people new subjects.
     """
     for account in draft.accounts:
         if uses_issuer(step, account.issuer):
@@ -85,9 +87,9 @@ def _forget_keys(draft: Draft) -> None:
 
 
 def settle(draft: Draft, status: Status) -> None:
-    """Applies the directory's status.
+    """Stores the directory's warnings, and whether it is live.
 
-    If it is live, the sessions of accounts without a user end.
+    If it is live, the sessions of people who signed in without a directory user are ended.
     """
     if status.warnings is not None:
         draft.customer.warnings = {**status.warnings, **second_account_warnings(draft.customer)}
@@ -104,9 +106,10 @@ def settle(draft: Draft, status: Status) -> None:
 
 
 def disconnect(draft: Draft, forgets_roles: bool) -> None:
-    """Disconnects the customer, and unbinds its accounts.
+    """Disconnects the customer, and unlinks its accounts from their users.
 
-    With `forgets_roles`, a later rehearsal does not undo roles that are given by hand.
+    With `forgets_roles`, the stored roles are cleared too. Otherwise reconnecting would overwrite
+    the roles that were assigned by hand in the meantime.
     """
     resume_unassigned(draft)
     draft.customer.connected = False
@@ -120,15 +123,18 @@ def disconnect(draft: Draft, forgets_roles: bool) -> None:
 
 
 def delete_directory(draft: Draft) -> None:
-    """Ends the access of all but guests, because a deleted directory can deactivate nobody."""
+    """Handles a deleted directory by ending the access of everybody except guests.
+
+    Without the directory, the application would no longer learn who leaves.
+    """
     for account in draft.accounts:
         if not draft.customer.connected or account.guest:
             continue
         if not account.open and awaits_user(account):
-            continue  # Skip it, because ending its sessions would stop it from getting a user.
+            continue  # Skip the account, so that it can still get a user later.
         if account.user_id:
-            # Preserve `withheld`, so that a restore does not bring back a member whom the
-            # application has removed.
+            # Preserve the flag `withheld`, which `close` clears. If the directory is restored, the
+            # flag keeps provisioning from recreating a member whom the application has removed.
             withheld = account.withheld
             draft.close(account)
             account.withheld = withheld
@@ -137,7 +143,10 @@ def delete_directory(draft: Draft) -> None:
 
 
 def lose_directory(draft: Draft) -> None:
-    """Warns that a restore has lost the directory. Nobody has left, so accounts stay active."""
+    """Handles a directory that is missing after Rollcall was restored from an older backup.
+
+    The customer gets a warning. No account is deactivated, because nobody has left.
+    """
     _forget_directory(draft)
     if draft.customer.connected:
         draft.customer.warnings["directory_lost"] = LOST

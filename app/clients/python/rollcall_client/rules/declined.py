@@ -1,18 +1,22 @@
-"""Warns the customer of people whom `create` declines, since they look provisioned at the IdP."""
+"""Warns the customer when the callback `create` declines to create an account.
+
+Without the warning, the customer would see only that the provider has provisioned the person.
+"""
 import json
 
 from .draft import Draft
 from .messages import User
 
-#: The prefix of a warning's kind. The user's id follows, so that each warning ends separately.
+#: These warnings have the kind `declined:USER_ID`, so that each user's warning can be cleared
+#: separately.
 _DECLINED = "declined:"
 _WARNINGS_MAX = 20
 
 
 def warn_of_declined(draft: Draft, user: User) -> None:
-    """Warns of a declined user, unless the limit of such warnings is reached.
+    """Adds a warning about a declined user, unless there are too many such warnings.
 
-    Further people get their warnings when earlier ones end, because `catch_up` retries `create`.
+    A skipped user gets a warning once there is room, because `catch_up` retries `create`.
     """
     warnings = draft.customer.warnings
     if sum(kind.startswith(_DECLINED) for kind in warnings) >= _WARNINGS_MAX:

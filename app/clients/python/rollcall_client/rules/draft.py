@@ -1,4 +1,4 @@
-"""The copy of the records that one decision changes."""
+"""A working copy of a customer and its accounts, which the rules modify during `decide`."""
 from collections.abc import Callable
 from copy import copy
 
@@ -15,9 +15,10 @@ class Unanswered(Exception):
 
 
 class Draft:
-    """Holds the copies of the records that a decision changes.
+    """Holds the copies of the records that the rules modify.
 
-    The copies are shallow, so a rule replaces a list in a record and never edits it.
+    The copies are shallow, so a rule must assign a new list to a field instead of modifying the
+    list in place.
     """
 
     def __init__(
@@ -33,10 +34,10 @@ class Draft:
         self._newest = newest_sequence(customer, accounts)
 
     def ask(self, by: Parameter, value: str, hint: str | None = None) -> Answer:
-        """Returns Rollcall's answer.
+        """Returns a user lookup's result, or raises `Unanswered` so that the engine fetches it.
 
-        A deactivation may have been applied while an answer was on its way, so an answer that is
-        older than the records is requested again.
+        A result that is older than the stored records is fetched again, because the user may have
+        been deactivated since.
         """
         answer = self._answers.get((by, value))
         if answer and (answer.sequence is None or answer.sequence >= self._newest):
@@ -58,7 +59,7 @@ class Draft:
         return self.find(lambda account: account.entered_key == key) if key else None
 
     def create(self, account_id: str = "") -> Account:
-        """Adds a record. Without an id, the application's `create` will give it one."""
+        """Adds a new account. If its id is empty, the callback `create` supplies the id later."""
         account = Account(self.customer.name, account_id)
         self.accounts.append(account)
         return account

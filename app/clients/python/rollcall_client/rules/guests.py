@@ -1,7 +1,7 @@
-"""Follows guests who are later provisioned.
+"""Deactivates guests who were later provisioned and have then left.
 
-Guests are exempt from the directory, but a contractor may be hired. When that user leaves, the
-guest account must be deactivated too, or its password would go on working.
+Guests are exempt from the directory, but a contractor may be hired and provisioned. When that user
+leaves, the guest account must be deactivated too, or its password would go on working.
 """
 from .binding import key_of, set_open, set_user_id
 from .draft import Draft
@@ -25,7 +25,7 @@ def exempt(account: Account) -> Account:
 def watch_guests(draft: Draft, user: User, sequence: int, owner: Account | None) -> None:
     """Notes a user with a guest's email, and deactivates the guest when that user leaves.
 
-    The email alone does not bind the account, because the user may be another person. `owner` is
+    The email alone does not link the account, because the user may be another person. `owner` is
     the account that the user has, if any.
     """
     guests = [one for one in draft.accounts if one.guest and one.open and one is not owner]
@@ -54,7 +54,8 @@ def _is_another_person(customer: Customer, guest: Account, owner: Account | None
     """Returns True if an external ID or a subject shows that the user is not the guest's owner."""
     if guest.entered_key:
         return True
-    # Compare subjects only with a single issuer, because a person may have one at each issuer.
+    # Compare subjects only if the customer has a single issuer, because one person may have a
+    # different subject at each issuer.
     if not guest.subject or customer.aliases or not same_issuer(guest.issuer, customer.issuer):
         return False
     return all_subjects_are_keys(customer) or bool(owner and owner.entered_key)
@@ -66,11 +67,10 @@ def stop_watching(guest: Account) -> None:
 
 
 def remember_deleted_user(draft: Draft, user: User, sequence: int) -> None:
-    """Remembers a deleted user's external ID.
+    """Remembers a deleted user's external ID, in case that user also has a guest account.
 
-    A guest may be provisioned under another email, and deleted before its next sign-in. Only the
-    external ID of that sign-in can then show that the guest has left, so the external IDs of
-    deleted users are kept.
+    If the two had different emails, nothing connects them yet. The guest's next sign-in then
+    carries this external ID, which shows that the person has left.
     """
     customer = draft.customer
     key = key_of(user)
@@ -85,7 +85,10 @@ def remember_deleted_user(draft: Draft, user: User, sequence: int) -> None:
 def close_guest_of_deleted_user(
     draft: Draft, account: Account, who: Identity, key: str | None
 ) -> None:
-    """Deactivates a guest if the first external ID that it signs in with is a deleted user's."""
+    """Deactivates a guest who signs in with the external ID of a deleted user.
+
+    Only the guest's first sign-in with an external ID is checked.
+    """
     if not account.guest or account.entered_key:
         return
     was_deleted = any(user["key"] == key for user in draft.customer.deleted)

@@ -1,4 +1,4 @@
-"""What the claims of a sign-in say about a person."""
+"""Extracts a person's identity from the claims of a sign-in."""
 import base64
 import hashlib
 import re
@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-#: The claim that equals each provider's external ID. With None, the customer adds a claim and names
-#: it.
+#: For each provider, the sign-in claim that contains the SCIM external ID. A provider with None has
+#: no such claim by default, so the customer must configure one.
 CLAIMS = {
     "okta": "sub",
     "entra": "oid",
@@ -40,18 +40,20 @@ _LOWER_ASCII = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
 class Identity:
     issuer: str | None
     subject: str | None
-    #: The value by which the directory finds the user.
+    #: The value by which the user is looked up: the external ID, or the email if the customer's
+    #: `claim` is `email`.
     key: str | None
     #: The email, if it can be trusted.
     address: str | None
     #: The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID.
     hint: str | None
-    #: For a Google sign-in, True if the account is not managed by the organisation of its email.
+    #: For a Google sign-in, True if a private Google account uses an email outside Gmail, such as a
+    #: company email.
     lacks_domain: bool
 
 
 def text(claim: object) -> str | None:
-    """Reads a claim. SAML gives an attribute as a list, and some issuers give an id as a number."""
+    """Returns a claim as a string. SAML wraps values in a list, and some ids are numbers."""
     value = claim[0] if isinstance(claim, list) and len(claim) == 1 else claim
     if isinstance(value, (str, int)) and not isinstance(value, bool):
         return str(value) or None
@@ -73,9 +75,9 @@ def lasting_subject(subject: str | None) -> str | None:
 
 
 def lasting_key(key: str | None, *names: str | None) -> str | None:
-    """Returns None for an external ID that equals one of these names.
+    """Returns the external ID, or None if it merely repeats one of these userNames or emails.
 
-    A name can be reassigned to another person, so it is not a stable identifier.
+    Those can be reassigned to another person, so such an ID is not a stable identifier.
     """
     if not key:
         return None
@@ -88,7 +90,10 @@ def lasting_key(key: str | None, *names: str | None) -> str | None:
 
 
 def spell(provider: str | None, key: str) -> str:
-    """Formats a GUID as the directory does. Active Directory stores three of its parts reversed."""
+    """Converts an external ID that is a GUID to the format that the directory stores.
+
+    In Active Directory's base64 form, the first three fields are little-endian.
+    """
     if provider == "active-directory" and _GUID_IN_BASE64.fullmatch(key):
         return str(uuid.UUID(bytes_le=base64.b64decode(key)))
     guid = _GUID.fullmatch(key.lower())
@@ -98,8 +103,8 @@ def spell(provider: str | None, key: str) -> str:
 def _read_key(provider: str | None, claim: str, claims: Claims) -> str | None:
     if claim != "sub" or KEY_CLAIM not in claims:
         return text(claims.get(claim)) or text(claims.get(KEY_CLAIM))
-    # Fall back on a persistent NameID, which is the external ID at authentik. Skip Okta, whose
-    # NameID is the user's name.
+    # If the external ID's claim is empty, use the SAML NameID, which authentik sets to the external
+    # ID. Do not do so for Okta, whose NameID is the userName.
     name_id = None if provider == "okta" else lasting_subject(text(claims.get("sub")))
     return text(claims[KEY_CLAIM]) or name_id
 
@@ -122,5 +127,5 @@ def identify(provider: str | None, claim: str | None, claims: Claims) -> Identit
 
 
 def hash_key(customer: str, key: str | None) -> str:
-    """Hashes an external ID, so that it can be recognised but not read after an erasure."""
+    """Hashes an external ID, so that it can be compared later without being stored."""
     return hashlib.sha256(f"{customer} {key or ''}".encode()).hexdigest()

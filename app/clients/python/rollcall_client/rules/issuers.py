@@ -1,6 +1,7 @@
-"""Compares issuers, of which one tenant of an identity provider often has several.
+"""Compares the issuers (`iss`) of sign-ins.
 
-Records keep the spelling that they were given.
+One tenant of an identity provider often has several issuers, or several spellings of one. Issuers
+are stored as given, and normalised only for comparison.
 """
 import re
 
@@ -9,8 +10,8 @@ from .steps import Connect
 
 GOOGLE = "https://accounts.google.com"
 
-#: The prefix of a former provider's issuer. Such an account is still found by its subject, but may
-#: also be matched to a sign-in with another subject.
+#: This prefix is added to an account's issuer when the customer changes providers. The old subject
+#: still finds the account, but a sign-in with a new subject may match it too.
 FORMER = "former:"
 
 #: A customer, or the settings with which it is about to be connected.
@@ -64,9 +65,10 @@ def has_subject(
 
 
 def all_subjects_are_keys(customer: Customer) -> bool:
-    """Returns True if the subject of each of this customer's sign-ins is the external ID.
+    """Returns True if the subject of this customer's sign-ins is always the external ID.
 
-    In SAML the external ID is an attribute beside the NameID, although the claim is still `sub`.
+    That is not so with SAML, which sends the external ID in a separate attribute even if
+    `customer.claim` is `sub`.
     """
     if customer.claim != "sub" or customer.aliases:
         return False
@@ -78,7 +80,10 @@ def without_mark(issuer: str | None) -> str | None:
 
 
 def is_same_tenant(before: Tenant, after: Tenant) -> bool:
-    """Returns True if the new settings name the same tenant, whose external IDs stay valid."""
+    """Returns True if the old and new settings refer to the same tenant of the provider.
+
+    The stored external IDs then stay valid.
+    """
     if not before.issuer or not after.issuer:
         return before.provider == after.provider
     known = [_tenant_of(issuer, before.provider) for issuer in issuers_of(before)]

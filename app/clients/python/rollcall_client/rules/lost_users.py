@@ -1,8 +1,8 @@
-"""Rebinds accounts to their users when a deleted directory is restored from a backup.
+"""Links accounts to their users again when a deleted directory is restored from a backup.
 
-The external ID usually finds the account again. But an erased account has none, and an external ID
-that equals a name is not stored. So each account also remembers its user's id. Otherwise such a
-member would stay locked out, and an erased leaver would get a new account.
+The external ID usually finds the account. But an erased account has no external ID, and an ID that
+equals the userName or email is never stored. So each account also keeps its user's id in `lost_id`.
+Without that id, some members would stay locked out, and an erased leaver would get a new account.
 """
 from .binding import RESTORE_GAP, attach, has_name_of, key_of
 from .draft import Draft
@@ -12,9 +12,10 @@ from .records import Account
 
 
 def remember_lost_user(draft: Draft, account: Account) -> None:
-    """Stores the user's id in `lost_id` when its directory is deleted or lost.
+    """Stores the user's id in `lost_id` when the directory is deleted or lost.
 
-    Without provisioning, only an erased account gets it, because release 0.7.0 rejects new fields.
+    Without the option `provision`, this is done only for erased accounts. Release 0.7.0 may then
+    share the tables, and it rejects unknown fields.
     """
     user_id = account.user_id or (account.former_ids or [""])[-1]
     if user_id and (draft.features.provision or account.erased):
@@ -37,22 +38,24 @@ def rebind_lost_user(draft: Draft, person: Found) -> None:
         account.former_ids = [user.id]
         attach(draft, account, user)
     account.lost_id = None
-    # If only the id matched, mark the account as removed, which keeps the user out. The user gets a
-    # new account once the provider updates that user.
+    # An erased account matches by the user id alone, so the user may be another person. Mark the
+    # account as removed. The user then stays locked out, and gets a new account after the
+    # provider's next update.
     account.removed |= not known
 
 
 def _find_erased(draft: Draft, person: Found) -> Account | None:
-    """Finds a restored user's erased account by the id, since an erasure may leave nothing else."""
+    """Finds a restored user's erased account by `lost_id`, which an erasure does not clear."""
     if person.confirmed or draft.bound_to(person.user):
         return None
     return draft.find(lambda one: one.erased and one.lost_id == person.user.id)
 
 
 def _has_lost(account: Account, user: User) -> bool:
-    """Returns True if the account had this user before the directory was lost.
+    """Returns True if the account was linked to this user before the directory was lost.
 
-    A new directory gives the same id to another person, so the external ID or the email must agree.
+    The external ID or the email must match as well as the id, because a new directory reuses ids
+    for other people.
     """
     if account.lost_id != user.id or account.guest:
         return False

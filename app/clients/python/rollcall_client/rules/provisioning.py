@@ -1,4 +1,4 @@
-"""Which users get an account before their first sign-in."""
+"""Decides which users get an account before their first sign-in."""
 from .binding import Evidence, attach, awaits_user, has_name_of, update
 from .declined import end_declined_warning
 from .draft import Draft
@@ -11,24 +11,25 @@ from .removal import replace_removed, successor_of
 
 
 def is_due_an_account(customer: Customer, person: Found) -> bool:
-    """Returns True if the person is active, assigned and confirmed, and the directory is live.
+    """Returns True if the person should get an account now.
 
-    Before the directory is live its external IDs may be wrong, and people would get second
-    accounts. A user that is not confirmed may be a leaver whom a restore has brought back.
+    The directory must be live, because wrong external IDs in a rehearsal would create duplicate
+    accounts. The user must be `confirmed`, because a restore from a backup may show a leaver as
+    active.
     """
     has_key = bool(person.user.external_id) and person.sequence > customer.released
     return customer.live and person.user.active and person.confirmed and has_key
 
 
 def provide(draft: Draft, person: Found) -> None:
-    """Gives the person an account, unless one exists or may exist."""
-    # End the warning about a declined user. If `create` declines again, this whole decision is
-    # discarded, so the warning stays.
+    """Creates an account for the person, unless an existing account is or may be theirs."""
+    # Clear any warning that `create` has declined this user. If `create` declines again, the draft
+    # is discarded, so the warning stays.
     end_declined_warning(draft, person.user.id)
     known = find_account(draft, person.user)
     is_followed = draft.features.members and draft.customer.connected and person.user.active
     if is_followed and known and not known.user_id:
-        follow(draft, person, Evidence.STATE)  # The user's last event may have come in a pause.
+        follow(draft, person, Evidence.STATE)  # Events were ignored while disconnected.
     if not is_due_an_account(draft.customer, person):
         return
     if not known:
@@ -38,7 +39,7 @@ def provide(draft: Draft, person: Found) -> None:
             warn_of_second_account(draft, account, person.user)
     elif known.removed:
         _provide_again(draft, known, person)
-    elif not known.stamp:  # The application has added it since the user's last event.
+    elif not known.stamp:  # The account was added after the user's last event.
         follow(draft, person, Evidence.STATE)
 
 
@@ -52,9 +53,9 @@ def _provide_again(draft: Draft, removed: Account, person: Found) -> None:
 
 
 def _may_have_account(draft: Draft, user: User) -> bool:
-    """Returns True if an unbound account may be this user's.
+    """Returns True if an unlinked account, such as a guest's, may belong to this user.
 
-    Only a sign-in can show whether a guest or an older account with this email is the user's.
+    Only a sign-in can show whether the two are the same person.
     """
     unbound = [account for account in draft.accounts if awaits_user(account)]
     return any(has_name_of(account, user) or account.namesake == user.id for account in unbound)

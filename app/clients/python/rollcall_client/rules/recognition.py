@@ -1,4 +1,4 @@
-"""Which account belongs to the person who signs in."""
+"""Finds the account of the person who is signing in."""
 from .binding import entered_with_another_key, invitation_for
 from .draft import Draft
 from .identity import Identity, same_address
@@ -11,11 +11,13 @@ from .removal import current_account_of
 def find_account_of_user(
     draft: Draft, who: Identity, key: str | None, user: User
 ) -> Account | None:
-    """Finds the account of a sign-in for which the directory has a user.
+    """Finds the account for a sign-in whose user was found in the directory.
 
-    A provider matches users by email, so a new person can take over a leaver's user. What earlier
-    sign-ins have proved therefore comes before the binding, and the email comes last. `key` is the
-    sign-in's external ID, unless that is only a name.
+    The identifiers from earlier sign-ins are tried first, then the linked user, and last the email.
+    The linked user is less reliable, because a provider may reuse a leaver's user for a new person
+    with the same email.
+
+    `key` is the sign-in's external ID, or None if that ID merely repeats a userName or email.
     """
 
     def had_user_with_key(account: Account) -> bool:
@@ -54,29 +56,31 @@ def is_known_by_subject(
 
 
 def is_private_google_account(customer: Customer, who: Identity) -> bool:
-    """Returns True if the sign-in uses a Google account that belongs to no organisation.
+    """Returns True if the sign-in uses a Google account that no organisation manages.
 
-    A leaver can keep a private Google account whose verified email is still the company's.
+    Its email cannot be trusted, because a leaver can keep a private Google account with the company
+    email.
     """
     is_customer_of_google = customer.connected and uses_issuer(customer, GOOGLE)
     return is_customer_of_google and same_issuer(who.issuer, GOOGLE) and who.lacks_domain
 
 
 def _has_another_proven_key(account: Account, key: str | None) -> bool:
-    """Returns True if the account has another external ID, which the directory has confirmed.
+    """Returns True if the account has a verified external ID other than `key`.
 
-    Some brokers derive the subject from the email, so only the external ID tells a new person from
-    a leaver. An unconfirmed external ID is ignored, because it may come from a misconfigured claim.
+    Some sign-in brokers derive the subject from the email, so only the external ID distinguishes a
+    new person from a leaver. An ID is verified if both the last sign-in and the linked user have
+    it. A sign-in alone is not enough, because its claim may have been misconfigured.
     """
     return entered_with_another_key(account, key) and account.entered_key == account.user_key
 
 
 def _excludes(account: Account, who: Identity, key: str | None) -> bool:
-    """Returns True if an earlier sign-in shows that the account is another person's.
+    """Returns True if the account's last sign-in was by a different person than this sign-in.
 
-    One person may have a subject at each issuer, so across issuers only the external ID counts. The
-    external ID also decides if the sign-in has no subject, since `from_saml` drops NameIDs that the
-    application may have stored earlier.
+    Subjects are compared if both sign-ins have the same issuer. Otherwise external IDs are
+    compared, because subjects may differ between issuers. External IDs are also compared if this
+    sign-in has no subject, as when `from_saml` has dropped the NameID.
     """
     if key and not who.subject:
         return entered_with_another_key(account, key)

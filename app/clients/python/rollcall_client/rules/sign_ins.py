@@ -1,4 +1,4 @@
-"""Whether a single sign-on is admitted, and what its account then remembers."""
+"""Decides whether to accept a single sign-on, and stores its identifiers in the account."""
 from .binding import Evidence, attach, forget_identity, key_of, update
 from .checks import NOBODY, ask_for_own_user, decide_by_answer, decide_locally, refuse_closed
 from .draft import Draft
@@ -24,8 +24,8 @@ def admit(draft: Draft, claims: Claims, local: bool) -> Verdict:
     who = identify(customer.provider, customer.claim, claims)
     if not customer.connected:
         return _admit_without_user(draft, who, None, "no_account")
-    # Skip the lookup for another issuer, which may have given the same external ID to another
-    # person.
+    # Skip the lookup if the issuer is not the customer's, because a different issuer may use the
+    # same external ID for another person.
     if not uses_issuer(customer, who.issuer):
         return _admit_without_lookup(draft, who, "other_issuer")
     if not who.key:
@@ -69,7 +69,7 @@ def _admit_user(draft: Draft, who: Identity, key: str | None, answer: Found) -> 
     if not account.open:
         return refuse_closed(user)
     if account.removed:
-        _remember_sign_in(account, who, key)  # Its successor may have this subject.
+        _remember_sign_in(account, who, key)  # The replacement account may have this subject.
         account = replace_removed(draft, account, user)
         update(draft, account, answer, Evidence.STATE)
     _remember_sign_in(account, who, key)
@@ -80,9 +80,9 @@ def _admit_user(draft: Draft, who: Identity, key: str | None, answer: Found) -> 
 
 
 def _find_erased(draft: Draft, answer: Found) -> Account | None:
-    """Finds the erased account that once had this unconfirmed user.
+    """Finds the erased account of a user that a restore of Rollcall has brought back.
 
-    A restore may bring back a former user of an erased person, whose external IDs are gone.
+    The search uses former user ids, because the erasure has cleared the external IDs.
     """
     if answer.confirmed:
         return None
@@ -90,17 +90,20 @@ def _find_erased(draft: Draft, answer: Found) -> Account | None:
 
 
 def _forget_removed(draft: Draft, who: Identity, key: str | None) -> None:
-    """Clears the person's identity from removed records, which a later erasure would not find."""
+    """Clears the person's subject and external IDs from their removed accounts.
+
+    Otherwise that data would remain when the person's current account is erased.
+    """
     for account in draft.accounts:
         if account.removed and is_known_by_subject(draft.customer, account, who, key):
             forget_identity(account)
 
 
 def _admit_without_lookup(draft: Draft, who: Identity, missed: Reason) -> Verdict:
-    """Decides on a sign-in that cannot be looked up, and reports it to Rollcall.
+    """Handles a sign-in that has an unknown issuer, or lacks the external ID.
 
-    Such sign-ins fail once the directory is live. A guest's sign-in is not reported, because guests
-    may use any issuer.
+    The sign-in is reported to Rollcall, because such sign-ins fail once the directory is live. A
+    guest's sign-in is not reported, because guests may use any issuer.
     """
     account = find_account_without_user(draft, who, None)
     if not (account and account.guest):
@@ -109,9 +112,10 @@ def _admit_without_lookup(draft: Draft, who: Identity, missed: Reason) -> Verdic
 
 
 def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Reason) -> Verdict:
-    """Admits a known account without a user, if it is a guest's or the directory is not live.
+    """Handles a sign-in for which no directory user was found.
 
-    Everybody else is refused for the given reason.
+    An existing account may sign in if it is a guest's, or if the directory is not live yet.
+    Everybody else is refused with `reason`.
     """
     account = find_account_without_user(draft, who, key)
     if not account:
@@ -124,13 +128,12 @@ def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Re
     verdict = decide_by_answer(draft, account, answer)
     if isinstance(verdict, Refusal):
         return verdict
-    # Search again, because the answer may have shown that the account's user has given up this
-    # email.
+    # Match the sign-in again, because the lookup may just have changed the account's email.
     if find_account_without_user(draft, who, key) is not account:
         return Refusal(reason)
 
-    # Before the first `connect`, keep the external ID from `add` only if the issuer stays the same,
-    # because only the issuer shows which provider that ID belongs to.
+    # If this sign-in has no external ID, keep the stored ID. But drop it if the issuer changes
+    # before the first `connect`, because the ID would then seem to come from the new issuer.
     keeps_key = draft.customer.issuer is not None or same_issuer(account.issuer, who.issuer)
     _remember_sign_in(account, who, key or (account.entered_key if keeps_key else None))
     account.unproven = True
@@ -138,7 +141,10 @@ def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Re
 
 
 def _explain_unknown(draft: Draft, who: Identity, reason: Reason) -> Detail | None:
-    """Says whether the application could safely create an account for a sign-in that found none."""
+    """Explains why a sign-in matched no account.
+
+    The result `newcomer` tells the application that it can safely create the account.
+    """
     if not who.address or is_private_google_account(draft.customer, who):
         return "untrusted_address"
 

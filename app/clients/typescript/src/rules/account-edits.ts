@@ -8,8 +8,8 @@ import type { Account } from './records.js';
 import { accepted, refused, type Details, type Verdict } from './steps.js';
 
 /**
- * Registers an account. It leaves a bound or erased one unchanged, so that a repeated call cannot
- * undo the directory's changes.
+ * Registers an account that the application has created. An account that is erased or already
+ * linked to a user is left unchanged, so that a repeated call cannot undo the directory's changes.
  */
 export function add(draft: Draft, id: string, details: Details): Verdict {
   if (invitesMember(draft, id, details)) return refused('exists');
@@ -28,12 +28,12 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
   if (details.open === false) draft.close(account);
   if (details.open) setOpen(account);
 
-  // Ignore `user_id` once the directory has updated the account, because the library's binding is
-  // then the newer one.
+  // Use the caller's `user_id` only if the directory has never updated the account (`stamp` is 0).
+  // Otherwise the library's own data is newer than the caller's.
   if (details.user_id && !account.stamp) {
     const user = { id: details.user_id };
     const displaced = draft.boundTo(user);
-    if (displaced?.removed) forgetIdentity(displaced); // No erasure would reach it any more.
+    if (displaced?.removed) forgetIdentity(displaced); // Erasing the user would miss this record.
     attach(draft, account, user);
     account.stamp = draft.customer.sequence;
     account.leaver = account.open ? null : 'left';
@@ -42,8 +42,9 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
 }
 
 /**
- * Stores the external ID, which finds the account even if a new app registration or a broker
- * changes the subject.
+ * Stores the external ID that the application has passed to `add`. A new app registration or a
+ * sign-in broker may change the person's `sub` claim, and the external ID then still finds the
+ * account.
  */
 function addKey(draft: Draft, account: Account, details: Details): void {
   const { customer } = draft;
@@ -58,11 +59,11 @@ function addKey(draft: Draft, account: Account, details: Details): void {
 }
 
 /**
- * Returns true if a member already has the invited email. Such a second account would stay unbound
- * until a new person gets that email.
+ * Returns true if the call invites an email that an active member already has. Such an invitation
+ * is refused, because it would stay unused until a new person got that email.
  */
 function invitesMember(draft: Draft, id: string, details: Details): boolean {
-  if (draft.features.members) return false; // `Members` deactivates it when that member leaves.
+  if (draft.features.members) return false; // `Members` removes duplicates with the leaver.
   if (!draft.features.provision || !draft.customer.live) return false;
   if (!isNewInvitation(draft.withId(id), details)) return false;
   const members = draft.accounts.filter((account) => account.open && account.user_id);
@@ -75,12 +76,16 @@ function isNewInvitation(known: Account | undefined, details: Details): boolean 
   return isInvitation(known) && !known.guest && !sameAddress(known.email, details.email);
 }
 
-/** Repairs a binding. The wrong person may have used the account, so its sessions end. */
+/**
+ * Links the account to the given user, to repair a wrong or missing match. The account's sessions
+ * end, because the wrong person may have used the account.
+ */
 export function bind(draft: Draft, id: string, userId: string): Verdict {
   const answer = draft.ask('id', userId);
   if (!answer.user) return refused(answer.reason);
 
-  // Remove this person's identity from other accounts, so that the next sign-in finds this one.
+  // Clear this person's identity from other accounts, so that the next sign-in finds the chosen
+  // account.
   const key = keyOf(answer.user);
   const displaced = draft.boundTo(answer.user);
   for (const other of draft.accounts) {
@@ -90,7 +95,7 @@ export function bind(draft: Draft, id: string, userId: string): Verdict {
 
   const account = draft.findOrCreate(id);
   forgetIdentity(account);
-  account.user_id = null; // That user may be another person's, so it becomes no former id.
+  account.user_id = null; // Keep the old id out of `former_ids`: it may be another person's.
   attach(draft, account, answer.user);
   update(draft, account, answer, 'write');
   draft.endSessions(account);
@@ -98,8 +103,8 @@ export function bind(draft: Draft, id: string, userId: string): Verdict {
 }
 
 /**
- * Erases the account's personal data. The ids of its users stay, so that a restore of Rollcall does
- * not bring the person back.
+ * Deactivates the account, and erases its personal data. The user ids are kept, so that the person
+ * stays locked out if Rollcall is restored from an older backup.
  */
 export function erase(draft: Draft, account: Account): Account {
   const userIds = [account.user_id, ...account.former_ids];

@@ -1,4 +1,4 @@
-// Whether an account may be used, once the application knows which account it is.
+// Decides whether an account that the application has already identified may be used.
 import { isInvitation, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { findAccount, follow } from './events.js';
@@ -7,7 +7,7 @@ import type { Answer, Found, User } from './messages.js';
 import type { Account, Customer } from './records.js';
 import { accepted, refused, type Parameter, type Verdict } from './steps.js';
 
-/** An id that no user has. Looking it up shows whether the directory is live. */
+/** An id that no user has. The rules look it up just to learn whether the directory is live. */
 export const NOBODY = '0';
 
 /** Decides whether an account may be used, after its password or API key was verified. */
@@ -54,9 +54,9 @@ export function refuseClosed(user: User): Verdict {
 }
 
 /**
- * Looks up a user for an account that has none, binds the two, and returns the user. No event has
- * bound them if the account was added after the user's last event, or if a new user's event is
- * still on its way.
+ * Searches the directory for the user of an unlinked account, and links the two. A webhook normally
+ * links them. But the account may have been added after the user's last event, or the webhook may
+ * not have arrived yet.
  */
 function seekUser(draft: Draft, account: Account): Found | null {
   for (const [by, value] of lookupsFor(draft.customer, account)) {

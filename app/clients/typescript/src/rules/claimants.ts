@@ -1,6 +1,8 @@
-// Reserves logins that may belong to leavers. While a customer is disconnected, `Members` cannot
-// tell when a login was invited. If a leaver had the login's email in that time, the login may be
-// the leaver's, so nobody else is matched to it.
+// Keeps a login that may be a leaver's from being matched to another person.
+//
+// While a customer is disconnected, `Members` cannot tell when a login was invited. If a leaver had
+// the login's email during that time, the login may be the leaver's. Its possible owners are
+// therefore stored in `claimants`, and nobody else is matched to it.
 import { hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashKey } from './identity.js';
@@ -8,7 +10,7 @@ import { closeSecondLogin, isKnownOnlyByEmail, note } from './logins.js';
 import type { User } from './messages.js';
 import type { Listed } from './steps.js';
 
-/** Records the step's people as the possible owners of this login. */
+/** Adds `step.people` to the login's possible owners (`claimants`). */
 export function reserve(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isKnownOnlyByEmail(account)) return;
@@ -18,10 +20,10 @@ export function reserve(draft: Draft, step: Listed): void {
 }
 
 /**
- * Deactivates a reserved login. When the email's new holder leaves too, all possible owners of the
- * login have left.
+ * Deactivates the logins that have this leaver's email and may be an earlier leaver's. Whichever of
+ * these people owns such a login, its owner has now left.
  *
- * @param user The user before it left.
+ * @param user The user as it was before the deactivation.
  */
 export function closeReserved(draft: Draft, user: User): void {
   if (!user.active || !user.externalId) return;

@@ -45,8 +45,9 @@ function rewind({ customer, accounts }: Draft, sequence: number): void {
 }
 
 /**
- * Keeps the external IDs from `add` that belong to the customer's issuers, in the provider's
- * spelling. The issuers and the provider are not known before `connect`.
+ * Checks the external IDs that `add` stored before the first `connect`. The customer's issuers and
+ * provider were unknown until now. IDs from other issuers are dropped, and the rest are converted
+ * to the provider's format.
  */
 function keepAddedKeys({ accounts }: Draft, step: Connect): void {
   for (const account of accounts) {
@@ -57,8 +58,8 @@ function keepAddedKeys({ accounts }: Draft, step: Connect): void {
 }
 
 /**
- * Marks the stored subjects as belonging to a former provider. A broker keeps its issuer when the
- * provider changes, but the same people may get new subjects.
+ * Marks the accounts' stored `sub` claims as coming from a former provider. A sign-in broker keeps
+ * its issuer when the customer changes providers, but it may give the same people new subjects.
  */
 function markSubjectsAsFormer({ accounts }: Draft, step: Connect): void {
   for (const account of accounts) {
@@ -83,7 +84,10 @@ function forgetKeys({ customer, accounts }: Draft): void {
   }
 }
 
-/** Applies the directory's status. Once it is live, the sessions of people without a user end. */
+/**
+ * Stores the directory's warnings, and whether it is live. If it is live, the sessions of people
+ * who signed in without a directory user are ended.
+ */
 export function settle(draft: Draft, { live, warnings }: Status): void {
   if (warnings) {
     const standing = Object.fromEntries(warnings.map((one) => [one.kind, one.message]));
@@ -102,8 +106,9 @@ export function settle(draft: Draft, { live, warnings }: Status): void {
 }
 
 /**
- * Unlinks the customer's accounts. `forgetsRoles` also clears their roles, so that a later
- * rehearsal does not overwrite roles that were given by hand meanwhile.
+ * Disconnects the customer, and unlinks its accounts from their users. With `forgetsRoles`, the
+ * stored roles are cleared too. Otherwise reconnecting would overwrite the roles that were assigned
+ * by hand in the meantime.
  */
 export function disconnect(draft: Draft, forgetsRoles = false): void {
   const { customer, accounts } = draft;
@@ -113,21 +118,21 @@ export function disconnect(draft: Draft, forgetsRoles = false): void {
   customer.warnings = {};
   for (const account of accounts) {
     setUserId(account, null);
-    account.leaver = null; // No event will report a return.
+    account.leaver = null; // Clear the mark, because no event will report a return.
     if (forgetsRoles) account.roles = null;
   }
 }
 
 /**
- * Ends all sessions except those of guests, because a deleted directory can no longer deactivate
- * anybody.
+ * Handles a deleted directory by ending the access of everybody except guests. Without the
+ * directory, the application would no longer learn who leaves.
  */
 export function deleteDirectory(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!draft.customer.connected || account.guest) continue;
-    if (!account.open && awaitsUser(account)) continue; // It must go on waiting for a user.
-    // Keep `withheld`, so that a restore does not bring back a member whom the application has
-    // removed.
+    if (!account.open && awaitsUser(account)) continue; // Let the account still get a user later.
+    // Preserve the flag `withheld`, which `close` clears. If the directory is restored, the flag
+    // keeps provisioning from recreating a member whom the application has removed.
     const { withheld } = account;
     if (account.user_id) draft.close(account);
     if (withheld) account.withheld = true;
@@ -137,8 +142,8 @@ export function deleteDirectory(draft: Draft): void {
 }
 
 /**
- * Handles a directory that a restore from an older backup has lost. It deactivates no account,
- * because nobody has left.
+ * Handles a directory that is missing after Rollcall was restored from an older backup. The
+ * customer gets a warning. No account is deactivated, because nobody has left.
  */
 export function loseDirectory(draft: Draft): void {
   forgetDirectory(draft);

@@ -20,8 +20,8 @@ import { accepted, type Outcome, type Step, type Verdict } from './steps.js';
 const DONE: Verdict = { kind: 'done' };
 
 /**
- * Returns the outcome of a step, and changes no argument. `accounts` may omit those that the step
- * cannot concern.
+ * Computes the outcome of one operation (a `Step`), without modifying the arguments. `accounts`
+ * needs to contain only the accounts that the operation may affect.
  */
 export function decide(customer: Customer, accounts: Account[], step: Step): Outcome {
   const draft = new Draft(customer, accounts, step.answers ?? {}, step);

@@ -1,17 +1,18 @@
-// Warns the customer of people whom `create` declines, because the provider shows them as
-// provisioned.
+// Warns the customer when the callback `create` declines to create an account. Without the warning,
+// the customer would see only that the provider has provisioned the person.
 import type { Draft } from './draft.js';
 import type { User } from './messages.js';
 
 /**
- * The prefix of a warning's kind. The user's id follows, so that each warning can end separately.
+ * These warnings have the kind `declined:USER_ID`, so that each user's warning can be cleared
+ * separately.
  */
 const DECLINED = 'declined:';
 const WARNINGS_MAX = 20;
 
 /**
- * Adds a warning, up to a limit. Further people get theirs when earlier ones end, because `catchUp`
- * retries `create`.
+ * Adds a warning about a declined user, unless there are too many such warnings. A skipped user
+ * gets a warning once there is room, because `catchUp` retries `create`.
  */
 export function warnOfDeclined({ customer }: Draft, user: User): void {
   const others = Object.keys(customer.warnings).filter((kind) => kind.startsWith(DECLINED));

@@ -1,4 +1,4 @@
-// The copy of the records that one decision changes.
+// A working copy of a customer and its accounts, which the rules modify during `decide`.
 import type { Answer, User } from './messages.js';
 import { newAccount, type Account, type Customer } from './records.js';
 import type { Answers, Features, Parameter, Report } from './steps.js';
@@ -9,7 +9,8 @@ export class Unanswered {
 }
 
 /**
- * Holds shallow copies of the records, so a rule must replace a list in a record and never edit it.
+ * Holds the copies of the records that the rules modify. The copies are shallow, so a rule must
+ * assign a new list to a field instead of modifying the list in place.
  */
 export class Draft {
   readonly customer: Customer;
@@ -32,8 +33,9 @@ export class Draft {
   }
 
   /**
-   * Returns Rollcall's answer. A deactivation may have been applied while an answer was on its way,
-   * so an answer that is older than the records is requested again.
+   * Returns a user lookup's result, or throws `Unanswered` so that the engine fetches it. A result
+   * that is older than the stored records is fetched again, because the user may have been
+   * deactivated since.
    */
   ask(by: Parameter, value: string, hint?: string | null): Answer {
     const answer = this.#answers[`${by}=${value}`];
@@ -61,7 +63,7 @@ export class Draft {
     return key ? this.find((account) => account.entered_key === key) : undefined;
   }
 
-  /** Adds a record. Without an id, the application's `create` will give it one. */
+  /** Adds a new account. If its id is empty, the callback `create` supplies the id later. */
   create(id = ''): Account {
     const account = newAccount(this.customer.name, id);
     this.accounts.push(account);

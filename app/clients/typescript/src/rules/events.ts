@@ -1,4 +1,4 @@
-// What the messages of a webhook do to a customer's accounts.
+// Applies webhook messages to a customer's accounts.
 import { erase } from './account-edits.js';
 import {
   attach,
@@ -26,8 +26,8 @@ import type { Parameter } from './steps.js';
 
 /** Returns true for a repeated or late message, which must not undo a newer one. */
 export function isOutdated(customer: Customer, { type, sequence }: Message): boolean {
-  // Accept a sync with an equal sequence number, because its messages repeat the number of the
-  // preceding event.
+  // Accept a sync message with an equal sequence number, because sync messages reuse the number of
+  // the preceding event.
   if (type.startsWith('sync.')) return sequence < sequenceBeforeWarnings(customer);
   return sequence <= customer.sequence;
 }
@@ -52,15 +52,15 @@ export function receive(draft: Draft, message: Message): void {
 }
 
 /**
- * Advances the customer's sequence number. A warning may arrive through a second webhook endpoint
- * while earlier messages are still queued for the first. Those messages must not look outdated, so
- * a warning's number is stored only if it is the next one.
+ * Advances the customer's sequence number to that of the message. A warning advances it only if no
+ * number is skipped. Warnings may use a separate webhook endpoint and overtake earlier messages,
+ * which would then be dropped as outdated.
  */
 function advance({ customer, features }: Draft, { type, sequence }: Message): void {
   if (type === 'directory.warning' || type === 'directory.warning_ended') {
     if (sequence !== customer.sequence + 1) return;
-    // Store the field only with these options. Without them, release 0.7.0 may share the tables,
-    // and it rejects new fields.
+    // Store `trailing_warnings` only with `tickets` or `provision`. An application without these
+    // options may share its tables with release 0.7.0, which rejects unknown fields.
     if (features.tickets || features.provision) {
       customer.trailing_warnings = { first: sequenceBeforeWarnings(customer) + 1, last: sequence };
     }
@@ -72,8 +72,9 @@ function advance({ customer, features }: Draft, { type, sequence }: Message): vo
 }
 
 /**
- * Returns the customer's sequence number before the latest warnings. A sync does not advance the
- * sequence number, so a warning with the next number may arrive before the sync has ended.
+ * Returns the sequence number that the customer had before the latest warnings. Sync messages are
+ * compared with this number. Otherwise a warning that arrives during a sync would make the rest of
+ * the sync look outdated.
  */
 function sequenceBeforeWarnings({ sequence, trailing_warnings: trailing }: Customer): number {
   return trailing?.last === sequence ? trailing.first - 1 : sequence;
@@ -114,8 +115,8 @@ function apply(draft: Draft, message: Message): void {
     case 'sync.finished': {
       const wasOvertaken = sequence < draft.customer.sequence;
       closeMissing(draft, message.data.from, message.data.live);
-      // Treat the sync as going live if the stored state is a rehearsal, because `directory.live`
-      // may have been lost. Only provisioning stores that state.
+      // If the customer is still stored as not live, the event `directory.live` may have been lost,
+      // so do its work now. `customer.live` is stored only with the option `provision`.
       const wasRehearsal = Boolean(draft.features.provision) && !draft.customer.live;
       if (message.data.live) suspendUnassigned(draft, wasRehearsal);
       settle(draft, wasOvertaken ? { live: message.data.live } : message.data);
@@ -135,8 +136,9 @@ function apply(draft: Draft, message: Message): void {
 }
 
 /**
- * Unbinds an account whose user was announced and then withdrawn, without being assigned. The
- * account stays active, because nobody has left.
+ * Unlinks an account from a placeholder user that has been deleted. The library had added that user
+ * for an existing member, and the provider never assigned it. Nobody has left, so the account stays
+ * active.
  */
 function unbindAnnounced(account?: Account): void {
   if (!account?.user_id || !mayBeAnnounced(account)) return;
@@ -145,8 +147,9 @@ function unbindAnnounced(account?: Account): void {
 }
 
 /**
- * Lets provisioning replace a removed account once its person gets a new user. When the old
- * directory was deleted, `withheld` was kept only in case a restore brought it back.
+ * Lets a removed member get an account again, now that the provider has created a new user. The
+ * flag `withheld` prevents a new account. The flag was kept when the old directory was deleted, but
+ * only in case that directory was restored.
  */
 function endWithholding(draft: Draft, user: User): void {
   const account = findAccount(draft, user);
@@ -154,10 +157,10 @@ function endWithholding(draft: Draft, user: User): void {
 }
 
 /**
- * Returns whether the event is the provider's own write, or a side effect. After a restore, only
- * the provider's own write may reactivate a leaver. Two side effects also update users: releasing
- * the external IDs leaves the user without one, and erasing a manager changes only a SCIM
- * extension.
+ * Returns whether the provider caused the event, or whether it is a side effect. After a restore,
+ * only the provider may reactivate a leaver. An update counts as a side effect if it leaves the
+ * user without an external ID, as releasing the IDs does. The same holds if it changes only a SCIM
+ * extension, as erasing the user's manager does.
  */
 export function evidenceOf({ type, data }: UserEvent): Evidence {
   if (type === 'user.created' || type === 'user.reactivated') return 'write';
@@ -190,11 +193,11 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
 }
 
 /**
- * Deactivates a leaver before the webhook arrives. The account gets the event's sequence number, so
- * that later events still apply.
+ * Deactivates a leaver's account without waiting for the webhook. The account stores the event's
+ * sequence number, so that only later events can reactivate it.
  *
- * @param wasMissed True if webhooks may have skipped the event, so that it applies despite its old
- * sequence number.
+ * @param wasMissed True if the webhook may have been lost. The deactivation is then applied even if
+ * the customer has already received newer messages.
  */
 export function leave(draft: Draft, person: Found, wasMissed = false): void {
   const account = draft.boundTo(person.user);
@@ -206,9 +209,9 @@ export function leave(draft: Draft, person: Found, wasMissed = false): void {
 }
 
 /**
- * Unbinds an unassigned member with `keep`, so that going live does not deactivate it. Returns true
- * if it did. The comparison with the application's table usually unbinds such a member, but going
- * live may come first.
+ * Unlinks a member with `keep` whom the provider has not assigned, and returns true if so. Going
+ * live deactivates unassigned users, but a member with `keep` must stay active. The reconciliation
+ * job usually unlinks such a member earlier, but it may not have run yet.
  */
 function spareIfKept(account: Account, { user, sequence }: Found): boolean {
   const isUnassigned = user.userName && !user.externalId && !user.active;
@@ -221,8 +224,8 @@ function spareIfKept(account: Account, { user, sequence }: Found): boolean {
 }
 
 /**
- * Drops a former provider's external ID from the user, because it may be another person's at the
- * present provider.
+ * Returns the user without its external ID if that ID came from a former provider. The current
+ * provider may use the same ID for another person.
  */
 function withPresentKey(customer: Customer, user: User, sequence: number): User {
   return sequence > customer.released ? user : { ...user, externalId: null };
@@ -234,10 +237,10 @@ function isInvitedAgain(draft: Draft, account: Account, user: User): boolean {
 }
 
 /**
- * Binds a leaver's unused invitation, so that it is deactivated too. Otherwise the next person with
- * that email would get it.
+ * Links a leaver's unused invitation to the leaver, so that both are deactivated. Otherwise the
+ * next person with that email would get the invited account.
  *
- * @param before The user before it left.
+ * @param before The user as it was before the deactivation.
  */
 function bindInvitationOfLeaver(draft: Draft, before: User, sequence: number): void {
   const user = withPresentKey(draft.customer, before, sequence);
@@ -252,8 +255,8 @@ function bindInvitationOfLeaver(draft: Draft, before: User, sequence: number): v
 }
 
 /**
- * Finds the user's account. It tries the external ID before the binding, so that a person who is
- * provisioned anew keeps the account.
+ * Finds the user's account. The external ID is tried before the user id, so that a person who is
+ * deleted and provisioned again keeps the same account.
  */
 export function findAccount(draft: Draft, user: User): Account | undefined {
   const key = user.externalId;
@@ -268,8 +271,9 @@ export function findAccount(draft: Draft, user: User): Account | undefined {
 }
 
 /**
- * Returns true if the account's subject is this external ID, unless a sign-in has shown another
- * one. One person's NameID, such as a staff number, may equal another person's external ID.
+ * Returns true if the account's subject equals this external ID. The match is ignored if the
+ * account has signed in with a different external ID. One person's SAML NameID, such as a staff
+ * number, may happen to equal another person's external ID.
  */
 function hasKeyAsSubject(customer: Customer, account: Account, key: string): boolean {
   if (customer.claim !== 'sub' || enteredWithAnotherKey(account, key)) return false;
@@ -282,8 +286,9 @@ export function needsUser(customer: Customer, account: Account): boolean {
 }
 
 /**
- * Tries to bind an account to the user that `connect` has added or found for it. A user with an
- * external ID may be another person, so its account is chosen as for an event.
+ * Tries to link an account to the user that `connect` has added or found for it. A user who already
+ * has an external ID may be a different person. `findAccount` then chooses that user's account, as
+ * it does for a webhook.
  */
 export function offer(draft: Draft, account: Account, by: Parameter, value: string): Account {
   const answer = draft.ask(by, value);
@@ -296,8 +301,8 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
   }
 
   const { user } = answer;
-  // Do not match by name while webhooks are outstanding, because the name may have passed from this
-  // member to a new person.
+  // Do not match by userName while webhooks are pending. They may show that this member has left,
+  // and that a new person now has the userName.
   const isAhead = answer.sequence > draft.customer.sequence;
   if (draft.features.members && by !== 'id' && user.externalId && isAhead) return account;
   if (!findAccount(draft, user) && mayBeItsOwn(draft, user, by)) attach(draft, account, user);
@@ -306,20 +311,24 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
 }
 
 /**
- * Returns true if the user that was found may be bound to the account. A lookup by id finds the
- * account's own user, but a lookup by name may find a leaver. `Members` skips a deactivated user
- * without an external ID, because binding it would remove a kept member.
+ * Returns true if the user that `offer` has looked up may be linked to the account. A lookup by id
+ * finds the account's own user, but a lookup by userName may find a leaver. `Members` also skips a
+ * deactivated user without an external ID, because the link would deactivate a member who is meant
+ * to stay.
  */
 function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Parameter): boolean {
   if (features.members) return externalId ? by === 'id' : Boolean(active);
   return !externalId && (by === 'id' || Boolean(active));
 }
 
-/** Deactivates a member whose user is gone, because `Members` cannot refuse a sign-in. */
+/**
+ * Deactivates a member whose directory user has been deleted. Only `Members` needs this, because it
+ * does not check sign-ins.
+ */
 function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   if (!draft.features.members || !wasFollowed(draft.customer, account)) return;
-  // Look for the person, who may be back as a new user. Fall back on the userName, because an
-  // external ID that equals a name is not stored.
+  // Check first whether the person has been provisioned again as a new user. Search by userName if
+  // no external ID is stored, which happens when the ID equals the userName or email.
   let answer: Answer = { reason: 'no_user' };
   if (account.user_key) answer = draft.ask('externalId', account.user_key);
   else if (account.email) answer = draft.ask('userName', account.email);
@@ -332,15 +341,15 @@ function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   }
 }
 
-/** Returns true if the account, now without a user, once had one from the current provider. */
+/** Returns true if this unlinked account once had a user from the current provider. */
 export function wasFollowed(customer: Customer, account: Account): boolean {
   return Boolean(account.user_key) || account.stamp > customer.released;
 }
 
 /**
- * Deactivates the accounts whose users are missing from a complete sync. Those users were deleted
- * while events were lost. In a rehearsal of `Members`, an account without an external ID is only
- * unbound, because the library itself may have withdrawn its user.
+ * Deactivates the accounts whose users are missing from a complete sync. Those users were deleted,
+ * and the events were lost. During a rehearsal, `Members` only unlinks an account without an
+ * external ID. Its user may have been a placeholder that the library itself deleted.
  */
 function closeMissing(draft: Draft, syncStart: number, isLive: boolean): void {
   for (const account of draft.accounts) {
@@ -364,7 +373,8 @@ function eraseUser(draft: Draft, user: User, sequence: number): void {
 }
 
 /**
- * Returns true if the account is still in use, so that erasing a former user must leave it alone.
+ * Returns true if the account is a guest's, or is active and linked to a user. Such an account is
+ * kept when one of its former users is erased.
  */
 function isInUse(account: Account): boolean {
   return account.guest || (account.open && account.user_id !== null);

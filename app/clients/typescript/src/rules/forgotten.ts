@@ -1,4 +1,4 @@
-// People whom the provider had not assigned when their directory went live.
+// Handles people whom the provider had not assigned when their directory went live.
 import { awaitsUser, enteredWithAnotherKey, hasNameOf, setOpen } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameIssuer } from './issuers.js';
@@ -6,22 +6,22 @@ import type { User } from './messages.js';
 import type { Account, Customer } from './records.js';
 
 /**
- * The prefix of a warning's kind. The deactivated account's id follows, so that each warning can
- * end separately.
+ * These warnings have the kind `second_account:ID`, with the deactivated account's id, so that each
+ * warning can be cleared separately.
  */
 const SECOND_ACCOUNT = 'second_account:';
 const SECOND_ACCOUNTS_KEPT = 100;
 
 /**
- * Deactivates the accounts without a user until they get one, so that `changed` tells the
- * application that `check` now refuses them. They were added after `connect`, so going live had no
- * user to deactivate.
+ * Deactivates the accounts that have no user in a live directory, until they get one. These
+ * accounts were added after `connect`, so Rollcall sends no event for them. `check` already refuses
+ * them, and the deactivation tells the application so through `changed`.
  *
- * @param hasJustGoneLive If false, only accounts in use are deactivated, and later invitations stay
- *   active.
+ * Unless `hasJustGoneLive` is set, only accounts that may have a session are deactivated, so that
+ * new invitations stay active.
  */
 export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void {
-  if (draft.features.members) return; // `Members` keeps them as unmanaged.
+  if (draft.features.members) return; // `Members` leaves accounts without a user active.
   for (const account of draft.accounts) {
     if (!account.open || account.user_id) continue;
     if (account.guest || account.removed) continue;
@@ -33,8 +33,8 @@ export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void 
 }
 
 /**
- * Reactivates the accounts that were deactivated for having no user. Only a live directory requires
- * one.
+ * Reactivates the accounts that were deactivated only because they have no user. An account needs a
+ * user only while the directory is live.
  */
 export function resumeUnassigned(draft: Draft): void {
   for (const account of draft.accounts) {
@@ -43,9 +43,9 @@ export function resumeUnassigned(draft: Draft): void {
 }
 
 /**
- * Warns that a new account may be a person's second one. A person who is assigned only after going
- * live gets a new user, as a new person with that email would. Only the customer can tell them
- * apart.
+ * Warns if a new account may duplicate a deactivated account with the same email. The old account's
+ * owner was not assigned when the directory went live. The new user may be that person, assigned
+ * late, or a different person. Only the customer can tell.
  */
 export function warnOfSecondAccount(draft: Draft, created: Account, user: User): void {
   if (draft.features.members) return; // `Members` lists such a person as waiting.

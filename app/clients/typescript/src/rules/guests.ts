@@ -1,5 +1,7 @@
-// Deactivates guests who were later provisioned and have left, such as a contractor who was hired.
-// Guests are otherwise exempt from the directory, so the password would go on working.
+// Deactivates guests who were later provisioned and have then left.
+//
+// Guests are exempt from the directory, but a contractor may be hired and provisioned. When that
+// user leaves, the guest account must be deactivated too, or its password would go on working.
 import { keyOf, setOpen, setUserId } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameAddress, type Identity } from './identity.js';
@@ -20,7 +22,7 @@ export function exempt(account: Account): Account {
 
 /**
  * Notes a user who is provisioned with a guest's email, and deactivates the guest when that user
- * leaves. The email alone does not bind the account, because the user may be another person.
+ * leaves. The email alone does not link the account, because the user may be another person.
  *
  * @param owner The account that the user has, if any.
  */
@@ -50,7 +52,8 @@ function isNamesake(guest: Account, user: User): boolean {
 /** Returns true if an external ID or a subject shows that the user is not the guest's owner. */
 function isAnotherPerson(customer: Customer, guest: Account, owner?: Account): boolean {
   if (guest.entered_key) return true;
-  // Compare subjects only at a single issuer, because one person may have a subject at each.
+  // Compare subjects only if the customer has a single issuer, because one person may have a
+  // different subject at each issuer.
   if (!guest.subject || customer.aliases || !sameIssuer(guest.issuer, customer.issuer)) {
     return false;
   }
@@ -63,9 +66,9 @@ export function stopWatching(guest: Account): void {
 }
 
 /**
- * Keeps the external ID of a deleted user. A guest may be provisioned under another email, and
- * deleted before its next sign-in. Only that sign-in's external ID can then show that the guest has
- * left.
+ * Remembers a deleted user's external ID, in case that user also has a guest account. If the two
+ * had different emails, nothing connects them yet. The guest's next sign-in then carries this
+ * external ID, which shows that the person has left.
  */
 export function rememberDeletedUser(draft: Draft, user: User, sequence: number): void {
   const { customer } = draft;
@@ -77,8 +80,8 @@ export function rememberDeletedUser(draft: Draft, user: User, sequence: number):
 }
 
 /**
- * Deactivates a guest whose first sign-in with an external ID has the external ID of a deleted
- * user.
+ * Deactivates a guest who signs in with the external ID of a deleted user. Only the guest's first
+ * sign-in with an external ID is checked.
  */
 export function closeGuestOfDeletedUser(
   draft: Draft,

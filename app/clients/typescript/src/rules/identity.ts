@@ -1,9 +1,9 @@
-// What the claims of a sign-in say about a person.
+// Extracts a person's identity from the claims of a sign-in.
 import { createHash } from 'node:crypto';
 
 /**
- * The claim that equals each provider's external ID. With null, the customer adds a claim and names
- * it.
+ * For each provider, the sign-in claim that contains the SCIM external ID. A provider with null has
+ * no such claim by default, so the customer must configure one.
  */
 export const CLAIMS = {
   okta: 'sub',
@@ -36,13 +36,19 @@ export type Claims = Readonly<Record<string, unknown>>;
 export type Identity = {
   issuer: string | null;
   subject: string | null;
-  /** The value by which the directory finds the user. */
+  /**
+   * The value by which the user is looked up: the external ID, or the email if the customer's
+   * `claim` is `email`.
+   */
   key: string | null;
   /** The email, if it can be trusted. */
   address: string | null;
   /** The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID. */
   hint: string | null;
-  /** For a Google sign-in, true if the account is not managed by the organisation of its email. */
+  /**
+   * For a Google sign-in, true if a private Google account uses an email outside Gmail, such as a
+   * company email.
+   */
   lacksDomain: boolean;
 };
 
@@ -53,7 +59,7 @@ const GUID_IN_BASE64 = /^[A-Za-z0-9+/]{22}==$/;
 const GMAIL = /@(gmail|googlemail)\.com$/i;
 const PROVIDERS_OF_GUIDS = new Set<Provider | null>(['entra', 'active-directory', 'openldap']);
 
-/** Reads a claim. SAML gives an attribute as a list, and some issuers give an id as a number. */
+/** Returns a claim as a string. SAML wraps values in a list, and some ids are numbers. */
 export function text(claim: unknown): string | null {
   const value = Array.isArray(claim) && claim.length === 1 ? claim[0] : claim;
   if (Number.isSafeInteger(value)) return String(value);
@@ -75,8 +81,8 @@ export function lastingSubject(subject: Text): string | null {
 }
 
 /**
- * Returns null for an external ID that equals one of these names. A name can be reassigned to
- * another person, so it is not a stable identifier.
+ * Returns the external ID, or null if it merely repeats one of these userNames or emails. Those can
+ * be reassigned to another person, so such an ID is not a stable identifier.
  */
 export function lastingKey(key: Text, ...names: Text[]): string | null {
   if (!key) return null;
@@ -88,7 +94,10 @@ export function lastingKey(key: Text, ...names: Text[]): string | null {
   return key;
 }
 
-/** Formats a GUID as the directory does. Active Directory stores three of its parts reversed. */
+/**
+ * Converts an external ID that is a GUID to the format that the directory stores. In Active
+ * Directory's base64 form, the first three fields are little-endian.
+ */
 export function spell(provider: Provider | null, key: string): string {
   if (provider === 'active-directory' && GUID_IN_BASE64.test(key)) {
     const bytes = Buffer.from(key, 'base64');
@@ -103,8 +112,8 @@ export function spell(provider: Provider | null, key: string): string {
 function readKey(provider: Provider | null, claim: string, claims: Claims): string | null {
   if (claim !== 'sub' || !(KEY_CLAIM in claims))
     return text(claims[claim]) ?? text(claims[KEY_CLAIM]);
-  // Fall back on a persistent NameID, which is the external ID at authentik. Skip Okta, whose
-  // NameID is the user's name.
+  // If the external ID's claim is empty, use the SAML NameID, which authentik sets to the external
+  // ID. Do not do so for Okta, whose NameID is the userName.
   const nameId = provider === 'okta' ? null : lastingSubject(text(claims.sub));
   return text(claims[KEY_CLAIM]) ?? nameId;
 }
@@ -128,7 +137,7 @@ export function identify(
   };
 }
 
-/** Hashes an external ID, so that it can be recognised later but not read after an erasure. */
+/** Hashes an external ID, so that it can be compared later without being stored. */
 export function hashKey(customer: string, key?: string | null): string {
   const text = `${customer} ${key ?? ''}`;
   return createHash('sha256').update(text).digest('hex');

@@ -1,12 +1,13 @@
-// One tenant of an identity provider often has several issuers. Records keep the spelling that
-// they were given, and these functions compare them.
+// Compares the issuers (`iss`) of sign-ins. One tenant of an identity provider often has several
+// issuers, or several spellings of one. Issuers are stored as given, and normalised only for
+// comparison.
 import type { Account, Customer } from './records.js';
 
 export const GOOGLE = 'https://accounts.google.com';
 
 /**
- * The prefix of a former provider's issuer. Such an account is still found by its subject, but may
- * also be matched to a sign-in with another subject.
+ * This prefix is added to an account's issuer when the customer changes providers. The old subject
+ * still finds the account, but a sign-in with a new subject may match it too.
  */
 export const FORMER = 'former:';
 
@@ -57,8 +58,8 @@ export function hasSubject(
 const SAML = /\/\/www\.okta\.com\/|\/\/auth\.pingone\.[a-z.]+\/[^/]+$|\/saml/;
 
 /**
- * Returns true if each sign-in's subject is its external ID. That is false in SAML, where the
- * external ID is a separate attribute although the claim is still `sub`.
+ * Returns true if the subject of this customer's sign-ins is always the external ID. That is not so
+ * with SAML, which sends the external ID in a separate attribute even if `customer.claim` is `sub`.
  */
 export function allSubjectsAreKeys(customer: Customer): boolean {
   if (customer.claim !== 'sub' || customer.aliases) return false;
@@ -76,7 +77,10 @@ const OKTA = /^https:\/\/([^/#]+)(?:\/oauth2\/[^/#]+)?$/;
 const OKTA_HOST = /\.(?:okta|oktapreview|okta-emea)\.com$/;
 const SHARED_BY_OKTA_TENANTS = 'www.okta.com';
 
-/** Returns true if the new settings name the same tenant, whose external IDs stay valid. */
+/**
+ * Returns true if the old and new settings refer to the same tenant of the provider. The stored
+ * external IDs then stay valid.
+ */
 export function isSameTenant(before: Tenant, after: Tenant): boolean {
   if (!before.issuer || !after.issuer) return before.provider === after.provider;
   const known = issuersOf(before).map((issuer) => tenantOf(issuer, before));

@@ -1,4 +1,5 @@
-// What `Members` knows of the application's logins, whose emails need not be the provider's.
+// Tracks the application's logins for `Members`. A login's email may differ from the email that the
+// provider sends for the same person.
 import { createHash } from 'node:crypto';
 import { addSecondLogins, awaitsUser, hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
@@ -7,27 +8,30 @@ import type { User } from './messages.js';
 import type { Account } from './records.js';
 import type { Listed } from './steps.js';
 
-/** Hashes an email, so that it can be recognised later but not read after an erasure. */
+/** Hashes an email, so that it can be compared later without being stored. */
 export function hashEmail(customer: string, email: string): string {
   const text = `${customer} ${fold(email)}`;
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** Returns true if the application has given the login another email, or no verified one. */
+/** Returns true if the login's email has changed, or is no longer verified. */
 export function hasMoved(account: Account, email: string | null): boolean {
   const isNoted = email && account.login_hash === hashEmail(account.customer, email);
   return !isNoted && fold(account.email) !== fold(email);
 }
 
 /**
- * Returns true if the member has `keep` and was provisioned. One whom the provider has never
- * provisioned may be only a contractor.
+ * Returns true if the member counts as an owner of the customer's organisation. An owner has the
+ * flag `keep` and was provisioned. `keep` alone is not enough, because contractors may have it too.
  */
 export function isOwner(account: Account): boolean {
   return Boolean(account.keep && (account.user_id || account.user_key));
 }
 
-/** Remembers a member's row, because `list` no longer returns it once the member has left. */
+/**
+ * Stores the email's hash and the flag `keep` from the member's row in the application. They are
+ * needed after the member has left, when `list` no longer returns the row.
+ */
 export function note(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account) return;
@@ -61,14 +65,14 @@ export function secondLoginsOf(accounts: Account[]): Set<string> {
 }
 
 /**
- * Deactivates a leaver's second logins, unless they have `keep` or their email is now another
- * person's.
+ * Deactivates the additional logins (`second_logins`) of each person who has just left. A login
+ * stays active if it has `keep`, or if its email now belongs to another person.
  */
 export function closeSecondLogins(draft: Draft, before: Account[]): void {
   for (const [index, old] of before.entries()) {
     const own = draft.accounts[index];
-    // Include an account that the reconciliation job has already deactivated, because late webhooks
-    // may have shown a second login since.
+    // Include a leaver whom the reconciliation job deactivated before this webhook arrived. The
+    // webhooks in between may have revealed another login of that person.
     const isLeaving = own.leaver && (old.open || own.stamp === draft.customer.sequence);
     if (!isLeaving || !own.second_logins) continue;
     for (const login of own.second_logins.flatMap((id) => draft.withId(id) ?? [])) {
@@ -80,8 +84,9 @@ export function closeSecondLogins(draft: Draft, before: Account[]): void {
 }
 
 /**
- * Returns true if the second login belongs to the owner of `own`. Release 0.9.0 did not always
- * store `user_name_of`, so without it the members' emails decide.
+ * Returns true if `login` belongs to the same person as the account `own`. Records from release
+ * 0.9.0 may lack `user_name_of`. Such a login counts as this person's unless an active, linked
+ * member has its email.
  */
 function belongsTo({ accounts }: Draft, login: Account, own: Account): boolean {
   if (login.user_name_of) return [own.user_id, ...own.former_ids].includes(login.user_name_of);
@@ -89,8 +94,8 @@ function belongsTo({ accounts }: Draft, login: Account, own: Account): boolean {
 }
 
 /**
- * Deactivates a second login, and clears its name and email, because no erasure would find this
- * account.
+ * Deactivates a leaver's additional login, and clears its name and email. The login is not linked
+ * to a user, so erasing the user later would not clear them.
  */
 export function closeSecondLogin(draft: Draft, account: Account): void {
   draft.close(account);

@@ -1,7 +1,9 @@
-// Rebinds accounts to their users when a deleted directory is restored from a backup. The external
-// ID usually finds the account again. But an erased account has none, and an external ID that
-// equals a name is not stored. So each account also remembers its user's id. Otherwise such a
-// member would stay locked out, and an erased leaver would get a new account.
+// Links accounts to their users again when a deleted directory is restored from a backup.
+//
+// The external ID usually finds the account. But an erased account has no external ID, and an ID
+// that equals the userName or email is never stored. So each account also keeps its user's id in
+// `lost_id`. Without that id, some members would stay locked out, and an erased leaver would get a
+// new account.
 import { attach, hasNameOf, keyOf, RESTORE_GAP } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashEmail } from './logins.js';
@@ -9,8 +11,9 @@ import type { Found, User } from './messages.js';
 import type { Account } from './records.js';
 
 /**
- * Stores the user's id in `lost_id` when its directory is deleted or lost. Without provisioning,
- * only an erased account gets it, because release 0.7.0 rejects new fields.
+ * Stores the user's id in `lost_id` when the directory is deleted or lost. Without the option
+ * `provision`, this is done only for erased accounts. Release 0.7.0 may then share the tables, and
+ * it rejects unknown fields.
  */
 export function rememberLostUser(draft: Draft, account: Account): void {
   const userId = account.user_id ?? account.former_ids.at(-1);
@@ -32,23 +35,22 @@ export function rebindLostUser(draft: Draft, person: Found): void {
     attach(draft, account, user);
   }
   delete account.lost_id;
-  // If only the id matched, mark the account as removed, which keeps the user out. The user gets a
-  // new account once the provider updates that user.
+  // An erased account matches by the user id alone, so the user may be another person. Mark the
+  // account as removed. The user then stays locked out, and gets a new account after the provider's
+  // next update.
   if (!known) account.removed = true;
 }
 
-/**
- * Finds a restored user's erased account by `lost_id`, because the erasure may have left nothing
- * else.
- */
+/** Finds a restored user's erased account by `lost_id`, which an erasure does not clear. */
 function findErased(draft: Draft, { user, confirmed = true }: Found): Account | undefined {
   if (confirmed || draft.boundTo(user)) return undefined;
   return draft.find((one) => one.erased && one.lost_id === user.id);
 }
 
 /**
- * Returns true if this is the account's lost user. The external ID or the email must agree too,
- * because a new directory gives the same id to another person.
+ * Returns true if the account was linked to this user before the directory was lost. The external
+ * ID or the email must match as well as the id, because a new directory reuses ids for other
+ * people.
  */
 function hasLost(account: Account, user: User): boolean {
   if (account.lost_id !== user.id || account.guest) return false;

@@ -1,4 +1,4 @@
-// What Rollcall sends: the answers of /access, and the messages of webhooks.
+// The types of the data that Rollcall sends: responses of /access, and webhook messages.
 
 /** A user of the directory. An erased one has only its id. */
 export type User = {
@@ -26,7 +26,7 @@ export type Person = {
   confirmed?: boolean;
 };
 
-/** A person, as the directory had it at one sequence number. */
+/** A user with its roles, as of the directory's sequence number `sequence`. */
 export type Found = Person & { sequence: number; live?: boolean; reason?: undefined };
 
 export type NotFound = {
@@ -57,8 +57,9 @@ export type MembershipEvent = {
 export type Page = { users: Person[]; groups?: { group: GroupSummary }[]; members?: Membership[] };
 
 /**
- * The library makes `directory.lost` for a directory that `sync.directories` omits. Types that are
- * not listed here only advance the sequence number.
+ * A webhook message. Rollcall never sends `directory.lost`: the library generates it for a
+ * directory that is missing from `sync.directories`. A message of an unlisted type only advances
+ * the sequence number.
  */
 export type Message =
   | UserEvent

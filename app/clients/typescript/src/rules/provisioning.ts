@@ -1,4 +1,4 @@
-// Which users get an account before their first sign-in.
+// Decides which users get an account before their first sign-in.
 import { attach, awaitsUser, hasNameOf, update } from './binding.js';
 import { endDeclinedWarning } from './declined.js';
 import type { Draft } from './draft.js';
@@ -10,9 +10,9 @@ import type { Account, Customer } from './records.js';
 import { replaceRemoved, successorOf } from './removal.js';
 
 /**
- * Returns true if the person should get an account now. Before the directory is live its external
- * IDs may be wrong, and people would get second accounts. A user that is not confirmed may be a
- * leaver whom a restore has brought back.
+ * Returns true if the person should get an account now. The directory must be live, because wrong
+ * external IDs in a rehearsal would create duplicate accounts. The user must be `confirmed`,
+ * because a restore from a backup may show a leaver as active.
  */
 export function isDueAnAccount(customer: Customer, person: Found): boolean {
   const { user, sequence, confirmed = true } = person;
@@ -20,14 +20,14 @@ export function isDueAnAccount(customer: Customer, person: Found): boolean {
   return Boolean(customer.live && user.active) && confirmed && hasKey;
 }
 
-/** Gives the person an account, unless one exists or may exist. */
+/** Creates an account for the person, unless an existing account is or may be theirs. */
 export function provide(draft: Draft, person: Found): void {
-  // End the warning about a declined user. If `create` declines again, this whole decision is
-  // discarded, so the warning stays.
+  // Clear any warning that `create` has declined this user. If `create` declines again, the draft
+  // is discarded, so the warning stays.
   endDeclinedWarning(draft, person.user.id);
   const known = findAccount(draft, person.user);
-  // Bind a known account now, because its user's last event may have come while the customer was
-  // disconnected.
+  // Link an existing account now, because the user's last event may have been ignored while the
+  // customer was disconnected.
   const isFollowed = draft.features.members && draft.customer.connected && person.user.active;
   if (isFollowed && known && !known.user_id) follow(draft, person, 'state');
   if (!isDueAnAccount(draft.customer, person)) return;
@@ -39,7 +39,7 @@ export function provide(draft: Draft, person: Found): void {
   } else if (known.removed) {
     provideAgain(draft, known, person);
   } else if (!known.stamp) {
-    follow(draft, person, 'state'); // The application has added it since the user's last event.
+    follow(draft, person, 'state'); // The account was added after the user's last event.
   }
 }
 
@@ -53,8 +53,8 @@ function provideAgain(draft: Draft, removed: Account, person: Found): void {
 }
 
 /**
- * Returns true if a guest or an older account with this email may be the user's. Only a sign-in can
- * show whether it is.
+ * Returns true if an unlinked account, such as a guest's, may belong to this user. Only a sign-in
+ * can show whether the two are the same person.
  */
 function mayHaveAccount(draft: Draft, user: User): boolean {
   const unbound = draft.accounts.filter(awaitsUser);

@@ -1,4 +1,4 @@
-// Which account belongs to the person who signs in.
+// Finds the account of the person who is signing in.
 import { enteredWithAnotherKey, invitationFor } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameAddress, type Identity } from './identity.js';
@@ -8,10 +8,11 @@ import type { Account, Customer } from './records.js';
 import { currentAccountOf } from './removal.js';
 
 /**
- * Finds the account by earlier sign-ins, then by its binding, and last by email. Sign-ins come
- * first because a provider matches users by email, so a new person can take over a leaver's user.
+ * Finds the account for a sign-in whose user was found in the directory. The identifiers from
+ * earlier sign-ins are tried first, then the linked user, and last the email. The linked user is
+ * less reliable, because a provider may reuse a leaver's user for a new person with the same email.
  *
- * @param key The sign-in's external ID, unless that is only a name.
+ * @param key The sign-in's external ID, or null if that ID merely repeats a userName or email.
  */
 export function findAccountOfUser(
   draft: Draft,
@@ -61,8 +62,8 @@ export function isKnownBySubject(
 }
 
 /**
- * Returns true for a private Google account. A leaver can keep one whose verified email is still
- * the company's.
+ * Returns true if the sign-in uses a Google account that no organisation manages. Its email cannot
+ * be trusted, because a leaver can keep a private Google account with the company email.
  */
 export function isPrivateGoogleAccount(customer: Customer, who: Identity): boolean {
   const isCustomerOfGoogle = customer.connected && usesIssuer(customer, GOOGLE);
@@ -70,18 +71,20 @@ export function isPrivateGoogleAccount(customer: Customer, who: Identity): boole
 }
 
 /**
- * Returns true if the account has another external ID, which the directory has confirmed. Some
- * brokers derive the subject from the email, so only the external ID tells a new person from a
- * leaver. An unconfirmed external ID is ignored, because it may come from a misconfigured claim.
+ * Returns true if the account has a verified external ID other than `key`. Some sign-in brokers
+ * derive the subject from the email, so only the external ID distinguishes a new person from a
+ * leaver. An ID is verified if both the last sign-in and the linked user have it. A sign-in alone
+ * is not enough, because its claim may have been misconfigured.
  */
 function hasAnotherProvenKey(account: Account, key: string | null): boolean {
   return enteredWithAnotherKey(account, key) && account.entered_key === account.user_key;
 }
 
 /**
- * Returns true if the account is another person's. At the same issuer, the subject decides.
- * Otherwise the external ID does, because a person may have a subject at each issuer, and
- * `fromSaml` drops NameIDs that the application may have stored earlier.
+ * Returns true if the account's last sign-in was by a different person than this sign-in. Subjects
+ * are compared if both sign-ins have the same issuer. Otherwise external IDs are compared, because
+ * subjects may differ between issuers. External IDs are also compared if this sign-in has no
+ * subject, as when `fromSaml` has dropped the NameID.
  */
 function excludes(account: Account, who: Identity, key: string | null): boolean {
   if (key && !who.subject) return enteredWithAnotherKey(account, key);

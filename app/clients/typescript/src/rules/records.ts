@@ -97,7 +97,7 @@ export type Customer = {
   name: string;
   connected: boolean;
   issuer: string | null;
-  /** Further issuers of the same tenant. */
+  /** Additional issuers that belong to the same tenant of the provider. */
   aliases?: string[];
   provider: Provider | null;
   /** The claim of a sign-in that equals the user's `externalId`. */
@@ -108,33 +108,39 @@ export type Customer = {
   released: number;
   /** The message of each active warning, by its kind. */
   warnings: Record<string, string>;
-  /** The last deleted users that never signed in. */
+  /**
+   * The most recently deleted users that never signed in. A guest who signs in with one of their
+   * external IDs is deactivated.
+   */
   deleted: { id: string; key: string }[];
-  /** The directory is live. Only provisioning stores this. */
+  /** True if the directory is live. It is stored only with the option `provision`. */
   live?: boolean;
-  /** The sequence numbers of the warnings that were applied since the last other message. */
+  /** If the most recently applied messages were warnings, the range of their sequence numbers. */
   trailing_warnings?: { first: number; last: number };
   survey?: Survey;
   /** With `Members`, true if any provisioned member has ever had `keep`. */
   had_owner?: boolean;
 };
 
-/** Tracks requests for a survey, in which `catchUp` searches all records for work. */
+/** Tracks requests for a survey: a full scan of the customer's records for unfinished work. */
 export type Survey = {
-  /** The customer's sequence number when this was stored. */
+  /** The customer's sequence number when this object was last saved. */
   sequence: number;
-  /** The number of the last request for a survey. */
+  /** A counter that each request for a full scan increments. */
   requested: number;
-  /** The number of the last request whose survey has finished. */
+  /**
+   * The value of `requested` when the last completed scan began. A scan is due while `requested` is
+   * higher.
+   */
   done: number;
   /** True if some user has no account yet, because an existing account may be that person's. */
   has_waiting: boolean;
 };
 
-/** The prefix of the placeholder id of a record that has no login in the application. */
+/** A record that has no login in the application gets a generated id with this prefix. */
 export const VACATED = 'removed:';
 
-/** Returns true if the record has no login, and only remembers a person or a user. */
+/** Returns true if the record has a generated id, and so has no login in the application. */
 export function isVacated(account: Account): boolean {
   return account.id.startsWith(VACATED);
 }

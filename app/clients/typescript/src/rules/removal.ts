@@ -1,6 +1,8 @@
-// The application may remove a member whom the provider still assigns. The record is kept and still
-// updated, so that a restore of Rollcall cannot readmit a removed leaver, and an erasure still
-// finds the user.
+// Handles accounts that the application has removed.
+//
+// The application may remove a member whom the provider still assigns. The library keeps its record
+// and goes on updating it. That way, a restore of Rollcall cannot readmit the person after they
+// leave, and an erasure still finds the user.
 import { attach, enteredWithAnotherKey, forgetIdentity, invitationFor } from './binding.js';
 import type { Draft } from './draft.js';
 import { stopWatching } from './guests.js';
@@ -13,7 +15,8 @@ export function remove(draft: Draft, account: Account, withholds = true): Accoun
   draft.endSessions(account);
   account.removed = true;
   account.previous_id = account.id;
-  // Set `withheld`, because the user's next event would otherwise bring the member back.
+  // Block provisioning with the flag `withheld`, because the user's next event would otherwise
+  // recreate the member.
   const isPaused = draft.features.members && account.former_ids.length > 0 && account.stamp;
   const hasUser = account.user_id || isPaused;
   if (withholds && account.open && hasUser) account.withheld = true;
@@ -26,8 +29,8 @@ export function remove(draft: Draft, account: Account, withholds = true): Accoun
 }
 
 /**
- * Returns the account that the user has now. An old external ID or subject may still lead to a
- * removed record, which must not take the user from that account.
+ * Returns the account that the user has now. Callers use it when an old external ID or subject has
+ * matched a removed record, because the current account takes precedence.
  */
 export function currentAccountOf(draft: Draft, user: User): Account | undefined {
   const key = user.externalId;
@@ -36,7 +39,7 @@ export function currentAccountOf(draft: Draft, user: User): Account | undefined 
   return account && !enteredWithAnotherKey(account, user.externalId) ? account : undefined;
 }
 
-/** Returns the account that the application has added for a person whom it had removed. */
+/** Returns the new account, if the application has removed this person and added them again. */
 export function successorOf(draft: Draft, removed: Account, user: User): Account | undefined {
   if (enteredWithAnotherKey(removed, user.externalId)) return invitationFor(draft, user);
   const isAddedAgain = (account: Account): boolean =>
@@ -47,7 +50,10 @@ export function successorOf(draft: Draft, removed: Account, user: User): Account
   return draft.find(isAddedAgain) ?? invitationFor(draft, user);
 }
 
-/** Moves the user of a removed account to its successor, or to a new account. */
+/**
+ * Moves the user from a removed account to the account that replaces it. A new account is created
+ * unless the application has already added one.
+ */
 export function replaceRemoved(draft: Draft, removed: Account, user: User): Account {
   const account = successorOf(draft, removed, user) ?? draft.create();
   if (!enteredWithAnotherKey(removed, user.externalId)) moveIdentity(removed, account);

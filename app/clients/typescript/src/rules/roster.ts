@@ -12,8 +12,9 @@ import type { Account } from './records.js';
 import { accepted, refused, type Listed, type Verdict } from './steps.js';
 
 /**
- * Returns true if the login's removed record belongs to the same person. Only an invitation can
- * give a present or former member's login to another person.
+ * Returns true if a new account may reuse the login id of the existing record `holder`. That record
+ * must be removed, and must belong to the same person. To give a login to a different person, the
+ * application has to invite that person.
  */
 export function mayTakeLogin(account: Account, holder: Account): boolean {
   const hasSameKey = holder.user_key !== null && holder.user_key === account.user_key;
@@ -21,15 +22,16 @@ export function mayTakeLogin(account: Account, holder: Account): boolean {
 }
 
 /**
- * Handles a former member who is in the table again. If the provider manages that person, `changed`
- * is called again, and so removes a leaver. The step is refused if the login needs a new account.
+ * Handles a former member who has reappeared in the application's table. If the provider manages
+ * that person, the old record is reused and `changed` is called, which removes a leaver again.
+ * Otherwise the result is `no_account`, which means that the login needs a new record.
  */
 export function restore(draft: Draft, step: Listed): Verdict {
   const account = draft.withId(step.account);
   if (!account) return refused('no_account');
   if (step.email && hasMoved(account, step.email)) delete account.claimants;
-  // Clear an email that the login no longer has, so that its next holder is not matched to this
-  // login.
+  // Clear an email that the login no longer has, so that the next person with that email is not
+  // matched to this login.
   if (awaitsUser(account) && !sameAddress(account.email, step.email)) account.email = null;
   const own = ownPerson(account, step);
   const waiting = holdersOfEmail(draft, step).filter((person) => isWaiting(draft, person));
@@ -48,7 +50,7 @@ export function restore(draft: Draft, step: Listed): Verdict {
   return accepted(account);
 }
 
-/** Binds a new member to the person who has its email, without waiting for an event. */
+/** Links a new member to the user with the same email, without waiting for an event. */
 export function match(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isInvitation(account) || account.stamp) return;
@@ -67,9 +69,9 @@ export function match(draft: Draft, step: Listed): void {
 }
 
 /**
- * Unbinds a member from its unassigned user, after the member got `keep` or another email.
- * Otherwise going live would deactivate the member, or the next person with the former email would
- * be matched to it.
+ * Unlinks a member from a placeholder user that the provider has not assigned. For example, a
+ * member who gets the flag `keep` would otherwise be deactivated when the directory goes live. And
+ * if a member's email changes, the next person with the old email would otherwise get the login.
  */
 export function spare(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
@@ -81,8 +83,9 @@ export function spare(draft: Draft, step: Listed): void {
 }
 
 /**
- * Returns the person as inactive if the account already shows that the person has left. A removed
- * member's record may be deactivated before the webhook updates the directory's copy.
+ * Returns the person as inactive if their removed account already records that they left. The
+ * account can be newer than the local copy of the directory, because leavers may be deactivated
+ * before their webhook arrives.
  */
 function withEarlyDeparture(draft: Draft, person: Found): Found {
   const bound = draft.boundTo(person.user);
@@ -93,8 +96,8 @@ function withEarlyDeparture(draft: Draft, person: Found): Found {
 }
 
 /**
- * Deactivates a new member who has a leaver's email. The login is bound to the leaver, who gets it
- * back on returning. It stays unbound if the leaver has another login, or if several leavers have
+ * Deactivates a new member who has a leaver's email. The login is linked to the leaver, who gets it
+ * back on returning. It stays unlinked if the leaver has another login, or if several leavers have
  * the email.
  */
 function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
@@ -114,7 +117,7 @@ function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
  */
 function isManaged(account: Account, own?: Found): boolean {
   if (account.open) return account.user_id !== null;
-  if (account.erased) return true; // The erasure has taken the external ID.
+  if (account.erased) return true; // An erased account has no external ID left to check.
   return Boolean(account.leaver && (account.user_key || own?.user.externalId));
 }
 

@@ -1,4 +1,4 @@
-// Whether a single sign-on is admitted, and what its account then remembers.
+// Decides whether to accept a single sign-on, and stores its identifiers in the account.
 import { attach, forgetIdentity, keyOf, update } from './binding.js';
 import { NOBODY, askForOwnUser, decideByAnswer, decideLocally, refuseClosed } from './checks.js';
 import type { Draft } from './draft.js';
@@ -22,8 +22,8 @@ export function admit(draft: Draft, claims: Claims, local?: boolean): Verdict {
   const { customer } = draft;
   const who = identify(customer.provider, customer.claim, claims);
   if (!customer.connected) return admitWithoutUser(draft, who, null, 'no_account');
-  // Skip the lookup for another issuer, which may have given the same external ID to another
-  // person.
+  // Skip the lookup if the issuer is not the customer's, because a different issuer may use the
+  // same external ID for another person.
   if (!usesIssuer(customer, who.issuer)) return admitWithoutLookup(draft, who, 'other_issuer');
   if (!who.key) return admitWithoutLookup(draft, who, 'no_claim');
   if (customer.claim === 'email' && isPrivateGoogleAccount(customer, who)) {
@@ -75,8 +75,8 @@ function admitUser(draft: Draft, who: Identity, key: string | null, answer: Foun
 }
 
 /**
- * Finds an erased account by its former user ids, because a restore of Rollcall may bring such a
- * user back, and the erasure has left no external ID.
+ * Finds the erased account of a user that a restore of Rollcall has brought back. The search uses
+ * former user ids, because the erasure has cleared the external IDs.
  */
 function findErased(draft: Draft, { user, confirmed = true }: Found): Account | undefined {
   if (confirmed) return undefined;
@@ -84,8 +84,8 @@ function findErased(draft: Draft, { user, confirmed = true }: Found): Account | 
 }
 
 /**
- * Clears the person's identity from removed records, because an erasure of the new account would
- * not reach them.
+ * Clears the person's subject and external IDs from their removed accounts. Otherwise that data
+ * would remain when the person's current account is erased.
  */
 function forgetRemoved(draft: Draft, who: Identity, key: string | null): void {
   for (const account of draft.accounts) {
@@ -96,9 +96,9 @@ function forgetRemoved(draft: Draft, who: Identity, key: string | null): void {
 }
 
 /**
- * Decides a sign-in that cannot be looked up, and reports it to Rollcall, because such sign-ins
- * will fail once the directory is live. A guest's sign-in is not reported, since guests may use any
- * issuer.
+ * Handles a sign-in that has an unknown issuer, or lacks the external ID. The sign-in is reported
+ * to Rollcall, because such sign-ins fail once the directory is live. A guest's sign-in is not
+ * reported, because guests may use any issuer.
  */
 function admitWithoutLookup(draft: Draft, who: Identity, missed: Report['missed']): Verdict {
   if (!findAccountWithoutUser(draft, who, null)?.guest) {
@@ -108,8 +108,8 @@ function admitWithoutLookup(draft: Draft, who: Identity, missed: Report['missed'
 }
 
 /**
- * Admits a person without a user if the directory is not live yet, or if the person is a guest.
- * Everybody else is refused for the given reason.
+ * Handles a sign-in for which no directory user was found. An existing account may sign in if it is
+ * a guest's, or if the directory is not live yet. Everybody else is refused with `reason`.
  */
 function admitWithoutUser(
   draft: Draft,
@@ -125,19 +125,21 @@ function admitWithoutUser(
   closeGuestOfDeletedUser(draft, account, who, key);
   const verdict = decideByAnswer(draft, account, answer);
   if (verdict.kind === 'refused') return verdict;
-  // Find the account again, because the answer may have shown that the account's user has given up
-  // this email.
+  // Match the sign-in again, because the lookup may just have changed the account's email.
   if (findAccountWithoutUser(draft, who, key) !== account) return refused(reason);
 
-  // Before the first `connect`, keep the external ID from `add` only if the issuer stays the same,
-  // because only the issuer shows which provider that ID belongs to.
+  // If this sign-in has no external ID, keep the stored ID. But drop it if the issuer changes
+  // before the first `connect`, because the ID would then seem to come from the new issuer.
   const keepsKey = draft.customer.issuer !== null || sameIssuer(account.issuer, who.issuer);
   rememberSignIn(account, who, key ?? (keepsKey ? account.entered_key : null));
   account.unproven = true;
   return verdict;
 }
 
-/** Says whether the application could safely create an account for a sign-in that found none. */
+/**
+ * Explains why a sign-in matched no account. The result `newcomer` tells the application that it
+ * can safely create the account.
+ */
 function explainUnknown(draft: Draft, who: Identity, reason: Reason): Detail | undefined {
   if (!who.address || isPrivateGoogleAccount(draft.customer, who)) return 'untrusted_address';
   const mayBeTheirs = (account: Account): boolean =>

@@ -1,4 +1,4 @@
-// What `decide` takes and returns.
+// The types of the input (`Step`) and the result (`Outcome`) of `decide`.
 import type { Claims, Provider } from './identity.js';
 import type { Answer, Found, Message, Status } from './messages.js';
 import type { Account, Customer } from './records.js';
@@ -27,14 +27,14 @@ export type Listed = {
   account: string;
   email: string | null;
   keep?: boolean;
-  /** The users who have this email, and the account's own user. */
+  /** The directory users who have this email, plus the user to which the account is linked. */
   people: Found[];
 };
 
 export type Connect = {
   /** Null if the application does not call `admit`. */
   issuer: string | null;
-  /** Further issuers of the same tenant. */
+  /** Additional issuers that belong to the same tenant of the provider. */
   aliases?: string[];
   provider: Provider;
   claim: string | null;
@@ -42,19 +42,25 @@ export type Connect = {
   created?: boolean;
   /** Messages up to this sequence number count as applied. */
   sequence?: number;
-  /** The directory's external IDs were released at this sequence number. */
+  /**
+   * The sequence number at which the former provider's external IDs were cleared from the
+   * directory.
+   */
   released?: number;
-  /** A restore has lowered the directory's sequence number to this one. */
+  /** The directory's current sequence number, if a restore from a backup has lowered it. */
   rewound?: number;
 };
 
 /** A parameter of /access that finds a user. */
 export type Parameter = 'id' | 'externalId' | 'userName' | 'email';
 
-/** The answers of /access so far, keyed by `parameter=value`. */
+/** The responses of /access that have been fetched so far, keyed by `parameter=value`. */
 export type Answers = Record<string, Answer>;
 
-/** The options of the library that change a rule. `members` says that `Members` runs the engine. */
+/**
+ * The library's options that affect the rules. `members` is true if the application uses the class
+ * `Members`.
+ */
 export type Features = { tickets?: boolean; provision?: boolean; members?: boolean };
 
 export type Step = { answers?: Answers } & Features &
@@ -66,8 +72,8 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'exempt'; account: string }
     | { do: 'erase'; account: string }
     /**
-     * `withholds` is false if the login is merely gone, and the application has not chosen to
-     * remove the member.
+     * `withholds` keeps provisioning from recreating the member. It is false if the login has
+     * merely disappeared, and the application did not remove the member on purpose.
      */
     | { do: 'remove'; account: string; withholds?: boolean }
     | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' } & Listed)
@@ -116,7 +122,10 @@ export type Verdict =
   | { kind: 'accepted'; account: Account }
   | { kind: 'refused'; refusal: Reason | MemberReason; detail?: Detail }
   | { kind: 'done' }
-  /** Nothing has changed. Decide again with the answer of /access to this query. */
+  /**
+   * The rules need a lookup first. The caller sends `ask` to /access, and calls `decide` again with
+   * the response.
+   */
   | { kind: 'question'; ask: Record<string, string> };
 
 export type Report = { missed: 'other_issuer' | 'no_claim'; hint?: string };
