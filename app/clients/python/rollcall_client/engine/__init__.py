@@ -1,1 +1,1 @@
-"""Fetches what the rules ask for, and carries out what they decide."""
+"""Fetches the data that the rules need, stores their results, and runs the callbacks."""

@@ -1,4 +1,7 @@
-"""Keeps one failing callback from holding up a customer's webhooks, and so its deactivations."""
+"""Runs the application's callbacks, and isolates their errors.
+
+Otherwise one failing callback would block the customer's webhooks, including deactivations.
+"""
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import replace
@@ -10,14 +13,19 @@ from ..rules import Account
 from ..storage.domains import read_domains
 from ..storage.store import Store
 
-#: What has caused a write. Only a "call" has a caller who can handle a callback's error.
+#: What started a write. `call` is a direct call by the application, and is the only case in which
+#: the caller can handle a callback's error.
 Origin = Literal["call", "webhook", "catch_up"]
 
 _Subject = TypeVar("_Subject", Account, Group)
 
 
 def passing_owns(app: Options, store: Store) -> Options:
-    """Returns the options for one transaction. Its first callback loads the verified domains."""
+    """Returns options whose `create` and `changed` also get the argument `owns`.
+
+    That function checks an email against the customer's verified domains, which are read once per
+    transaction.
+    """
     read = cache(partial(read_domains, store))
 
     def call(callback: Callable[..., object], db: Any, account: Account) -> object:
@@ -30,10 +38,11 @@ def passing_owns(app: Options, store: Store) -> Options:
 class Callbacks:
     def __init__(self, app: Options, store: Store, origin: Origin) -> None:
         self.app = app
-        #: The number of errors that have gone to `failed`.
+        #: The number of errors that have been passed to the application's `failed` callback.
         self.failures = 0
         self._sql = store.sql
-        #: Do not call `failed` in a batch, because the error is reported when the work is repeated.
+        #: Do not call `failed` in a batch. A failed batch is retried one account at a time, and the
+        #: error is reported then.
         self._failed = None if origin == "call" or store.is_batch else app.failed
 
     def attempt(

@@ -23,8 +23,9 @@ from .survey import survey_of
 from .writer import Writer
 
 REPEATED_PER_TRANSACTION = 100
-#: Pause after a long transaction, so that a waiting webhook gets the lock. A call that had to wait
-#: pauses longer, or overlapping calls would pass the lock among themselves.
+#: Pause after a transaction that takes longer than this, so that a waiting webhook can get the
+#: customer's lock. The time spent waiting for the lock is added to the pause. Otherwise concurrent
+#: `catch_up` calls would keep passing the lock to each other.
 _LONG_TRANSACTION_S = 1
 _PAUSE_S = 0.15
 
@@ -49,8 +50,8 @@ def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = Tru
         return
     if "survey" in pending:
         _survey(engine, transaction)
-    # Queue the declined users only if the queue is empty. Otherwise another call that is emptying
-    # it might never end.
+    # Retry the users whom `create` has declined only if the queue `unprovided` is empty. A
+    # concurrent call may be draining that queue, and might never finish if it were refilled.
     if asks_declined and "declined" in pending and "unprovided" not in pending:
         _in_portions(engine, transaction, _requeue_declined)
     if engine.options.keeps_copy:
@@ -73,7 +74,11 @@ def catch_up_all(engines: list[Engine], transaction: Transaction) -> None:
 
 
 def finish_postponed(engine: Engine, transaction: Transaction) -> None:
-    """Runs the postponed callbacks before connecting, because a new directory reuses ids."""
+    """Runs the customer's postponed callbacks.
+
+    `connect` does this first, because it may create a new directory, which reuses the old
+    directory's ids.
+    """
     with transaction():
         expect_writes(engine.store.sql)
         pending = pending_backlogs(engine.store, ["postponed"])
@@ -82,10 +87,11 @@ def finish_postponed(engine: Engine, transaction: Transaction) -> None:
 
 
 def finish_removals(engine: Engine, transaction: Transaction) -> None:
-    """Runs the postponed removals of all customers, unless tickets have already ended access.
+    """Runs the postponed callbacks that remove members, for all customers.
 
-    It covers all customers, because the application may no longer call `catch_up` for a customer
-    whose directory was deleted.
+    The application may no longer call `catch_up` for a customer whose directory was deleted, so
+    those members would keep their access. With the option `tickets` this is unnecessary, because
+    their sessions are already invalid.
     """
     if engine.options.features.tickets or not engine.options.features.provision:
         return
@@ -99,7 +105,7 @@ def finish_removals(engine: Engine, transaction: Transaction) -> None:
 
 
 def _find_pending(store: Store, options: Options) -> list[str]:
-    """Returns the kinds of the backlogs that have work, and "survey" if one is requested."""
+    """Returns the names of the non-empty work queues, plus `survey` if a full scan is due."""
     kinds: list[BacklogKind] = []
     if options.keeps_copy:
         kinds += ["postponed", "stale", "untold", "closing", "unprovided"]
@@ -108,7 +114,7 @@ def _find_pending(store: Store, options: Options) -> list[str]:
     pending = pending_backlogs(store, kinds)
     customer = store.customer()
     if options.features.members and not customer.connected:
-        return pending  # Leave failed callbacks to `connect`, because a pause removes no member.
+        return pending  # Skip retries, because `Members` removes nobody while disconnected.
     survey = survey_of(customer)
     return [*pending, "survey"] if survey["requested"] > survey["done"] else pending
 
@@ -142,7 +148,10 @@ def _requeue_declined(_: Writer, copy: Copy) -> bool:
 
 
 def _survey(engine: Engine, transaction: Transaction) -> None:
-    """Repeats the callbacks that have failed, and lists the users without an account."""
+    """Scans all of the customer's records for unfinished work.
+
+    Failed callbacks are retried, and users without an account are queued for provisioning.
+    """
     with transaction():
         request = engine.write_batch(lambda writer: writer.survey.begin(writer.customer))
     # Search without the lock in PostgreSQL, because this reads all of the customer's records.
@@ -174,7 +183,7 @@ def _find_arrears(store: Store, has_copy: bool) -> _Arrears:
     accounts = store.all_accounts()
     groups = copied_groups(store).all() if has_copy else []
     users = copied_users(store).all() if has_copy else []
-    users = [one for one in users if one.obstacle != "declined"]  # These have their own backlog.
+    users = [one for one in users if one.obstacle != "declined"]  # They are queued separately.
     # Skip postponed accounts, because `reconcile` runs their callbacks, and `failed` must not get
     # an error twice.
     postponed = set(waiting_ids(store, "postponed") if has_copy else [])

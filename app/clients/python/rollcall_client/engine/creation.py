@@ -1,4 +1,4 @@
-"""Gives a new account its id, which a removed account may have had before."""
+"""Calls `create` to get a new account's id, and frees that id if a removed account has it."""
 import re
 import uuid
 from copy import copy
@@ -22,13 +22,16 @@ class Created(NamedTuple):
 
 
 class _Declined(Exception):
-    """Raised to roll back whatever a declining `create` has written."""
+    """Raised when `create` returns None, to roll back whatever that callback has written."""
 
 
 def create(callbacks: Callbacks, store: Store, account: Account) -> Created | None:
-    """Calls `create`. Returns None if it has declined, or has failed and was reported."""
-    # Skip the savepoint in a batch, because a decline just repeats the batch. `Members` keeps the
-    # savepoint, since its declines are frequent.
+    """Calls the application's `create`.
+
+    Returns None if the callback has declined, or if its error was passed to `failed`.
+    """
+    # Skip the savepoint in a batch, because the whole batch is rolled back and retried if `create`
+    # declines. With `Members`, `create` declines often, so a savepoint is cheaper than the retries.
     if store.is_batch and not callbacks.app.list_members:
         return _call_create(callbacks.app, store, account)
     try:
@@ -65,9 +68,10 @@ def _call_create(app: Options, store: Store, account: Account) -> Created:
 
 
 def _block_of(account_id: str) -> list[str]:
-    """Returns the block of consecutive ids that contains this one.
+    """Returns the block of consecutive numeric ids that contains this id.
 
-    New logins mostly get consecutive numbers, so one read also checks the next joiners' ids.
+    New logins usually get consecutive ids, so preloading the block saves a query for each of the
+    next accounts.
     """
     if not re.fullmatch("[1-9][0-9]{0,14}", account_id):
         return [account_id]
@@ -85,7 +89,8 @@ def vacate(store: Store, removed: Account) -> None:
     If the record still identifies its person, it is kept under another id.
     """
     store.delete(removed.id)
-    # Drop a record that has only a subject, because no erasure could find it.
+    # Keep the record only if it has a user id or an external ID. Without one, a request to erase
+    # the person could never find the record.
     clues = [removed.user_id, removed.user_key, removed.entered_key]
     if any(clues) or removed.former_ids:
         renamed = copy(removed)

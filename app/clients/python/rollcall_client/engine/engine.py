@@ -1,4 +1,4 @@
-"""Runs steps, and fetches the answers that the rules ask for."""
+"""Runs the library's operations (`Step`), and fetches the users that the rules need."""
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
@@ -20,13 +20,13 @@ _T = TypeVar("_T")
 
 LOOKUPS_MAX = 10
 
-#: Returns a context manager that runs its block in a transaction, and commits it. For
-#: `AsyncRollcall` it is an asynchronous one.
+#: A function that returns a context manager, which runs its block in a transaction and commits. For
+#: `AsyncRollcall`, the context manager is asynchronous.
 Transaction = Callable[[], Any]
 
 
 class Engine:
-    """Serves one call of the application, for one customer."""
+    """Runs the operations of one library call, for one customer."""
 
     def __init__(self, options: Options, api: Api, store: Store) -> None:
         self.options = options
@@ -39,22 +39,25 @@ class Engine:
         return writing(self.options, self.store)
 
     def write_batch(self, work: Callable[[Writer], _T]) -> _T:
-        """Locks the customer, and runs a portion of `catch_up`. A failed batch runs again."""
+        """Locks the customer, and runs one transaction's work for `catch_up`.
+
+        After an error, `work` may be rolled back and run again.
+        """
         return write_batch(self.options, self.store, "catch_up", work)
 
     def take(self, step: Step) -> Outcome:
-        """Runs a step that needs no lookup in Rollcall."""
+        """Runs an operation that needs no lookup in Rollcall."""
         with self.write() as writer:
             return writer.take(step)
 
     def ask_and_take(
         self, step: Step, needs_lock: bool = True, answers: Answers | None = None
     ) -> Account:
-        """Runs a step that may need answers from Rollcall.
+        """Runs an operation that may need lookups in Rollcall.
 
-        They are fetched before the lock is taken, so that a slow answer delays nobody else. If a
-        webhook makes an answer outdated meanwhile, the lookup is repeated under the lock, which
-        blocks webhooks.
+        The lookups run before the customer is locked, so that a slow response blocks no other
+        request. If a webhook makes a response outdated in the meantime, that lookup is repeated
+        while the lock keeps further webhooks out.
         """
         if needs_lock:
             expect_writes(self.store.sql)
@@ -91,7 +94,7 @@ class Engine:
         answers: Answers,
         attempt: Callable[[Answers], Outcome],
     ) -> Outcome:
-        """Repeats the attempt, and fetches each answer that it asks for, until it needs no more."""
+        """Calls `attempt` until it reaches a decision, and runs each lookup that it requests."""
         for _ in range(LOOKUPS_MAX):
             outcome = attempt(answers)
             question = outcome.verdict
@@ -102,9 +105,9 @@ class Engine:
 
 
 def _changes_only_stamps(before: list[Account], outcome: Outcome) -> bool:
-    """Returns True if the outcome changes nothing but sequence numbers.
+    """Returns True if the outcome changes only the accounts' sequence numbers (`stamp`).
 
-    Any event in the directory raises an answer's sequence number, which is not worth a write.
+    Such a change is not worth saving, because every event in the directory causes one.
     """
 
     def unstamped(accounts: list[Account]) -> list[Account]:
@@ -114,7 +117,7 @@ def _changes_only_stamps(before: list[Account], outcome: Outcome) -> bool:
 
 
 def account_of(outcome: Outcome) -> Account:
-    """Returns the account of a step, or raises its refusal."""
+    """Returns the account of an accepted outcome, or raises `Refused`."""
     verdict = outcome.verdict
     if isinstance(verdict, Accepted):
         return verdict.account

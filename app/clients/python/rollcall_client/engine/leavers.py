@@ -1,6 +1,7 @@
-"""Looks ahead for leavers whose webhooks wait behind many other events.
+"""Fetches recent leavers directly from Rollcall when webhooks queue up.
 
-A change of a large group causes an event for each member, which would delay a deactivation.
+A change to a large group causes one event per member, and a later deactivation would otherwise wait
+behind all of them.
 """
 from dataclasses import replace
 
@@ -33,10 +34,11 @@ def is_leaving(message: Message) -> bool:
 
 
 def may_lead_queue(messages: list[Message], provision: bool) -> bool:
-    """Returns True if many events may wait behind these messages."""
+    """Returns True if many more events may be queued in Rollcall behind these messages."""
     if len(messages) >= _LONG_BATCH:
         return True
-    # Do not look ahead if this webhook has a leaver, because the request would delay that removal.
+    # Do not fetch further leavers if this webhook already contains one, because the extra request
+    # would delay that deactivation.
     if not provision or any(map(is_leaving, messages)):
         return False
     last = messages[-1]
@@ -64,7 +66,10 @@ def leavers_after(sequence: int, events: list[Json]) -> list[Found]:
 
 
 def put_leavers_first(writer: Writer, messages: list[Message], ahead: list[Found]) -> None:
-    """Postpones the stored backlogs if this webhook has a leaver, so that it commits sooner."""
+    """Skips previously queued work if this webhook deactivates somebody.
+
+    The deactivation then commits sooner. The next webhook or `catch_up` does the skipped work.
+    """
     if not writer.app.features.provision or not writer.copy:
         return
     has_leaver = ahead or any(map(is_leaving, messages))
@@ -73,12 +78,16 @@ def put_leavers_first(writer: Writer, messages: list[Message], ahead: list[Found
 
 
 def _needs_backlogs(message: Message) -> bool:
-    """Returns True if this message does its own work through the stored backlogs."""
+    """Returns True if the message puts its own work into the stored queues.
+
+    The queues must then be processed in this transaction, or even a small customer's changes would
+    be delayed.
+    """
     return isinstance(message, GroupDeleted) or concerns_everybody(message)
 
 
 def close_leavers(writer: Writer, leavers: list[Found]) -> None:
-    """Deactivates the leavers' accounts ahead of their webhooks, newest event first."""
+    """Deactivates the leavers' accounts before their webhooks arrive, newest event first."""
     writer.store.preload([("user_id", leaver.user.id) for leaver in leavers])
     for leaver in leavers:
         writer.take(Leave(leaver))

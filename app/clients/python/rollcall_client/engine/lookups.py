@@ -31,10 +31,10 @@ def look_up(api: Api, customer: Customer, step: Step, question: Question) -> Ans
 
 
 def _has_just_passed_on(api: Api, customer: Customer, email: str, holder: User) -> bool:
-    """Returns True if a leaver whose webhook has not arrived yet had this email.
+    """Returns True if the email belonged to a leaver whose webhook has not been applied yet.
 
-    The leaver's password would otherwise bind an invitation to the email's new holder, and go on
-    working.
+    An invited account with this email may then be the leaver's. If it were linked to the new
+    person's user, the leaver's password would go on working.
     """
     for user in _leavers_ahead(api, customer):
         had_email = same_address(email, user.email) or same_address(email, user.user_name)
@@ -44,7 +44,10 @@ def _has_just_passed_on(api: Api, customer: Customer, email: str, holder: User) 
 
 
 def _leavers_ahead(api: Api, customer: Customer) -> list[User]:
-    """Returns all leavers whose events the application has not applied yet, or raises."""
+    """Returns all leavers whose events the application has not applied yet.
+
+    Raises `Unavailable` if there are too many pending events to read.
+    """
     first = f"{path_of(customer.name)}/events?order=desc&limit=100"
     leavers = []
     path = first

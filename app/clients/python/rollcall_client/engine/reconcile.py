@@ -1,4 +1,7 @@
-"""Updates the application's accounts and teams from the directory's copy, in limited portions."""
+"""Updates the application's accounts and teams from the local copy of the directory.
+
+Each transaction does a limited amount of this work.
+"""
 from collections.abc import Container
 from dataclasses import replace
 
@@ -11,12 +14,13 @@ from ..storage.rows import Pair, change_of, read_rows
 from ..storage.scope import matches_of
 from .writer import Writer
 
-#: After this time, a transaction of `Members` commits, and leaves further joiners to the next.
+#: With `Members`, a transaction stops creating accounts after this time. The remaining users stay
+#: queued for the next transaction.
 _JOINING_S = 3
 
 
 def reconcile(writer: Writer, copy: Copy) -> bool:
-    """Works on the copy's backlogs. Returns True if nothing is left for a later transaction."""
+    """Processes one transaction's share of the work queues. Returns True if all are now empty."""
     backlogs = [copy.postponed, copy.stale, copy.untold, copy.groups.closing, copy.unprovided]
     if copy.allowance.covers_stored:
         Backlog.probe(writer.store, backlogs)
@@ -29,7 +33,10 @@ def reconcile(writer: Writer, copy: Copy) -> bool:
 
 
 def refresh_teams(writer: Writer, copy: Copy) -> None:
-    """Updates the groups and profiles of accounts, and then closes the teams that they left."""
+    """Updates the groups and profiles of the queued accounts.
+
+    Once no account is queued, the application is told to remove the teams of deleted groups.
+    """
     refresh_by_ids(writer, copy.postponed.take())
     stale = copy.take_stale()
     untold = copy.untold.take()
@@ -52,9 +59,10 @@ def refresh_by_ids(writer: Writer, ids: list[str]) -> None:
 def _refresh_all(
     writer: Writer, accounts: list[Account], untold: Container[str | None] = ()
 ) -> None:
-    """Refreshes these accounts, except those that the application has removed.
+    """Updates these accounts from the local copy, unless the application has removed them.
 
-    The active accounts of the users in `untold` get `changed` even without a change.
+    `untold` holds user ids. `changed` is called for the active accounts of those users even if
+    nothing has changed.
     """
     if writer.copy:
         writer.copy.load([one.user_id for one in accounts if one.open and one.user_id])
@@ -67,9 +75,9 @@ def _refresh_all(
 
 
 def _find_removed(writer: Writer, accounts: list[Account]) -> set[str]:
-    """Returns the ids of the accounts that `list` no longer has.
+    """Finds the members whom the application has just removed from its table.
 
-    With `Members`, `changed` would put back a member whom the application has just removed.
+    `changed` must not be called for them, because it would add them again.
     """
     removed = set()
     due = [one for one in accounts if not one.removed and (one.open or one.owed)]
@@ -119,7 +127,7 @@ def _provide_one(writer: Writer, copy: Copy, user: CopiedUser) -> Obstacle | Non
 def without_account(
     customer: Customer, users: list[CopiedUser], accounts: list[Account]
 ) -> list[str]:
-    """Returns the ids of the users who may need an account. The rules decide on each."""
+    """Returns the ids of the users who may need an account. The rule `provide` decides later."""
     served = {account.user_id for account in accounts if not account.removed}
     due = [one.person.user.id for one in users if is_due_an_account(customer, one.person)]
     return [user_id for user_id in due if user_id not in served]

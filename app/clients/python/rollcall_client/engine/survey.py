@@ -1,9 +1,8 @@
-"""Requests surveys, which search a customer's records for remaining work.
+"""Tracks when `catch_up` must run a survey: a full scan of a customer's records.
 
-Most work for `catch_up` is listed in backlogs, and a survey finds the rest. That work arises
-rarely: a callback fails, a user loses its account, or release 0.8.0 has applied a webhook. The
-customer's record then requests a survey, in which `catch_up` reads all records once. Requests are
-numbered, because a survey holds no lock.
+Most pending work is stored in queues. A scan is needed only if a callback has failed, a user has
+lost its account, or release 0.8.0 has applied a webhook. The scan holds no lock, so requests are
+counted. That way, a request that arrives during a scan is not lost.
 """
 from operator import attrgetter
 
@@ -13,9 +12,9 @@ _keys = attrgetter("entered_key", "user_key", "subject")
 
 
 def is_from_older_release(stored: Customer) -> bool:
-    """Returns True if an older release wrote the customer's record last.
+    """Returns True if release 0.8.0 or older applied the customer's last webhook.
 
-    Release 0.8.0 advances the customer's sequence number, and leaves that of `survey` behind.
+    Those releases advance the customer's `sequence`, but not its copy in the field `survey`.
     """
     if stored.survey:
         return stored.survey["sequence"] != stored.sequence
@@ -23,7 +22,10 @@ def is_from_older_release(stored: Customer) -> bool:
 
 
 def survey_of(stored: Customer) -> Survey:
-    """Returns the stored `survey`, with a new request if an older release wrote it last."""
+    """Returns the stored customer's `survey`, which counts the requests for a full scan.
+
+    One request is added if an older release applied the last webhook.
+    """
     survey = (stored.survey or Survey(sequence=0, requested=0, done=0, has_waiting=False)).copy()
     survey["sequence"] = stored.sequence
     if is_from_older_release(stored):
@@ -32,7 +34,7 @@ def survey_of(stored: Customer) -> Survey:
 
 
 class SurveyNotes:
-    """What one transaction has to add to the customer's `survey`."""
+    """Collects one transaction's changes to `customer.survey`, which tracks full scans."""
 
     def __init__(self) -> None:
         self.is_requested = False
@@ -43,7 +45,10 @@ class SurveyNotes:
         self._may_end_wait = False
 
     def begin(self, stored: Customer) -> int:
-        """Resets `has_waiting`, requests a survey, and returns that request's number."""
+        """Records the start of a full scan, and returns the request number to pass to `finish`.
+
+        `has_waiting` is reset, because the scan computes it again.
+        """
         self.is_requested = True
         self.has_waiting = False
         return survey_of(stored)["requested"] + 1
@@ -52,7 +57,7 @@ class SurveyNotes:
         self._done = request
 
     def note_change(self, old: Account | None, account: Account) -> None:
-        """Notes a change of an account after which its user may need a new account."""
+        """Records whether this change to an account may leave a user in need of a new account."""
         if not old or not old.user_id:
             self._may_end_wait |= old is not None or not account.user_id
             return

@@ -1,7 +1,7 @@
-"""A ticket ties a session to its account: `customer:id:secret`.
+"""A ticket is a string that the application keeps in a session: `customer:id:secret`.
 
-The secret is random, because a counter would repeat after a restore or a reused id, and revive
-another person's ticket.
+The session is valid while the account stores the same ticket. The secret is random, because a
+counter could repeat after a restore or the reuse of an id, and make an old session valid again.
 """
 import re
 import secrets
@@ -18,7 +18,7 @@ def new_ticket(account: Account) -> str:
 
 
 def parse_ticket(ticket: object) -> tuple[str, str] | None:
-    """Returns the customer and the id that a ticket names, or None if it is malformed."""
+    """Returns the customer and account id in a session's ticket, or None if it is malformed."""
     match = _TICKET.fullmatch(ticket) if isinstance(ticket, str) and ticket.isascii() else None
     if not match or "\0" in unquote(match[0]):
         return None

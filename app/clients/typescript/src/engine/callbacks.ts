@@ -1,26 +1,33 @@
-// Keeps one failing callback from holding up a customer's webhooks, and so its deactivations.
+// Runs the application's callbacks, and isolates their errors. Otherwise one failing callback would
+// block the customer's webhooks, including deactivations.
 import type { Callback, CallbackWithOwns, Group, Options } from '../options.js';
 import type { Account } from '../records.js';
 import { covers, readDomains, type Domains } from '../storage/domains.js';
 import type { Sql } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
 
-/** What has caused a write. Only a `call` has a caller who can handle a callback's error. */
+/**
+ * What started a write. `call` is a direct call by the application, and is the only case in which
+ * the caller can handle a callback's error.
+ */
 export type Origin = 'call' | 'webhook' | 'catch_up';
 
-/** Returns true if a callback's error goes to `failed`, instead of failing the transaction. */
+/**
+ * Returns true if callback errors are passed to the option `failed`, instead of aborting the
+ * transaction.
+ */
 export function survivesFailures<C>(app: Options<C>, origin: Origin): boolean {
   return origin !== 'call' && Boolean(app.failed);
 }
 
 export class Callbacks<C> {
-  /** The number of errors that have gone to `failed`. */
+  /** The number of errors that have been passed to the application's `failed` callback. */
   failures = 0;
   readonly connection: C;
   readonly sql: Sql<C>;
   /**
-   * Whether a callback's error is reported instead of thrown. A batch throws, because it is then
-   * repeated one account at a time.
+   * True if a callback's error is passed to `failed` instead of being thrown. In a batch, errors
+   * are always thrown, so that the engine retries the work one account at a time.
    */
   readonly #isolates: boolean;
   readonly #store: Store<C>;
@@ -37,7 +44,11 @@ export class Callbacks<C> {
     this.#isolates = !store.isBatch && survivesFailures(app, origin);
   }
 
-  /** Calls `create` or `changed`. The verified domains for `owns` are read once per transaction. */
+  /**
+   * Calls `create` or `changed`. If the options ask for it, the callback also gets the function
+   * `owns`, which checks an email against the customer's verified domains. The domains are read
+   * once per transaction.
+   */
   async call<T>(callback: Callback<C, T>, account: Account): Promise<T> {
     const { app, connection } = this;
     if (!app.passesOwns) return callback.call(app, connection, account);

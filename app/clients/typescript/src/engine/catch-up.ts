@@ -20,9 +20,9 @@ import type { Writer } from './writer.js';
 
 const REPEATED_PER_TRANSACTION = 100;
 /**
- * A transaction that takes longer than this is followed by a pause, so that a waiting webhook gets
- * the lock. A call that had to wait pauses longer, or overlapping calls would pass the lock among
- * themselves.
+ * Pause after a transaction that takes longer than this, so that a waiting webhook can get the
+ * customer's lock. The time spent waiting for the lock is added to the pause. Otherwise concurrent
+ * `catchUp` calls would keep passing the lock to each other.
  */
 const LONG_TRANSACTION_MS = 1000;
 const PAUSE_MS = 150;
@@ -39,8 +39,8 @@ export async function catchUp<C>(
   const pending = await engine.read(customer, (store) => findPending(store, engine.options));
   if (pending.length === 0) return;
   if (pending.includes('survey')) await survey(engine, customer);
-  // Requeue declined users only if the queue is empty. Another call may be emptying it, and would
-  // otherwise never end.
+  // Retry the users whom `create` has declined only if the queue `unprovided` is empty. A
+  // concurrent call may be draining that queue, and might never finish if it were refilled.
   if (asksDeclined && pending.includes('declined') && !pending.includes('unprovided')) {
     await inPortions(engine, customer, requeueDeclined);
   }
@@ -59,16 +59,20 @@ export async function catchUpAll<C>(engine: Engine<C>): Promise<void> {
   if (errors.length > 0) throw errors[0];
 }
 
-/** Runs the postponed callbacks of the old directory, because a new directory reuses its ids. */
+/**
+ * Runs the customer's postponed callbacks. `connect` does this first, because it may create a new
+ * directory, which reuses the old directory's ids.
+ */
 export async function finishPostponed<C>(engine: Engine<C>, customer: string): Promise<void> {
   const pending = await engine.read(customer, (store) => pendingBacklogs(store, ['postponed']));
   if (pending.length > 0) await inPortions(engine, customer, reconcile);
 }
 
 /**
- * Runs the postponed removals of all customers, unless tickets have already ended access. It
- * covers all customers, because the application may no longer call `catchUp` for a customer whose
- * directory was deleted.
+ * Runs the postponed callbacks that remove members, for all customers. The application may no
+ * longer call `catchUp` for a customer whose directory was deleted, so those members would keep
+ * their access. With the option `tickets` this is unnecessary, because their sessions are already
+ * invalid.
  */
 export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {
   if (engine.options.tickets || !engine.options.provision) return;
@@ -78,7 +82,7 @@ export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {
   }
 }
 
-/** Returns the kinds of the backlogs that have work, and `survey` if one is requested. */
+/** Returns the names of the non-empty work queues, plus `survey` if a full scan is due. */
 async function findPending<C>(store: Store<C>, options: Options<C>): Promise<string[]> {
   const kinds: BacklogKind[] = [];
   if (keepsCopy(options)) kinds.push('postponed', 'stale', 'untold', 'closing', 'unprovided');
@@ -104,7 +108,7 @@ async function inPortions<C>(
     const portion = async (writer: Writer<C>): Promise<boolean> => {
       waitedMs = performance.now() - began;
       if (!writer.copy) return true;
-      writer.copy.allowance.began = began; // Overlapping calls share one time limit.
+      writer.copy.allowance.began = began; // The time limit includes the wait for the lock.
       return work(writer, writer.copy);
     };
     if (await engine.write(customer, portion, 'catch_up')) return;
@@ -117,7 +121,10 @@ async function requeueDeclined<C>(_: Writer<C>, copy: Copy<C>): Promise<boolean>
   return copy.declined.isEmpty;
 }
 
-/** Repeats the callbacks that have failed, and lists the users without an account. */
+/**
+ * Scans all of the customer's records for unfinished work. Failed callbacks are retried, and users
+ * without an account are queued for provisioning.
+ */
 async function survey<C>(engine: Engine<C>, customer: string): Promise<void> {
   const write = <T>(work: (writer: Writer<C>) => Promise<T>): Promise<T> =>
     engine.write(customer, work, 'catch_up');
@@ -145,7 +152,7 @@ async function findArrears<C>(store: Store<C>, hasCopy: boolean): Promise<Arrear
   const accounts = await store.allAccounts();
   const groups = hasCopy ? await new Items<C, CopiedGroup>(store, 'group').all() : [];
   const copied = hasCopy ? await new Items<C, CopiedUser>(store, 'user').all() : [];
-  // Skip declined users, because they have their own backlog.
+  // Skip the users whom `create` has declined, because the queue `declined` already holds them.
   const users = copied.filter((one) => one.obstacle !== 'declined');
   // Skip postponed accounts, because `reconcile` runs their callbacks, and a failure must not be
   // reported twice.

@@ -1,4 +1,4 @@
-// Gives a new account its id, which a removed account may have had before.
+// Calls `create` to get a new account's id, and frees that id if a removed account has it.
 import { randomUUID } from 'node:crypto';
 import type { Account } from '../records.js';
 import { VACATED } from '../rules/records.js';
@@ -11,17 +11,20 @@ const IDS_PER_BLOCK = 32;
 /** The id from `create`, and whether a record has this id already. */
 type Created = { id: string; isTaken: boolean };
 
-/** Thrown to roll back whatever a declining `create` has written. */
+/** Thrown when `create` returns null, to roll back whatever that callback has written. */
 class Declined {}
 
-/** Calls `create`. Returns null if it has declined, or has failed and was reported. */
+/**
+ * Calls the application's `create`. Returns null if the callback has declined, or if its error was
+ * passed to `failed`.
+ */
 export async function create<C>(
   callbacks: Callbacks<C>,
   store: Store<C>,
   account: Account,
 ): Promise<Created | null> {
-  // Skip the savepoint in a batch, which is repeated if `create` declines. `Members` keeps the
-  // savepoint, because it declines often.
+  // Skip the savepoint in a batch, because the whole batch is rolled back and retried if `create`
+  // declines. With `Members`, `create` declines often, so a savepoint is cheaper than the retries.
   if (store.isBatch && !callbacks.app.listMembers) return callCreate(callbacks, store, account);
   try {
     return await callbacks.savepoint(() => callCreate(callbacks, store, account));
@@ -57,8 +60,8 @@ async function callCreate<C>(
 }
 
 /**
- * Returns the ids to read together with this one. New logins mostly get consecutive numbers, so one
- * read also checks the next joiners' ids.
+ * Returns the block of consecutive numeric ids that contains this id. New logins usually get
+ * consecutive ids, so preloading the block saves a query for each of the next accounts.
  */
 function blockOf(id: string): string[] {
   if (!/^[1-9][0-9]{0,14}$/.test(id)) return [id];
@@ -76,7 +79,8 @@ export function vacatedId(): string {
  */
 export async function vacate<C>(store: Store<C>, removed: Account): Promise<void> {
   await store.delete(removed.id);
-  // Drop a record that has only a subject, because no erasure could ever find it.
+  // Keep the record only if it has a user id or an external ID. Without one, a request to erase the
+  // person could never find the record.
   const { user_id, user_key, entered_key, former_ids } = removed;
   const knowsPerson = [user_id, user_key, entered_key, ...former_ids].some(Boolean);
   if (knowsPerson) await store.save({ ...removed, id: vacatedId() });

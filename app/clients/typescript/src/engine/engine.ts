@@ -1,4 +1,5 @@
-// Runs steps: opens transactions, and fetches the answers that the rules ask for.
+// Runs the library's operations (`Step`): opens transactions, and fetches from Rollcall the users
+// that the rules need.
 import { isDeepStrictEqual } from 'node:util';
 import { Refused, Unavailable } from '../errors.js';
 import { Api, DEFAULT_TIMEOUT_MS } from '../http/api.js';
@@ -63,8 +64,8 @@ export class Engine<C> {
   }
 
   /**
-   * Runs work in a transaction that holds the customer's lock. For a webhook or `catchUp`, the work
-   * may be rolled back and run again, so it must change nothing outside its writer.
+   * Runs `work` in a transaction that holds the customer's lock. For a webhook or `catchUp`, `work`
+   * may be rolled back and run again, so it must make all its changes through the `Writer`.
    */
   write<T>(
     customer: string,
@@ -79,18 +80,18 @@ export class Engine<C> {
     return this.open ? run() : this.#turns.take(customer, run, origin === 'webhook');
   }
 
-  /** Runs a step that needs no lookup in Rollcall. */
+  /** Runs an operation that needs no lookup in Rollcall. */
   take(customer: string, step: Step): Promise<Outcome> {
     return this.write(customer, (writer) => writer.take(step));
   }
 
   /**
-   * Runs a step that may need answers from Rollcall. Returns the result of `enter`, or else the
-   * account.
+   * Runs an operation that may need lookups in Rollcall. Returns the result of the callback `enter`
+   * if one is given, and otherwise the account.
    *
-   * The answers are fetched before the lock is taken, so that a slow one delays nobody else. If a
-   * webhook makes an answer outdated meanwhile, the lookup is repeated under the lock, which blocks
-   * webhooks.
+   * The lookups run before the customer is locked, so that a slow response blocks no other request.
+   * If a webhook makes a response outdated in the meantime, that lookup is repeated while the lock
+   * keeps further webhooks out.
    */
   async askAndTake<T = Account>(customer: string, given: Step, enter?: Callback<C, T>): Promise<T> {
     const step: AskingStep = {
@@ -105,7 +106,8 @@ export class Engine<C> {
     const preview = await this.#answer(record, step, () => decide(record, accounts, step));
     if (preview.kind === 'failure') throw preview.error;
     if (preview.report && !isLocal(step)) await this.api.report(customer, preview.report);
-    // Let `check` skip the lock, unless it may store a session that `endSessions` must find.
+    // `check` needs the lock only if the application may store a session in this transaction.
+    // Without the lock, a concurrent `endSessions` could miss that session.
     const needsLock = step.do !== 'check' || (this.options.endSessions && (enter || this.open));
     if (!needsLock && !this.#mustWrite(accounts, preview)) {
       const account = this.present(accountOf(preview));
@@ -121,9 +123,9 @@ export class Engine<C> {
         entered = await enter?.(writer.connection, this.present(taken.account));
       return taken;
     });
-    // Throw only after the commit, so that no write is lost. A refused sign-in may have deactivated
-    // an account, and during a lookup, the application's other requests may have written on
-    // SQLite's one connection.
+    // Throw only after the commit, because a rollback could lose two kinds of writes. A refused
+    // sign-in may have deactivated an account. And with SQLite, other requests may have written on
+    // the shared connection during a lookup.
     if (outcome.kind === 'failure') throw outcome.error;
     const account = this.present(accountOf(outcome));
     return (enter ? entered : account) as T;
@@ -162,7 +164,7 @@ export class Engine<C> {
     return Boolean(lacksTicket || outcome.account.owed || outcome.account.owed_ending);
   }
 
-  /** Repeats the attempt, and fetches each answer that it asks for, until it needs no more. */
+  /** Calls `attempt` until it reaches a decision, and runs each lookup that it requests. */
   async #answer(
     customer: Customer,
     step: AskingStep,
@@ -202,15 +204,15 @@ function runInSavepoint<C, T>(batch: Batch<C>, work: (store: Store<C>) => Promis
 }
 
 /**
- * Returns true if only the accounts' sequence numbers differ. Any event in the directory raises
- * them, so that is not worth a write.
+ * Returns true if the outcome changes only the accounts' sequence numbers (`stamp`). Such a change
+ * is not worth saving, because every event in the directory causes one.
  */
 function changesOnlyStamps(before: Account[], { accounts, ended }: Outcome): boolean {
   const unstamped = (account: Account): Account => ({ ...account, stamp: 0 });
   return ended.length === 0 && isDeepStrictEqual(before.map(unstamped), accounts.map(unstamped));
 }
 
-/** Returns the account of a step, or throws `Refused`. */
+/** Returns the account of an accepted outcome, or throws `Refused`. */
 export function accountOf(outcome: Outcome): Account {
   if (outcome.kind === 'accepted') return outcome.account;
   throw outcome.kind === 'refused'

@@ -1,5 +1,5 @@
-// Looks ahead for leavers when webhooks queue up. A change of a large group causes an event for
-// each member, and a later deactivation would wait behind all of them.
+// Fetches recent leavers directly from Rollcall when webhooks queue up. A change to a large group
+// causes one event per member, and a later deactivation would otherwise wait behind all of them.
 import { pathOf, type Api } from '../http/api.js';
 import type { Message } from '../records.js';
 import type { Found, UserEvent } from '../rules/messages.js';
@@ -17,11 +17,11 @@ export function isLeaving(message: Message): boolean {
   return message.type === 'user.deactivated';
 }
 
-/** Returns true if many events may wait behind these messages. */
+/** Returns true if many more events may be queued in Rollcall behind these messages. */
 export function mayLeadQueue(messages: Message[], provision = false): boolean {
   if (messages.length >= LONG_BATCH) return true;
-  // Do not look ahead if these messages have a leaver, because the request would delay that
-  // removal.
+  // Do not fetch further leavers if this webhook already contains one, because the extra request
+  // would delay that deactivation.
   if (!provision || messages.some(isLeaving)) return false;
   return EVENTS_OF_EACH_MEMBER.includes(messages[messages.length - 1].type);
 }
@@ -41,7 +41,8 @@ export async function fetchLeavers(
 }
 
 /**
- * Returns the leavers among the events after `applied`. It skips `events.lost`, which names nobody.
+ * Returns the leavers from the events after the sequence number `applied`. Entries such as
+ * `events.lost` are skipped, because they contain no user.
  */
 export function leaversAfter(applied: number, events: UserEvent[]): Found[] {
   return events
@@ -50,8 +51,8 @@ export function leaversAfter(applied: number, events: UserEvent[]): Found[] {
 }
 
 /**
- * Postpones older work to the next webhook or to `catchUp` if this webhook has a leaver, so that
- * the removal commits sooner.
+ * Skips previously queued work if this webhook deactivates somebody. The deactivation then commits
+ * sooner. The next webhook or `catchUp` does the skipped work.
  */
 export function putLeaversFirst<C>(
   { app, copy }: Writer<C>,
@@ -64,12 +65,15 @@ export function putLeaversFirst<C>(
   copy.allowance.coversStored = !hasLeaver || messages.some(needsBacklogs);
 }
 
-/** Returns true if the message is applied through the stored backlogs, even at a small customer. */
+/**
+ * Returns true if the message puts its own work into the stored queues. The queues must then be
+ * processed in this transaction, or even a small customer's changes would be delayed.
+ */
 function needsBacklogs(message: Message): boolean {
   return message.type === 'group.deleted' || concernsEverybody(message);
 }
 
-/** Deactivates the leavers' accounts before their webhooks arrive. The newest events come first. */
+/** Deactivates the leavers' accounts before their webhooks arrive, newest event first. */
 export async function closeLeavers<C>(writer: Writer<C>, leavers: Found[]): Promise<void> {
   await writer.store.preload(leavers.map(({ user }) => ['user_id', user.id]));
   for (const person of leavers) await writer.take({ do: 'leave', person });

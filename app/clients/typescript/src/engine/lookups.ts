@@ -35,9 +35,9 @@ export async function lookUp(
 }
 
 /**
- * Returns true if the email belonged to another person, whose deactivation has not been applied
- * yet. That leaver's password would otherwise bind the leaver's invitation to the new person's
- * user, and go on working.
+ * Returns true if the email belonged to a leaver whose webhook has not been applied yet. An invited
+ * account with this email may then be the leaver's. If it were linked to the new person's user, the
+ * leaver's password would go on working.
  */
 async function hasJustPassedOn(
   api: Api,
@@ -52,7 +52,10 @@ async function hasJustPassedOn(
   });
 }
 
-/** Returns all leavers whose events the application has not applied yet, or throws. */
+/**
+ * Returns all leavers whose events the application has not applied yet. Throws `Unavailable` if
+ * there are too many pending events to read.
+ */
 async function leaversAhead(api: Api, customer: Customer): Promise<User[]> {
   const first = `${pathOf(customer.name)}/events?order=desc&limit=100`;
   const leavers: User[] = [];

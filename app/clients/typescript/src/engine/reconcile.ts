@@ -1,4 +1,5 @@
-// Updates the application's accounts and teams from the directory's copy, in limited portions.
+// Updates the application's accounts and teams from the local copy of the directory. Each
+// transaction does a limited amount of this work.
 import type { CopiedUser, Copy, Obstacle } from '../provisioning/copy.js';
 import type { Account, Customer } from '../records.js';
 import { isDueAnAccount } from '../rules/provisioning.js';
@@ -7,10 +8,13 @@ import { changeOf, readRows } from '../storage/rows.js';
 import { matchesOf } from '../storage/scope.js';
 import type { Writer } from './writer.js';
 
-/** After this time, a transaction of `Members` commits, and leaves further joiners to the next. */
+/**
+ * With `Members`, a transaction stops creating accounts after this time. The remaining users stay
+ * queued for the next transaction.
+ */
 const JOINING_MS = 3000;
 
-/** Works on the copy's backlogs. Returns true if nothing is left for a later transaction. */
+/** Processes one transaction's share of the work queues. Returns true if all are now empty. */
 export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<boolean> {
   const backlogs = [copy.postponed, copy.stale, copy.untold, copy.groups.closing, copy.unprovided];
   if (copy.allowance.coversStored) await Backlog.probe(writer.store, backlogs);
@@ -22,7 +26,10 @@ export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<bo
   return backlogs.every((backlog) => backlog.isEmpty);
 }
 
-/** Updates the groups and profiles of accounts, and then closes the teams that they have left. */
+/**
+ * Updates the groups and profiles of the queued accounts. Once no account is queued, the
+ * application is told to remove the teams of deleted groups.
+ */
 export async function refreshTeams<C>(writer: Writer<C>, copy: Copy<C>): Promise<void> {
   await refreshByIds(writer, await copy.postponed.take());
   const stale = await copy.takeStale();
@@ -41,7 +48,12 @@ export async function refreshByIds<C>(writer: Writer<C>, ids: string[]): Promise
   await refreshAll(writer, await writer.store.accounts(ids.map((id) => ['id', id])));
 }
 
-/** @param untold The users whose active accounts get `changed` even without a change. */
+/**
+ * Updates these accounts from the local copy, unless the application has removed them.
+ *
+ * `untold` holds user ids. `changed` is called for the active accounts of those users even if
+ * nothing has changed.
+ */
 async function refreshAll<C>(
   writer: Writer<C>,
   accounts: Account[],
@@ -57,7 +69,8 @@ async function refreshAll<C>(
 }
 
 /**
- * Finds the members whom the application has just removed, because `changed` would put them back.
+ * Finds the members whom the application has just removed from its table. `changed` must not be
+ * called for them, because it would add them again.
  */
 async function findRemoved<C>(writer: Writer<C>, accounts: Account[]): Promise<Set<Account>> {
   const { app, store, copy, customer } = writer;
@@ -111,7 +124,7 @@ export async function knownUsers<C>(copy: Copy<C>, userIds: string[]): Promise<C
   return users.filter((user) => user !== null);
 }
 
-/** Returns the ids of those users that may need an account. The rules make the final decision. */
+/** Returns the ids of the users who may need an account. The rule `provide` decides later. */
 export function withoutAccount(
   customer: Customer,
   users: CopiedUser[],

@@ -1,19 +1,24 @@
-// Most work for `catchUp` is listed in backlogs. The rest arises rarely: a callback fails, a user loses
-// its account, or release 0.8.0 has applied a webhook. The customer's record then requests a survey,
-// in which `catchUp` reads all records once. Requests are numbered, because a survey holds no lock.
+// Tracks when `catchUp` must run a survey: a full scan of a customer's records.
+//
+// Most pending work is stored in queues. A scan is needed only if a callback has failed, a user has
+// lost its account, or release 0.8.0 has applied a webhook. The scan holds no lock, so requests are
+// counted. That way, a request that arrives during a scan is not lost.
 import type { Account, Customer, Survey } from '../rules/records.js';
 
 const KEYS = ['entered_key', 'user_key', 'subject'] as const;
 
 /**
- * Returns true if release 0.8.0 has applied a webhook. It advances the customer's sequence number,
- * but not that of `survey`.
+ * Returns true if release 0.8.0 or older applied the customer's last webhook. Those releases
+ * advance the customer's `sequence`, but not its copy in the field `survey`.
  */
 export function isFromOlderRelease({ survey, sequence, issuer }: Customer): boolean {
   return survey ? survey.sequence !== sequence : sequence > 0 || issuer !== null;
 }
 
-/** @param stored The customer as the table has it. */
+/**
+ * Returns the stored customer's `survey`, which counts the requests for a full scan. One request is
+ * added if an older release applied the last webhook.
+ */
 export function surveyOf(stored: Customer): Survey {
   const { requested = 0, done = 0, has_waiting = false } = stored.survey ?? {};
   const survey = { sequence: stored.sequence, requested, done, has_waiting };
@@ -21,7 +26,7 @@ export function surveyOf(stored: Customer): Survey {
   return survey;
 }
 
-/** What one transaction has to add to the customer's `survey`. */
+/** Collects one transaction's changes to `customer.survey`, which tracks full scans. */
 export class SurveyNotes {
   isRequested = false;
   /** The new value of `has_waiting`, or undefined to keep the stored one. */
@@ -31,8 +36,8 @@ export class SurveyNotes {
   #mayEndWait = false;
 
   /**
-   * Starts a survey, and returns the number of its request. It clears `hasWaiting`, because the
-   * survey determines that anew.
+   * Records the start of a full scan, and returns the request number to pass to `finish`.
+   * `hasWaiting` is reset, because the scan computes it again.
    */
   begin(stored: Customer): number {
     this.isRequested = true;
@@ -44,7 +49,7 @@ export class SurveyNotes {
     this.#done = request;
   }
 
-  /** Notes a change of an account after which its user may need another account. */
+  /** Records whether this change to an account may leave a user in need of a new account. */
   noteChange(old: Account | undefined, account: Account): void {
     if (!old?.user_id) {
       this.#mayEndWait ||= old !== undefined || !account.user_id;

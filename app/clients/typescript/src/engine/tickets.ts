@@ -1,5 +1,7 @@
-// A ticket ties a session to its account: `customer:id:secret`. The secret is random, because a
-// counter would repeat after a restore or a reused id, and revive another person's ticket.
+// A ticket is a string that the application keeps in a session: `customer:id:secret`.
+//
+// The session is valid while the account stores the same ticket. The secret is random, because a
+// counter could repeat after a restore or the reuse of an id, and make an old session valid again.
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Account } from '../records.js';
 
@@ -9,7 +11,7 @@ export function newTicket({ customer, id }: Account): string {
   return [customer, id, randomBytes(16).toString('hex')].map(encodeURIComponent).join(':');
 }
 
-/** Returns the account that a ticket names, or null if it is malformed. */
+/** Returns the customer and account id in a session's ticket, or null if it is malformed. */
 export function parseTicket(ticket: unknown): { customer: string; id: string } | null {
   const match = typeof ticket === 'string' && TICKET.exec(ticket);
   if (!match) return null;

@@ -1,4 +1,4 @@
-// Carries out decisions for one locked customer: stores the records, and calls the application.
+// Saves the results of the rules, and runs the callbacks, while the customer is locked.
 import { isDeepStrictEqual } from 'node:util';
 import { keepsCopy, type Options } from '../options.js';
 import { Copy } from '../provisioning/copy.js';
@@ -15,19 +15,22 @@ import { SurveyNotes, isFromOlderRelease } from './survey.js';
 import { newTicket } from './tickets.js';
 
 /**
- * Without tickets, a webhook runs callbacks for this long before it postpones any, because only
- * callbacks end access then.
+ * Without the option `tickets`, a leaver keeps access until the callbacks have run. So a webhook
+ * runs callbacks for this long before it postpones the rest.
  */
 const REMOVING_MS = 10_000;
 
 export class Writer<C> {
-  /** The copy of the directory, if the options need one. */
+  /** The local copy of the directory's users and groups, if the options need one. */
   readonly copy?: Copy<C>;
   readonly survey = new SurveyNotes();
-  /** With `Members`, the ids of the leavers and returning people who await `checkRows`. */
+  /**
+   * With `Members`, the ids of accounts that were just deactivated or reactivated. `checkRows`
+   * verifies that the application's table reflects each change.
+   */
   readonly unchecked = new Set<string>();
   readonly #callbacks: Callbacks<C>;
-  /** The customer as the table has it. */
+  /** The customer's record as it is stored in the database. */
   #stored: Customer;
   /** The ids of accounts whose `changed` has failed in this transaction. */
   readonly #failed = new Set<string>();
@@ -64,7 +67,7 @@ export class Writer<C> {
     return this.store.sql.connection;
   }
 
-  /** Decides a step, and carries out its outcome. */
+  /** Runs the rules for one operation, saves the changed records, and runs the callbacks. */
   async take(step: Step): Promise<Outcome> {
     const { tickets, provision } = this.app;
     if (step.do === 'connect') await this.copy?.groups.closeFormer();
@@ -92,8 +95,8 @@ export class Writer<C> {
     if (provision && step.do === 'message' && concernsEverybody(step)) {
       due = await this.#postponeExcess(before, outcome, await this.#writeUrgent(due, write));
     }
-    // Write removed accounts last, because such an account keeps its user if `create` declines to
-    // replace it.
+    // Write removed accounts only after `create` has succeeded. If `create` declines the
+    // replacement, the removed account must stay linked to its user.
     const present = due.filter((account) => account.id && !account.removed);
     const removed = due.filter((account) => account.removed);
     const added = outcome.accounts.find((account) => !account.id);
@@ -128,10 +131,7 @@ export class Writer<C> {
     await this.#write(old, account, false, !this.#failed.has(account.id));
   }
 
-  /**
-   * Checks with `list` that `changed` has removed each leaver, and has added each returning person
-   * again.
-   */
+  /** Calls `list` to verify that `changed` has removed leavers and re-added returners. */
   async checkRows(): Promise<void> {
     const ids = [...this.unchecked].sort();
     if (ids.length === 0) return;
@@ -147,8 +147,8 @@ export class Writer<C> {
     for (const { row, account } of pairs) {
       if (!account || account.removed || account.owed) continue;
       if (row && !isMember(account)) {
-        // Schedule `changed` again, because the leaver's remaining row would look like an
-        // invitation of the next person with its email.
+        // The leaver is still in the application's table, so retry `changed` later. Otherwise the
+        // row would be mistaken for an invitation of the next person with that email.
         await this.#oweChanged(account);
       } else if (!row && account.open && account.user_id) {
         await this.take({ do: 'remove', account: account.id, withholds: false });
@@ -162,7 +162,10 @@ export class Writer<C> {
     this.survey.isRequested = true;
   }
 
-  /** Without tickets, writes accounts until the webhook's time limit. Returns the rest. */
+  /**
+   * Writes accounts until the webhook's time limit, and returns those that remain. With the option
+   * `tickets`, nothing is written here, because access ends without any callback.
+   */
   async #writeUrgent(
     accounts: Account[],
     write: (account: Account) => Promise<void>,
@@ -181,8 +184,9 @@ export class Writer<C> {
   }
 
   /**
-   * Returns the accounts whose callbacks fit this transaction. The rest are saved here, which voids
-   * their tickets at once, and later transactions run their callbacks.
+   * Returns as many accounts as this transaction may still run callbacks for. The other accounts
+   * are saved now, and their callbacks are queued for later transactions. With the option
+   * `tickets`, saving a deactivated account already invalidates its sessions.
    */
   async #postponeExcess(
     before: Map<string, Account>,
@@ -209,8 +213,9 @@ export class Writer<C> {
   }
 
   /**
-   * Loads the accounts that the step may concern. If the step registers a removed account's id,
-   * that id is freed first, because the caller means a new account.
+   * Loads the accounts that the operation may affect. If `add`, `bind` or `exempt` is given the id
+   * of a removed account, the application is reusing that id for a new account. The id is then
+   * freed first.
    */
   async #loadScope(step: Step): Promise<Account[]> {
     const accounts = await loadScope(this.store, this.customer, step);
@@ -221,7 +226,7 @@ export class Writer<C> {
     return loadScope(this.store, this.customer, step);
   }
 
-  /** Frees an id for a new account, so that the sessions of its former owner do not carry over. */
+  /** Frees an id for a new account, so that the former owner's sessions do not carry over. */
   async #evict(id: string): Promise<void> {
     const occupant = await this.store.account(id);
     if (occupant?.removed) {
@@ -231,7 +236,10 @@ export class Writer<C> {
     }
   }
 
-  /** @param repeatsOwed Whether to run pending callbacks even if the record is unchanged. */
+  /**
+   * Saves an account, and runs the callbacks that its change needs. With `repeatsOwed`, failed or
+   * postponed callbacks run even if the record is unchanged.
+   */
   async #write(
     old: Account | undefined,
     account: Account,
@@ -243,15 +251,16 @@ export class Writer<C> {
     const runsOwed = repeatsOwed || isChanged;
     const tells = !account.removed && ((account.owed && runsOwed) || isNews(old, account));
     const endsOwed = account.owed_ending && runsOwed && this.app.endSessions;
-    // Clear `owed`, unless the caller is a script without the callback `changed`. The application
-    // then runs that callback later.
+    // Clear `owed`, which marks a pending call of `changed`. Keep the flag if the caller has no
+    // such callback, as in a script, so that the main application makes the call later.
     if (tells && (this.app.changed || this.origin !== 'call')) delete account.owed;
     if (endsOwed) delete account.owed_ending;
     if (!isDeepStrictEqual(old, account)) await this.store.save(account);
 
     const hasFailed = tells && !(await this.#callChanged(account));
     if (hasFailed) {
-      // End the sessions, because the application may still show rights that the person has lost.
+      // `changed` has failed, so end the sessions. The application may otherwise still grant rights
+      // that the person has lost.
       this.#failed.add(account.id);
       account.owed = true;
       delete account.ticket;
@@ -276,8 +285,9 @@ export class Writer<C> {
   }
 
   /**
-   * Returns true if a sync calls `changed` for this account even without a change. Outside
-   * `Members` that callback is optional, so it may have been added since the account's last change.
+   * Returns true if a sync must call `changed` even though the account is unchanged. With the class
+   * `Rollcall`, the callback is optional. An application that adds it later gets the existing
+   * accounts this way.
    */
   #repeatsChanged(step: Step, account: Account): boolean {
     if (step.do !== 'message' || step.type !== 'sync.page') return false;
@@ -310,15 +320,16 @@ export class Writer<C> {
     if (!customer.connected && account.groups) {
       account.groups = kept;
     } else if (this.copy && !userId && step?.do === 'connect') {
-      // Keep the account's teams for now, because `connect` links it to a user only in a later
-      // step.
+      // Keep the account's groups for now. `connect` links the account to a user only later, and
+      // the teams would be empty until then.
       account.groups = await this.copy.groups.filterOpen(kept);
     }
   }
 
   /**
-   * @param repeats Whether to pass unchanged warnings to `warning` too, since the application may
-   * have just added that callback.
+   * Replaces the customer's record, and calls `warning` for each changed warning. With `repeats`,
+   * unchanged warnings are passed too, because the application may have only just added that
+   * callback.
    */
   async #setCustomer(customer: Customer, repeats: boolean): Promise<void> {
     const before = this.customer.warnings;
@@ -338,8 +349,8 @@ export class Writer<C> {
   }
 
   /**
-   * Returns true if `survey` is to be stored. Release 0.7.0 cannot read that field, so only an
-   * application that needs `catchUp` gets it.
+   * Returns true if the customer's record should include the field `survey`. Release 0.7.0 cannot
+   * read that field, so it is stored only for applications that need `catchUp`.
    */
   #keepsSurvey(): boolean {
     if (this.customer.survey || this.origin === 'catch_up') return true;
@@ -349,8 +360,8 @@ export class Writer<C> {
   async #noteSurvey(): Promise<void> {
     if (!this.#keepsSurvey()) return;
     if (this.store.isShared) {
-      // Read the customer again, because a callback has called the library, which may have
-      // requested a survey.
+      // Read the customer again, because a callback has called the library, and that call may have
+      // changed the field `survey`.
       const isUnchanged = isDeepStrictEqual(this.#stored, this.customer);
       this.#stored = await this.store.customer();
       if (isUnchanged) this.customer = this.#stored;
@@ -368,7 +379,8 @@ export class Writer<C> {
 }
 
 /**
- * Puts the accounts that lose a user first, in case the application has a unique index on user ids.
+ * Sorts the accounts without a user first. When a user moves between accounts, the old account must
+ * give up the user id first, in case the application has a unique index on it.
  */
 function inOrderOfWriting(accounts: Account[]): Account[] {
   const unbound = accounts.filter((account) => !account.user_id);
@@ -377,8 +389,8 @@ function inOrderOfWriting(accounts: Account[]): Account[] {
 }
 
 /**
- * Returns true if the person may be leaving or returning. A pending callback counts, because it may
- * be for a return.
+ * Returns true if this write may deactivate or reactivate the member. A pending call of `changed`
+ * (`owed`) counts too, because it may be for a reactivation.
  */
 function leavesOrReturns(old: Account | undefined, account: Account): boolean {
   return old !== undefined && (old.owed || !old.open || !account.open);
