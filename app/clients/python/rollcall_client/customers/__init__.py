@@ -1,1 +1,1 @@
-"""What happens to one customer, from connecting it to forgetting it."""
+"""Operations on one customer: connecting it, applying its webhooks, and deleting its data."""

@@ -5,7 +5,7 @@ from ..rules import Account
 
 
 def erase_users(engine: Engine, account: Account) -> list[str]:
-    """Returns the ids of the erased users."""
+    """Erases the account's current and former users in Rollcall, and returns their ids."""
     erased = []
     for user_id in filter(None, [*account.former_ids, account.user_id]):
         if user_id != account.user_id and _is_taken_over(engine, account, user_id):

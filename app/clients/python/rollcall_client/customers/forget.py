@@ -6,14 +6,15 @@ from ..rules import Customer
 
 
 def is_unknown(customer: Customer) -> bool:
-    """Returns True if nothing was ever stored in the customer's record, or if it was forgotten."""
+    """Returns True if the customer's record is blank: never written, or deleted by `forget`."""
     return customer == Customer(customer.name)
 
 
 def forget(engine: Engine, transaction: Transaction) -> bool:
     """Deletes the customer's rows, and then its directory.
 
-    The rows go first, because the webhook of a deleted directory would deactivate the accounts.
+    The rows go first, because the webhook `directory.deleted` would otherwise deactivate the
+    accounts. Returns False if the token may not delete the directory.
     """
     path = f"{path_of(engine.customer)}?confirm={engine.customer}"
     with transaction(), engine.write() as writer:

@@ -60,8 +60,9 @@ export function validateSignIn(signIn: SignIn): Connect {
 }
 
 /**
- * Connects the customer, and returns the reason for each account that got no user. `select` returns
- * the ids of the accounts that get a user. By default, these are all accounts without a user.
+ * Connects the customer, and finds or adds a directory user for each unlinked account. If `select`
+ * is given, only the account ids that it returns are handled. The result maps the id of each
+ * account that got no user to the reason.
  */
 export async function connect<C>(
   engine: Engine<C>,
@@ -128,8 +129,8 @@ async function record<C>(
 }
 
 /**
- * Creates the directory or releases its external IDs, if necessary, and records that in the
- * returned step.
+ * Creates the directory, or clears a former provider's external IDs from it, if necessary. Returns
+ * the directory, and a `Connect` step that tells the rules what was done.
  */
 async function prepareDirectory<C>(
   engine: Engine<C>,
@@ -149,8 +150,8 @@ async function prepareDirectory<C>(
     directory = await createDirectory(api, customer, options);
     step.created = true;
     step.sequence = await sequenceOf(api, customer);
-    // Record the external IDs as released, because the accounts still have those of the former
-    // directory.
+    // Set `released`, so that the rules clear the external IDs that the accounts still have from
+    // the former directory.
     if (release) step.released = step.sequence;
   } else if (directory.match !== 'externalId') {
     throw new Error(`The directory ${customer} must match by externalId.`);
@@ -171,8 +172,8 @@ export function findDirectory(api: Api, customer: string): Promise<Directory | n
 }
 
 /**
- * Releases the directory's external IDs. A `support` token may not do so once the directory has
- * been live, so the error then says what your staff must do.
+ * Clears (releases) the external IDs of the directory's users. A `support` token may not do so once
+ * the directory has been live. The error then says what the vendor's staff must do.
  */
 async function releaseKeys(api: Api, known: Customer, directory: Directory): Promise<Directory> {
   const customer = known.name;
@@ -194,9 +195,10 @@ export async function isReleased(api: Api, customer: string, { live }: Status): 
 }
 
 /**
- * Returns the advice to delete the directory, because a `support` token can add members only to a
- * directory that was never live. A connected customer must not get this advice, because the
- * deletion would remove its members.
+ * Returns the error text that advises deleting the directory. A new rehearsal needs a new
+ * directory, because a `support` token cannot add users to a directory that has been live. Use this
+ * text only for a disconnected customer, because the deletion would remove a connected customer's
+ * members.
  */
 export function askToDelete(customer: string): string {
   return (
@@ -212,12 +214,14 @@ function askToRelease(customer: string): string {
 }
 
 /**
- * Returns true if the new settings name another tenant, whose external IDs differ. Another spelling
- * of the issuer does not count, because releasing the external IDs revokes the provider's token.
+ * Returns true if the external IDs must be cleared, because the provider's tenant has changed. A
+ * different spelling of the same issuer must not count, because clearing the IDs also revokes the
+ * provider's token.
  */
 export function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
-  // Compare the providers too, because behind a sign-in broker all providers share one issuer.
-  // Releasing the external IDs is harmless here, since a new directory has no token to revoke.
+  // For a new directory, compare the providers too, because all providers behind a sign-in broker
+  // share one issuer. Clearing the external IDs is harmless here, since a new directory has no
+  // token to revoke.
   if (isNew && known.provider && known.provider !== step.provider) return true;
   if (!known.provider) return false;
   if (!isSameTenant(known, step)) return true;

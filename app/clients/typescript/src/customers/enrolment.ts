@@ -10,8 +10,8 @@ import type { Parameter } from '../rules/steps.js';
 const refused = new WeakSet<Api>();
 
 /**
- * Adds users for a rehearsal's new members, so that the set-up page lists them. Nothing is added if
- * the token lacks the permission.
+ * Adds directory users for the members who have joined during a rehearsal. The set-up page then
+ * lists those members. Nothing is added if the token lacks the permission.
  */
 export async function enrolNewMembers<C>(
   engine: Engine<C>,
@@ -41,7 +41,10 @@ export class Enrolment<C> {
     private isLive: boolean,
   ) {}
 
-  /** Returns why the account lacks a user, or null if it has one now or needs none. */
+  /**
+   * Finds or adds a directory user for the account. Returns the reason if that fails, or null if
+   * the account now has a user or needs none.
+   */
   async enrol(id: string): Promise<string | null> {
     const account = await this.#readIfInNeed(id);
     if (!account) return null;

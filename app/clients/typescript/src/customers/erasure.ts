@@ -3,7 +3,7 @@ import type { Engine } from '../engine/engine.js';
 import { pathOf, unlessMissing } from '../http/api.js';
 import type { Account } from '../records.js';
 
-/** Returns the ids of the erased users. */
+/** Erases the account's current and former users in Rollcall, and returns their ids. */
 export async function eraseUsers<C>(engine: Engine<C>, account: Account): Promise<string[]> {
   const erased = [];
   for (const id of account.former_ids.concat(account.user_id ?? [])) {

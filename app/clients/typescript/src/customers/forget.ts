@@ -5,14 +5,15 @@ import { ApiError } from '../errors.js';
 import { pathOf, unlessMissing } from '../http/api.js';
 import { newCustomer, type Customer } from '../rules/records.js';
 
-/** Returns true if nothing was ever stored in the customer's record, or if it was forgotten. */
+/** Returns true if the customer's record is blank: never written, or deleted by `forget`. */
 export function isUnknown(customer: Customer): boolean {
   return isDeepStrictEqual(customer, newCustomer(customer.name));
 }
 
 /**
- * Deletes the customer's rows, and then its directory. In the other order, the webhook of the
- * deletion would deactivate the accounts.
+ * Deletes the customer's rows, and then its directory. The rows go first, because the webhook
+ * `directory.deleted` would otherwise deactivate the accounts. Returns false if the token may not
+ * delete the directory.
  */
 export async function forget<C>(engine: Engine<C>, customer: string): Promise<boolean> {
   const path = `${pathOf(customer)}?confirm=${customer}`;

@@ -13,7 +13,7 @@ import { matchesOf } from '../storage/scope.js';
 import { customerNames } from '../storage/store.js';
 import { isUnknown } from './forget.js';
 
-/** A message with the name of its directory, which a `webhook.test` lacks. */
+/** A message with the name of its directory. A `webhook.test` message has no directory. */
 type Addressed = Message & { directory?: string };
 
 /** One page of a restored cluster's directory names: those with `after` < name ≤ `through`. */
@@ -97,9 +97,9 @@ async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Prom
 }
 
 /**
- * Deactivates people who are missing from a rehearsal's sync. This covers only people whose
- * external ID equals their userName or email. Accounts do not store such an ID, so the rules would
- * mistake these people for members who were never assigned.
+ * Deactivates the people who are missing from a sync during a rehearsal. This is needed only for
+ * people whose external ID equals their userName or email. Accounts do not store such an ID, so the
+ * rules would treat these people as never assigned, and leave them active.
  */
 async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Message): Promise<void> {
   if (!writer.app.listMembers || message.type !== 'sync.finished' || message.data.live) return;
@@ -114,7 +114,8 @@ async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Messa
 async function followUp<C>(writer: Writer<C>, copy: Copy<C>, { type }: Message): Promise<void> {
   const { customer, store } = writer;
   if (type === 'group.deleted') {
-    // Close the team now, because the next message may bring a group with the same external ID.
+    // Remove the deleted group's team now, because the next message may create a group with the
+    // same external ID.
     await refreshTeams(writer, copy);
   } else if (customer.live && (type === 'directory.live' || type === 'sync.finished')) {
     const users = await copy.users.all();
