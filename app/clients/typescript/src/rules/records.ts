@@ -22,13 +22,13 @@ export type Member = {
   guest: boolean;
   /** True if the person was erased. Erase your own copies too. */
   erased: boolean;
-  /** The id of the directory's user to which the account is bound. */
+  /** The id of the directory's user to which the account is linked. */
   user_id: string | null;
   /** With `tickets`, `admit` and `check` return this secret. Keep it in the session for `valid`. */
   ticket?: string;
   /** With provisioning, the sorted ids of the person's groups, including their parent groups. */
   groups?: string[];
-  /** With provisioning, the attributes of its user. A deactivated or unbound account has none. */
+  /** With provisioning, the attributes of its user. A deactivated or unlinked account has none. */
   profile?: Profile | null;
   /** True if provisioning has created the account, before any sign-in. */
   provided?: boolean;
@@ -38,7 +38,7 @@ export type Member = {
 
 /** What the rules remember about an account. An application should not rely on these fields. */
 type History = {
-  /** The ids of the users to which it was bound before, oldest first. */
+  /** The ids of the users to which the account was linked before, oldest first. */
   former_ids: string[];
   /** The issuer of the last sign-in. */
   issuer: string | null;
@@ -46,51 +46,71 @@ type History = {
   subject: string | null;
   /** The external ID of the last sign-in. */
   entered_key: string | null;
-  /** The external ID of its user, who may be a new person with the same email. */
+  /**
+   * The external ID of the linked user. It may differ from `entered_key` if the provider has reused
+   * that user for a new person with the same email.
+   */
   user_key: string | null;
-  /** The directory's sequence number when the account was last updated from it. */
+  /** The directory's sequence number when the user's state was last copied to the account, or 0. */
   stamp: number;
   /**
-   * On an active account, true means that it may have a session whose sign-in found no user.
-   * On a deactivated account, it means that the only cause is the missing user.
+   * On an active account, true if somebody has signed in without being found in the directory, and
+   * may still have a session. On a deactivated account, true if it was deactivated only because it
+   * has no user.
    */
   unproven: boolean;
-  /** `left` after a deactivation, and `restored` if a backup of Rollcall has undone that. */
+  /**
+   * `left` once the user is deactivated. It becomes `restored` if a restore of Rollcall from a
+   * backup shows the user as active again.
+   */
   leaver: 'left' | 'restored' | null;
   /** The id of the user that was provisioned with this guest's email. */
   namesake: string | null;
   /** True if the application has deleted the account. No more callbacks run for it. */
   removed?: boolean;
-  /** Provisioning does not replace this removed account, until its user has left and returned. */
+  /**
+   * True if provisioning must not recreate this removed account. The flag is cleared when the user
+   * leaves, so that a returning person gets an account.
+   */
   withheld?: boolean;
   /** True if `changed` must still be called, because it has failed or was postponed. */
   owed?: boolean;
   /** True if `endSessions` must still be called, because it was postponed. */
   owed_ending?: boolean;
-  /** With `Members`, the hash of the login's last known email. It outlasts removal and erasure. */
+  /**
+   * With `Members`, the hash of the login's last known email. It is kept even after the account is
+   * removed or erased.
+   */
   login_hash?: string;
   /** With `Members`, true if the member's row had `keep` when the library last read it. */
   keep?: boolean;
-  /** With `Members`, true if the login was matched by a userName that is not its user's email. */
+  /**
+   * With `Members`, true if the login's email matched the user's userName, and not the user's
+   * email.
+   */
   by_user_name?: boolean;
-  /** With `Members`, the id of the last active user who had this second login's email. */
+  /**
+   * With `Members`, set on a person's additional login: the id of the last active user whose email
+   * or userName matched this login's email.
+   */
   user_name_of?: string;
-  /** With `Members`, the ids of further members that have had this person's email or userName. */
+  /**
+   * With `Members`, the ids of this person's additional logins: other members whose email has
+   * matched the user's email or userName.
+   */
   second_logins?: string[];
   /**
-   * With `Members`, the hashed external IDs of those who had this unlinked login's email while the
-   * customer was disconnected.
+   * With `Members`, the hashed external IDs of this login's possible owners. These people had the
+   * login's email while the customer was disconnected.
    */
   claimants?: string[];
   /** With provisioning, the id of its user in a directory that was deleted or lost. */
   lost_id?: string;
 };
 
-/**
- * An account, as calls and callbacks give it. {@link Member} lists the fields to read.
- *
- * Optional fields are stored only while a feature uses them, since 0.7.0 cannot read them.
- */
+// Store an optional field only while a feature uses it, because the library of 0.7.0 cannot read
+// a record that has one.
+/** An account, as calls and callbacks give it. {@link Member} lists the fields to read. */
 export type Account = Member & History;
 
 export type Customer = {

@@ -16,7 +16,7 @@ export type Details = {
    * The provider's external ID from the last sign-in, such as Entra ID's `oid`. It needs `issuer`.
    */
   key?: string | null;
-  /** The user to which the application has bound the account itself. */
+  /** The user to which the application has linked the account itself. */
   user_id?: string | null;
   /** False for a person who has left. */
   open?: boolean;
