@@ -155,15 +155,18 @@ async function prepareDirectory<C>(
     if (release) step.released = step.sequence;
   } else if (directory.match !== 'externalId') {
     throw new Error(`The directory ${customer} must match by externalId.`);
-  } else if (release) {
-    directory = await releaseKeys(api, known, directory);
-    step.released = await sequenceOf(api, customer);
   }
 
   // Detect a restore of Rollcall. The tables were read before this request, so only a restore can
   // make Rollcall's sequence number lower than the stored one.
   const sequence = newest && (await sequenceOf(api, customer));
   if (sequence !== undefined && sequence < newest) step.rewound = sequence;
+
+  // Release the external IDs last, because that raises the sequence number and can hide a restore.
+  if (release && !step.created) {
+    directory = await releaseKeys(api, known, directory);
+    step.released = await sequenceOf(api, customer);
+  }
   return { step, directory };
 }
 
