@@ -34,14 +34,14 @@ def add(draft: Draft, step: Add) -> Verdict:
     if step.open:
         set_open(account)
 
-    # Use the caller's `user_id` only if the directory has never updated the account (`stamp` is 0).
-    # Otherwise the library's own data is newer than the caller's.
+    # Link the account to the caller's `user_id` only if the directory has never updated the account
+    # (`stamp` is 0). After an update, the library's data is newer than the caller's.
     if step.user_id and not account.stamp:
         user = User(step.user_id)
         displaced = draft.bound_to(user)
         if displaced and displaced.removed:
-            # Clear the old record's identity now, because erasing the user will no longer find that
-            # record.
+            # If the user was linked to a removed account, clear that account's sign-in identifiers
+            # now. The link is about to move, so erasing the user later would not find that account.
             forget_identity(displaced)
         attach(draft, account, user)
         account.stamp = draft.customer.sequence
@@ -69,11 +69,13 @@ def _add_key(draft: Draft, account: Account, step: Add) -> None:
 
 
 def _invites_member(draft: Draft, step: Add) -> bool:
-    """Returns True if the call invites an email that an active member already has.
+    """Returns True if this call to `add` invites an email that an active member already has.
 
-    Such an invitation is refused, because it would stay unused until a new person got that email.
+    `add` refuses the call, because the member would never use the invitation, and the next person
+    with that email would get the invited account.
     """
-    # Allow the duplicate, because `Members` deactivates it when the member leaves.
+    # With the class `Members`, allow a second account with a member's email. `Members` deactivates
+    # both accounts when that member leaves.
     if draft.features.members:
         return False
     if not draft.features.provision or not draft.customer.live:
@@ -112,7 +114,9 @@ def bind(draft: Draft, account_id: str, user_id: str) -> Verdict:
 
     account = draft.find_or_create(account_id)
     forget_identity(account)
-    account.user_id = None  # Keep the old id out of `former_ids`: it may be another person's.
+    # Clear `user_id` first, so that `attach` does not save it in `former_ids`. The old link may
+    # have been to another person's user.
+    account.user_id = None
     attach(draft, account, answer.user)
     update(draft, account, answer, Evidence.WRITE)
     draft.end_sessions(account)

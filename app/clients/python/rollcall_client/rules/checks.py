@@ -16,8 +16,8 @@ def check(draft: Draft, account_id: str, local: bool) -> Verdict:
     known = draft.with_id(account_id)
     if known and known.removed:
         return Refusal("no_account")
-    # Refuse an unknown account, because a mistyped customer or lost tables would otherwise admit
-    # everybody.
+    # With the option `tickets`, refuse an unknown account instead of creating it. Otherwise a
+    # mistyped customer name, or the loss of the library's tables, would admit everybody.
     if not known and draft.features.tickets:
         return Refusal("no_account")
     account = known or draft.create(account_id)
@@ -36,7 +36,10 @@ def decide_locally(account: Account) -> Verdict:
 
 
 def ask_for_own_user(draft: Draft, account: Account) -> Answer | None:
-    """Looks up the account's user. Returns None if the directory does not apply to the account."""
+    """Looks up the account's user.
+
+    Returns None for a guest, or if the customer is not connected.
+    """
     if account.guest or not draft.customer.connected:
         return None
     return draft.ask("id", account.user_id or NOBODY)
@@ -81,8 +84,8 @@ def _lookups_for(customer: Customer, account: Account) -> list[tuple[Parameter, 
     key = account.entered_key or account.user_key or (account.subject if subject_is_key else None)
     if key:
         return [("externalId", key)]
-    # Search by email only for an invitation. An account that has had a user may be a leaver's,
-    # whose email has passed to another person.
+    # Search by email only for an invited account that has never had a user. Any other account may
+    # belong to a leaver whose email has since passed to another person.
     if not is_invitation(account) or account.stamp or not account.email:
         return []
     return [("email", account.email), ("userName", account.email)]

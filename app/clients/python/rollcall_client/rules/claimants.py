@@ -1,8 +1,9 @@
 """Keeps a login that may be a leaver's from being matched to another person.
 
-While a customer is disconnected, `Members` cannot tell when a login was invited. If a leaver had
-the login's email during that time, the login may be the leaver's. Its possible owners are therefore
-stored in `claimants`, and nobody else is matched to it.
+A login is a person's credentials in the application. While a customer is disconnected, the class
+`Members` cannot tell when a login was invited. If a leaver had the login's email during that time,
+the login may be the leaver's. So the library stores the people who had the email in `claimants`,
+and matches nobody else to the login.
 """
 from .binding import has_name_of
 from .draft import Draft
@@ -13,7 +14,7 @@ from .steps import Listed
 
 
 def reserve(draft: Draft, step: Listed) -> None:
-    """Adds `step.people` to the login's possible owners (`claimants`)."""
+    """Adds `step.people` to `claimants`, the list of people to whom this account may belong."""
     account = draft.with_id(step.account)
     if not account or not is_known_only_by_email(account):
         return
@@ -23,9 +24,10 @@ def reserve(draft: Draft, step: Listed) -> None:
 
 
 def close_reserved(draft: Draft, user: User) -> None:
-    """Deactivates the logins that have this leaver's email and may be an earlier leaver's.
+    """Deactivates unlinked accounts that belong either to this leaver or to an earlier one.
 
-    Whichever of these people owns such a login, its owner has now left.
+    These accounts have this leaver's email, and their `claimants` show that an earlier leaver had
+    that email too. In both cases the account's holder has left.
 
     `user` is the user as it was before the deactivation.
     """

@@ -40,7 +40,10 @@ def connect(draft: Draft, step: Connect) -> None:
 
 
 def _rewind(draft: Draft, sequence: int) -> None:
-    """Lowers the sequence number after a restore, so that new messages do not look outdated."""
+    """Lowers the stored sequence number after Rollcall was restored from a backup.
+
+    Otherwise new messages would look outdated.
+    """
     draft.customer.sequence = min(draft.customer.sequence, sequence)
     draft.customer.released = 0
     for account in draft.accounts:
@@ -80,8 +83,8 @@ def _forget_keys(draft: Draft) -> None:
         account.user_key = None
         account.lost_id = None
         account.claimants = None
-        # Cancel the pending removal of a member with `keep`, because the new provider now decides
-        # whether that member stays.
+        # If a deactivated member has the flag `keep`, cancel the pending callback (`owed`) that
+        # would remove the member. The new provider now decides whether that member stays.
         if account.keep and not account.open:
             account.owed = False
 
@@ -117,7 +120,9 @@ def disconnect(draft: Draft, forgets_roles: bool) -> None:
     draft.customer.warnings = {}
     for account in draft.accounts:
         set_user_id(account, None)
-        account.leaver = None  # Clear the mark, because no event will report a return.
+        # Stop marking the account as a leaver's. The library ignores a disconnected customer's user
+        # updates, so it would not learn that the person has returned.
+        account.leaver = None
         if forgets_roles:
             account.roles = None
 
@@ -133,8 +138,9 @@ def delete_directory(draft: Draft) -> None:
         if not account.open and awaits_user(account):
             continue  # Skip the account, so that it can still get a user later.
         if account.user_id:
-            # Preserve the flag `withheld`, which `close` clears. If the directory is restored, the
-            # flag keeps provisioning from recreating a member whom the application has removed.
+            # Preserve the flag `withheld`, which `close` clears. The flag keeps the library from
+            # recreating a member whom the application has removed, and is needed again if the
+            # directory is restored from a backup.
             withheld = account.withheld
             draft.close(account)
             account.withheld = withheld
@@ -163,5 +169,7 @@ def _forget_directory(draft: Draft) -> None:
         account.namesake = None
         account.former_ids = []
         if not draft.customer.connected:
-            account.claimants = None  # A new rehearsal reviews all members.
+            # For a disconnected customer, forget to whom the account may belong (`claimants`). The
+            # customer will review all its members before a new directory goes live.
+            account.claimants = None
         account.stamp = 0

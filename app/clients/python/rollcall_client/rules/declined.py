@@ -14,9 +14,10 @@ _WARNINGS_MAX = 20
 
 
 def warn_of_declined(draft: Draft, user: User) -> None:
-    """Adds a warning about a declined user, unless there are too many such warnings.
+    """Adds a warning that the callback `create` has declined this user.
 
-    A skipped user gets a warning once there is room, because `catch_up` retries `create`.
+    If too many of these warnings exist, none is added. The reconciliation job retries `create`, so
+    the user gets a warning later, once there is room.
     """
     warnings = draft.customer.warnings
     if sum(kind.startswith(_DECLINED) for kind in warnings) >= _WARNINGS_MAX:

@@ -1,7 +1,8 @@
 """Deactivates guests who were later provisioned and have then left.
 
-Guests are exempt from the directory, but a contractor may be hired and provisioned. When that user
-leaves, the guest account must be deactivated too, or its password would go on working.
+A guest, such as a contractor, has an account that needs no directory user. But the customer may
+later hire and provision that person. When the person leaves, the guest account must be deactivated
+too, or its password would go on working.
 """
 from .binding import key_of, set_open, set_user_id
 from .draft import Draft
@@ -23,10 +24,11 @@ def exempt(account: Account) -> Account:
 
 
 def watch_guests(draft: Draft, user: User, sequence: int, owner: Account | None) -> None:
-    """Notes a user with a guest's email, and deactivates the guest when that user leaves.
+    """Tracks a user who has a guest's email, and deactivates the guest when that user leaves.
 
-    The email alone does not link the account, because the user may be another person. `owner` is
-    the account that the user has, if any.
+    The guest's account is not linked to the user, because the two may be different people.
+
+    `owner` is the user's own account, if there is one.
     """
     guests = [one for one in draft.accounts if one.guest and one.open and one is not owner]
     for guest in guests:
@@ -36,7 +38,8 @@ def watch_guests(draft: Draft, user: User, sequence: int, owner: Account | None)
             stop_watching(guest)
         elif user.active:
             guest.namesake = user.id
-            # The external ID finds the guest after the user is renamed.
+            # Store the external ID, so that the guest is still found after the user's email
+            # changes.
             guest.user_key = key_of(user)
             guest.stamp = sequence
         else:
@@ -51,7 +54,7 @@ def _is_namesake(guest: Account, user: User) -> bool:
 
 
 def _is_another_person(customer: Customer, guest: Account, owner: Account | None) -> bool:
-    """Returns True if an external ID or a subject shows that the user is not the guest's owner."""
+    """Returns True if an external ID or `sub` claim shows that the user is not this guest."""
     if guest.entered_key:
         return True
     # Compare subjects only if the customer has a single issuer, because one person may have a
@@ -67,10 +70,11 @@ def stop_watching(guest: Account) -> None:
 
 
 def remember_deleted_user(draft: Draft, user: User, sequence: int) -> None:
-    """Remembers a deleted user's external ID, in case that user also has a guest account.
+    """Remembers a deleted user's external ID, in case that person also has a guest account.
 
-    If the two had different emails, nothing connects them yet. The guest's next sign-in then
-    carries this external ID, which shows that the person has left.
+    If the guest account has a different email, the library cannot yet tell that it is the same
+    person's. The guest's next sign-in will carry this external ID, and the library then deactivates
+    the account.
     """
     customer = draft.customer
     key = key_of(user)

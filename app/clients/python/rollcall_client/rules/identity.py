@@ -24,8 +24,8 @@ CLAIMS = {
     "other": None,
 }
 
-#: `from_broker` and `from_saml` put the external ID into this claim, whatever the provider calls
-#: it.
+#: `from_broker` and `from_saml` copy the external ID into a claim with this name, regardless of
+#: which attribute the provider sent it in.
 KEY_CLAIM = "rollcall_key"
 
 Claims = Mapping[str, Any]
@@ -103,8 +103,9 @@ def spell(provider: str | None, key: str) -> str:
 def _read_key(provider: str | None, claim: str, claims: Claims) -> str | None:
     if claim != "sub" or KEY_CLAIM not in claims:
         return text(claims.get(claim)) or text(claims.get(KEY_CLAIM))
-    # If the external ID's claim is empty, use the SAML NameID, which authentik sets to the external
-    # ID. Do not do so for Okta, whose NameID is the userName.
+    # If the claim for the external ID is empty, fall back to the SAML NameID in `sub`, because
+    # authentik sends the external ID there. Okta gets no fallback, because its NameID is the
+    # userName.
     name_id = None if provider == "okta" else lasting_subject(text(claims.get("sub")))
     return text(claims[KEY_CLAIM]) or name_id
 

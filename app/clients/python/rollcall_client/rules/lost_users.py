@@ -1,8 +1,9 @@
 """Links accounts to their users again when a deleted directory is restored from a backup.
 
-The external ID usually finds the account. But an erased account has no external ID, and an ID that
-equals the userName or email is never stored. So each account also keeps its user's id in `lost_id`.
-Without that id, some members would stay locked out, and an erased leaver would get a new account.
+The library usually finds a user's account by the external ID. But an erased account has no external
+ID, and the library never stores one that equals the userName or email. So when a directory is
+deleted, each account saves its user's id in `lost_id`. Without that id, some members would stay
+locked out, and an erased leaver would get a new account.
 """
 from .binding import RESTORE_GAP, attach, has_name_of, key_of
 from .draft import Draft
@@ -14,8 +15,9 @@ from .records import Account
 def remember_lost_user(draft: Draft, account: Account) -> None:
     """Stores the user's id in `lost_id` when the directory is deleted or lost.
 
-    Without the option `provision`, this is done only for erased accounts. Release 0.7.0 may then
-    share the tables, and it rejects unknown fields.
+    Without the option `provision`, only erased accounts get this field. The reason is that an
+    application without that option may share its tables with release 0.7.0 of the library, which
+    rejects unknown fields.
     """
     user_id = account.user_id or (account.former_ids or [""])[-1]
     if user_id and (draft.features.provision or account.erased):
@@ -38,9 +40,9 @@ def rebind_lost_user(draft: Draft, person: Found) -> None:
         account.former_ids = [user.id]
         attach(draft, account, user)
     account.lost_id = None
-    # An erased account matches by the user id alone, so the user may be another person. Mark the
-    # account as removed. The user then stays locked out, and gets a new account after the
-    # provider's next update.
+    # If the account is an erased one, only the user id has matched, so the user may be another
+    # person. Mark the account as removed, so that nobody gets it. The user stays locked out until
+    # the provider next updates that user, and then gets a new account.
     account.removed |= not known
 
 

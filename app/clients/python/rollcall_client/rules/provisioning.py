@@ -13,9 +13,9 @@ from .removal import replace_removed, successor_of
 def is_due_an_account(customer: Customer, person: Found) -> bool:
     """Returns True if the person should get an account now.
 
-    The directory must be live, because wrong external IDs in a rehearsal would create duplicate
-    accounts. The user must be `confirmed`, because a restore from a backup may show a leaver as
-    active.
+    The directory must be live, because until then the provider may send wrong external IDs, which
+    would create duplicate accounts. The user's data must not come from a restored backup
+    (`confirmed` is False), because a backup may show a leaver as active.
     """
     has_key = bool(person.user.external_id) and person.sequence > customer.released
     return customer.live and person.user.active and person.confirmed and has_key
@@ -23,13 +23,15 @@ def is_due_an_account(customer: Customer, person: Found) -> bool:
 
 def provide(draft: Draft, person: Found) -> None:
     """Creates an account for the person, unless an existing account is or may be theirs."""
-    # Clear any warning that `create` has declined this user. If `create` declines again, the draft
-    # is discarded, so the warning stays.
+    # Clear any warning that the callback `create` has declined this user. If `create` declines
+    # again, this change is discarded, so the warning stays.
     end_declined_warning(draft, person.user.id)
     known = find_account(draft, person.user)
     is_followed = draft.features.members and draft.customer.connected and person.user.active
     if is_followed and known and not known.user_id:
-        follow(draft, person, Evidence.STATE)  # Events were ignored while disconnected.
+        # Link the existing account to its user now. An event normally does this, but the library
+        # ignores user updates while a customer is disconnected.
+        follow(draft, person, Evidence.STATE)
     if not is_due_an_account(draft.customer, person):
         return
     if not known:
@@ -39,7 +41,8 @@ def provide(draft: Draft, person: Found) -> None:
             warn_of_second_account(draft, account, person.user)
     elif known.removed:
         _provide_again(draft, known, person)
-    elif not known.stamp:  # The account was added after the user's last event.
+    # Link the account now, because the application added it after the user's last event.
+    elif not known.stamp:
         follow(draft, person, Evidence.STATE)
 
 

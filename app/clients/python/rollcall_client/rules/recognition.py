@@ -13,9 +13,9 @@ def find_account_of_user(
 ) -> Account | None:
     """Finds the account for a sign-in whose user was found in the directory.
 
-    The identifiers from earlier sign-ins are tried first, then the linked user, and last the email.
-    The linked user is less reliable, because a provider may reuse a leaver's user for a new person
-    with the same email.
+    The search tries the identifiers from earlier sign-ins, then the account that is linked to the
+    user, and last the email. The link ranks second, because a provider may reuse a leaver's user
+    for a new person with the same email.
 
     `key` is the sign-in's external ID, or None if that ID merely repeats a userName or email.
     """
@@ -68,19 +68,21 @@ def is_private_google_account(customer: Customer, who: Identity) -> bool:
 def _has_another_proven_key(account: Account, key: str | None) -> bool:
     """Returns True if the account has a verified external ID other than `key`.
 
-    Some sign-in brokers derive the subject from the email, so only the external ID distinguishes a
-    new person from a leaver. An ID is verified if both the last sign-in and the linked user have
-    it. A sign-in alone is not enough, because its claim may have been misconfigured.
+    An ID is verified if both the last sign-in and the linked user have it. A sign-in alone is not
+    enough, because its claim may have been misconfigured.
+
+    Callers use this to tell a leaver from a new person with the same email. The `sub` claim may be
+    the same for both, because some sign-in brokers derive it from the email.
     """
     return entered_with_another_key(account, key) and account.entered_key == account.user_key
 
 
 def _excludes(account: Account, who: Identity, key: str | None) -> bool:
-    """Returns True if the account's last sign-in was by a different person than this sign-in.
+    """Returns True if this sign-in is by a different person than the account's last sign-in.
 
-    Subjects are compared if both sign-ins have the same issuer. Otherwise external IDs are
-    compared, because subjects may differ between issuers. External IDs are also compared if this
-    sign-in has no subject, as when `from_saml` has dropped the NameID.
+    If both sign-ins have a `sub` claim from the same issuer, those claims are compared. If the
+    issuers differ, the external IDs are compared, because a person may have a different `sub` at
+    each issuer. The external IDs are also compared if this sign-in has an external ID but no `sub`.
     """
     if key and not who.subject:
         return entered_with_another_key(account, key)

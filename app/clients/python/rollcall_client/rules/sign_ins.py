@@ -48,9 +48,10 @@ def admit(draft: Draft, claims: Claims, local: bool) -> Verdict:
 
 
 def _is_proven_by(account: Account, key: str | None) -> bool:
-    """Returns True if both the account's user and its last sign-in have this external ID.
+    """Returns True if both the account's last sign-in and its user have this external ID.
 
-    A person who signed in before the directory was live may never have been assigned.
+    A sign-in alone is not enough, because unassigned people can sign in before the directory is
+    live.
     """
     is_bound = account.user_id is not None and not account.removed
     return is_bound and account.entered_key == key and account.user_key == key
@@ -69,7 +70,9 @@ def _admit_user(draft: Draft, who: Identity, key: str | None, answer: Found) -> 
     if not account.open:
         return refuse_closed(user)
     if account.removed:
-        _remember_sign_in(account, who, key)  # The replacement account may have this subject.
+        # Store this sign-in's `sub` claim first. If the application has added a new account for
+        # this person, `replace_removed` can then find it by that claim.
+        _remember_sign_in(account, who, key)
         account = replace_removed(draft, account, user)
         update(draft, account, answer, Evidence.STATE)
     _remember_sign_in(account, who, key)
@@ -102,8 +105,8 @@ def _forget_removed(draft: Draft, who: Identity, key: str | None) -> None:
 def _admit_without_lookup(draft: Draft, who: Identity, missed: Reason) -> Verdict:
     """Handles a sign-in that has an unknown issuer, or lacks the external ID.
 
-    The sign-in is reported to Rollcall, because such sign-ins fail once the directory is live. A
-    guest's sign-in is not reported, because guests may use any issuer.
+    The library reports it to Rollcall, because the same sign-in will fail once the directory is
+    live. A guest's sign-in is not reported, because guests may use any issuer.
     """
     account = find_account_without_user(draft, who, None)
     if not (account and account.guest):
@@ -128,12 +131,14 @@ def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Re
     verdict = decide_by_answer(draft, account, answer)
     if isinstance(verdict, Refusal):
         return verdict
-    # Match the sign-in again, because the lookup may just have changed the account's email.
+    # Check that the sign-in still matches this account, because the directory's answer may just
+    # have changed the account's email.
     if find_account_without_user(draft, who, key) is not account:
         return Refusal(reason)
 
-    # If this sign-in has no external ID, keep the stored ID. But drop it if the issuer changes
-    # before the first `connect`, because the ID would then seem to come from the new issuer.
+    # If this sign-in has no external ID, keep the stored ID. The exception is a sign-in from a new
+    # issuer before the customer's first `connect`. Drop the ID then, because it would seem to come
+    # from that new issuer.
     keeps_key = draft.customer.issuer is not None or same_issuer(account.issuer, who.issuer)
     _remember_sign_in(account, who, key or (account.entered_key if keeps_key else None))
     account.unproven = True

@@ -28,12 +28,14 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
   if (details.open === false) draft.close(account);
   if (details.open) setOpen(account);
 
-  // Use the caller's `user_id` only if the directory has never updated the account (`stamp` is 0).
-  // Otherwise the library's own data is newer than the caller's.
+  // Link the account to the caller's `user_id` only if the directory has never updated the account
+  // (`stamp` is 0). After an update, the library's data is newer than the caller's.
   if (details.user_id && !account.stamp) {
     const user = { id: details.user_id };
     const displaced = draft.boundTo(user);
-    if (displaced?.removed) forgetIdentity(displaced); // Erasing the user would miss this record.
+    // If the user was linked to a removed account, clear that account's sign-in identifiers now.
+    // The link is about to move, so erasing the user later would not find that account.
+    if (displaced?.removed) forgetIdentity(displaced);
     attach(draft, account, user);
     account.stamp = draft.customer.sequence;
     account.leaver = account.open ? null : 'left';
@@ -59,11 +61,14 @@ function addKey(draft: Draft, account: Account, details: Details): void {
 }
 
 /**
- * Returns true if the call invites an email that an active member already has. Such an invitation
- * is refused, because it would stay unused until a new person got that email.
+ * Returns true if this call to `add` invites an email that an active member already has. `add`
+ * refuses the call, because the member would never use the invitation, and the next person with
+ * that email would get the invited account.
  */
 function invitesMember(draft: Draft, id: string, details: Details): boolean {
-  if (draft.features.members) return false; // `Members` removes duplicates with the leaver.
+  // With the class `Members`, allow a second account with a member's email. `Members` deactivates
+  // both accounts when that member leaves.
+  if (draft.features.members) return false;
   if (!draft.features.provision || !draft.customer.live) return false;
   if (!isNewInvitation(draft.withId(id), details)) return false;
   const members = draft.accounts.filter((account) => account.open && account.user_id);
@@ -95,7 +100,9 @@ export function bind(draft: Draft, id: string, userId: string): Verdict {
 
   const account = draft.findOrCreate(id);
   forgetIdentity(account);
-  account.user_id = null; // Keep the old id out of `former_ids`: it may be another person's.
+  // Clear `user_id` first, so that `attach` does not save it in `former_ids`. The old link may have
+  // been to another person's user.
+  account.user_id = null;
   attach(draft, account, answer.user);
   update(draft, account, answer, 'write');
   draft.endSessions(account);

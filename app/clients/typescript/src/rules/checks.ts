@@ -14,8 +14,8 @@ export const NOBODY = '0';
 export function check(draft: Draft, id: string, local?: boolean): Verdict {
   const known = draft.withId(id);
   if (known?.removed) return refused('no_account');
-  // Refuse an unknown account, because a mistyped customer or lost tables would otherwise admit
-  // everybody.
+  // With the option `tickets`, refuse an unknown account instead of creating it. Otherwise a
+  // mistyped customer name, or the loss of the library's tables, would admit everybody.
   if (!known && draft.features.tickets) return refused('no_account');
   const account = known ?? draft.create(id);
   if (local && account.user_id) return decideLocally(account);
@@ -30,9 +30,7 @@ export function decideLocally(account: Account): Verdict {
   return account.open ? accepted(account) : refused('inactive');
 }
 
-/**
- * Looks up the account's user. Returns null for an account to which the directory does not apply.
- */
+/** Looks up the account's user. Returns null for a guest, or if the customer is not connected. */
 export function askForOwnUser(draft: Draft, account: Account): Answer | null {
   if (account.guest || !draft.customer.connected) return null;
   return draft.ask('id', account.user_id ?? NOBODY);
@@ -73,8 +71,8 @@ function lookupsFor(customer: Customer, account: Account): [Parameter, string][]
   const subjectIsKey = customer.claim === 'sub' && usesIssuer(customer, account.issuer);
   const key = account.entered_key ?? account.user_key ?? (subjectIsKey ? account.subject : null);
   if (key) return [['externalId', key]];
-  // Search by email only for an invitation. An account that has had a user may be a leaver's, whose
-  // email has passed to another person.
+  // Search by email only for an invited account that has never had a user. Any other account may
+  // belong to a leaver whose email has since passed to another person.
   if (!isInvitation(account) || account.stamp || !account.email) return [];
   return [
     ['email', account.email],

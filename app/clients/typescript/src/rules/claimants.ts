@@ -1,8 +1,9 @@
 // Keeps a login that may be a leaver's from being matched to another person.
 //
-// While a customer is disconnected, `Members` cannot tell when a login was invited. If a leaver had
-// the login's email during that time, the login may be the leaver's. Its possible owners are
-// therefore stored in `claimants`, and nobody else is matched to it.
+// A login is a person's credentials in the application. While a customer is disconnected, the class
+// `Members` cannot tell when a login was invited. If a leaver had the login's email during that
+// time, the login may be the leaver's. So the library stores the people who had the email in
+// `claimants`, and matches nobody else to the login.
 import { hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashKey } from './identity.js';
@@ -10,7 +11,7 @@ import { closeSecondLogin, isKnownOnlyByEmail, note } from './logins.js';
 import type { User } from './messages.js';
 import type { Listed } from './steps.js';
 
-/** Adds `step.people` to the login's possible owners (`claimants`). */
+/** Adds `step.people` to `claimants`, the list of people to whom this account may belong. */
 export function reserve(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isKnownOnlyByEmail(account)) return;
@@ -20,8 +21,9 @@ export function reserve(draft: Draft, step: Listed): void {
 }
 
 /**
- * Deactivates the logins that have this leaver's email and may be an earlier leaver's. Whichever of
- * these people owns such a login, its owner has now left.
+ * Deactivates unlinked accounts that belong either to this leaver or to an earlier one. These
+ * accounts have this leaver's email, and their `claimants` show that an earlier leaver had that
+ * email too. In both cases the account's holder has left.
  *
  * @param user The user as it was before the deactivation.
  */

@@ -34,7 +34,10 @@ export function connect(draft: Draft, step: Connect): void {
   customer.claim = step.claim;
 }
 
-/** Lowers the sequence number after a restore, so that new messages do not look outdated. */
+/**
+ * Lowers the stored sequence number after Rollcall was restored from a backup. Otherwise new
+ * messages would look outdated.
+ */
 function rewind({ customer, accounts }: Draft, sequence: number): void {
   customer.sequence = Math.min(customer.sequence, sequence);
   customer.released = 0;
@@ -78,8 +81,8 @@ function forgetKeys({ customer, accounts }: Draft): void {
     account.user_key = null;
     delete account.lost_id;
     delete account.claimants;
-    // Cancel the pending removal of a member with `keep`, because the new provider now decides
-    // whether that member stays.
+    // If a deactivated member has the flag `keep`, cancel the pending callback (`owed`) that would
+    // remove the member. The new provider now decides whether that member stays.
     if (account.keep && !account.open) delete account.owed;
   }
 }
@@ -118,7 +121,9 @@ export function disconnect(draft: Draft, forgetsRoles = false): void {
   customer.warnings = {};
   for (const account of accounts) {
     setUserId(account, null);
-    account.leaver = null; // Clear the mark, because no event will report a return.
+    // Stop marking the account as a leaver's. The library ignores a disconnected customer's user
+    // updates, so it would not learn that the person has returned.
+    account.leaver = null;
     if (forgetsRoles) account.roles = null;
   }
 }
@@ -131,8 +136,9 @@ export function deleteDirectory(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!draft.customer.connected || account.guest) continue;
     if (!account.open && awaitsUser(account)) continue; // Let the account still get a user later.
-    // Preserve the flag `withheld`, which `close` clears. If the directory is restored, the flag
-    // keeps provisioning from recreating a member whom the application has removed.
+    // Preserve the flag `withheld`, which `close` clears. The flag keeps the library from
+    // recreating a member whom the application has removed, and is needed again if the directory is
+    // restored from a backup.
     const { withheld } = account;
     if (account.user_id) draft.close(account);
     if (withheld) account.withheld = true;
@@ -164,7 +170,9 @@ function forgetDirectory(draft: Draft): void {
     account.user_id = null;
     account.namesake = null;
     account.former_ids = [];
-    if (!customer.connected) delete account.claimants; // A new rehearsal reviews all members.
+    // For a disconnected customer, forget to whom the account may belong (`claimants`). The
+    // customer will review all its members before a new directory goes live.
+    if (!customer.connected) delete account.claimants;
     account.stamp = 0;
   }
 }

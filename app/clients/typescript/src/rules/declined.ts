@@ -11,8 +11,9 @@ const DECLINED = 'declined:';
 const WARNINGS_MAX = 20;
 
 /**
- * Adds a warning about a declined user, unless there are too many such warnings. A skipped user
- * gets a warning once there is room, because `catchUp` retries `create`.
+ * Adds a warning that the callback `create` has declined this user. If too many of these warnings
+ * exist, none is added. The reconciliation job retries `create`, so the user gets a warning later,
+ * once there is room.
  */
 export function warnOfDeclined({ customer }: Draft, user: User): void {
   const others = Object.keys(customer.warnings).filter((kind) => kind.startsWith(DECLINED));

@@ -26,8 +26,8 @@ import type { Parameter } from './steps.js';
 
 /** Returns true for a repeated or late message, which must not undo a newer one. */
 export function isOutdated(customer: Customer, { type, sequence }: Message): boolean {
-  // Accept a sync message with an equal sequence number, because sync messages reuse the number of
-  // the preceding event.
+  // Accept a sync message even if its sequence number equals the stored one, because sync messages
+  // reuse the number of the preceding event.
   if (type.startsWith('sync.')) return sequence < sequenceBeforeWarnings(customer);
   return sequence <= customer.sequence;
 }
@@ -36,7 +36,9 @@ export function receive(draft: Draft, message: Message): void {
   const { customer } = draft;
   if (isOutdated(customer, message)) return;
   if (message.type === 'sync.page' && message.sequence > customer.sequence) {
-    delete customer.warnings.restored; // A skipped event may have ended this warning.
+    // The sync's higher sequence number shows that events were missed. Drop the warning `restored`,
+    // because one of those events may have ended it.
+    delete customer.warnings.restored;
   }
   advance(draft, message);
 
@@ -52,9 +54,10 @@ export function receive(draft: Draft, message: Message): void {
 }
 
 /**
- * Advances the customer's sequence number to that of the message. A warning advances it only if no
- * number is skipped. Warnings may use a separate webhook endpoint and overtake earlier messages,
- * which would then be dropped as outdated.
+ * Advances the customer's sequence number to that of the message. Warnings are an exception,
+ * because they may use a separate webhook endpoint and overtake earlier messages. A warning
+ * advances the number only if it is the very next message. Otherwise the overtaken messages would
+ * be dropped as outdated.
  */
 function advance({ customer, features }: Draft, { type, sequence }: Message): void {
   if (type === 'directory.warning' || type === 'directory.warning_ended') {
@@ -115,8 +118,9 @@ function apply(draft: Draft, message: Message): void {
     case 'sync.finished': {
       const wasOvertaken = sequence < draft.customer.sequence;
       closeMissing(draft, message.data.from, message.data.live);
-      // If the customer is still stored as not live, the event `directory.live` may have been lost,
-      // so do its work now. `customer.live` is stored only with the option `provision`.
+      // If the directory is live but `customer.live` is not set, the event `directory.live` may
+      // have been lost. So treat the directory as having just gone live. This check needs the
+      // option `provision`, without which `customer.live` is never stored.
       const wasRehearsal = Boolean(draft.features.provision) && !draft.customer.live;
       if (message.data.live) suspendUnassigned(draft, wasRehearsal);
       settle(draft, wasOvertaken ? { live: message.data.live } : message.data);
@@ -136,9 +140,9 @@ function apply(draft: Draft, message: Message): void {
 }
 
 /**
- * Unlinks an account from a placeholder user that has been deleted. The library had added that user
- * for an existing member, and the provider never assigned it. Nobody has left, so the account stays
- * active.
+ * Unlinks an account from a placeholder user that has been deleted. The library had added the
+ * placeholder for an existing member, whom the provider then never provisioned. The deletion does
+ * not mean that the member has left, so the account stays active.
  */
 function unbindAnnounced(account?: Account): void {
   if (!account?.user_id || !mayBeAnnounced(account)) return;
@@ -148,8 +152,9 @@ function unbindAnnounced(account?: Account): void {
 
 /**
  * Lets a removed member get an account again, now that the provider has created a new user. The
- * flag `withheld` prevents a new account. The flag was kept when the old directory was deleted, but
- * only in case that directory was restored.
+ * flag `withheld` blocks a new account for a member whom the application has removed. The flag
+ * survives the deletion of a directory, in case a backup brings the old user back. It should not
+ * block a newly created user.
  */
 function endWithholding(draft: Draft, user: User): void {
   const account = findAccount(draft, user);
@@ -157,10 +162,13 @@ function endWithholding(draft: Draft, user: User): void {
 }
 
 /**
- * Returns whether the provider caused the event, or whether it is a side effect. After a restore,
- * only the provider may reactivate a leaver. An update counts as a side effect if it leaves the
- * user without an external ID, as releasing the IDs does. The same holds if it changes only a SCIM
- * extension, as erasing the user's manager does.
+ * Classifies an event as a write by the provider, or as a side effect of another operation. Only a
+ * write may reactivate an account, because a side effect may carry outdated data from a restored
+ * backup.
+ *
+ * Two kinds of update count as side effects. One leaves the user without an external ID, as when an
+ * operator clears a directory's external IDs. The other changes no core SCIM attribute, as when the
+ * user's manager is erased.
  */
 export function evidenceOf({ type, data }: UserEvent): Evidence {
   if (type === 'user.created' || type === 'user.reactivated') return 'write';
@@ -185,8 +193,8 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
       update(draft, replaceRemoved(draft, account, user), person, evidence);
     }
   } else if (!user.active) {
-    // This deactivation is late, and a sign-in has shown that the person is back. End the sessions
-    // anyway, because some may be from before the person left.
+    // This deactivation arrived late: a newer sign-in has shown that the person is back. Keep the
+    // account active, but end its sessions, because some may date from before the person left.
     draft.endSessions(account);
   }
   noteSecondLogins(draft, user);
@@ -209,9 +217,12 @@ export function leave(draft: Draft, person: Found, wasMissed = false): void {
 }
 
 /**
- * Unlinks a member with `keep` whom the provider has not assigned, and returns true if so. Going
- * live deactivates unassigned users, but a member with `keep` must stay active. The reconciliation
- * job usually unlinks such a member earlier, but it may not have run yet.
+ * Unlinks a member with the flag `keep` from a deactivated user that was never provisioned. Returns
+ * true if it has unlinked the member.
+ *
+ * When a directory goes live, Rollcall deactivates the users that the provider has not provisioned.
+ * The application sets `keep` on members who must stay active anyway. The reconciliation job
+ * usually unlinks them beforehand, but it may not have run yet.
  */
 function spareIfKept(account: Account, { user, sequence }: Found): boolean {
   const isUnassigned = user.userName && !user.externalId && !user.active;
@@ -271,9 +282,9 @@ export function findAccount(draft: Draft, user: User): Account | undefined {
 }
 
 /**
- * Returns true if the account's subject equals this external ID. The match is ignored if the
- * account has signed in with a different external ID. One person's SAML NameID, such as a staff
- * number, may happen to equal another person's external ID.
+ * Returns true if the account's stored `sub` claim equals this external ID. The result is false if
+ * the account has signed in with a different external ID. The equality is then a coincidence, as
+ * when one person's staff number is another person's external ID.
  */
 function hasKeyAsSubject(customer: Customer, account: Account, key: string): boolean {
   if (customer.claim !== 'sub' || enteredWithAnotherKey(account, key)) return false;
@@ -286,14 +297,14 @@ export function needsUser(customer: Customer, account: Account): boolean {
 }
 
 /**
- * Tries to link an account to the user that `connect` has added or found for it. A user who already
- * has an external ID may be a different person. `findAccount` then chooses that user's account, as
- * it does for a webhook.
+ * Tries to link an account to the user that `connect` has added or found for it. If that user
+ * already has an external ID, it may be a different person's. In that case `findAccount` decides
+ * which account the user gets, as it does for a webhook.
  */
 export function offer(draft: Draft, account: Account, by: Parameter, value: string): Account {
   const answer = draft.ask(by, value);
-  // Check again, because the application may have deactivated, erased or exempted the account since
-  // `connect` began.
+  // Check that the account still needs a user. The application may have deactivated it, erased it
+  // or made it a guest since `connect` began.
   if (!needsUser(draft.customer, account)) return account;
   if (!answer.user) {
     if (by === 'id') closeIfDeleted(draft, account, answer.sequence);
@@ -312,9 +323,11 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
 
 /**
  * Returns true if the user that `offer` has looked up may be linked to the account. A lookup by id
- * finds the account's own user, but a lookup by userName may find a leaver. `Members` also skips a
- * deactivated user without an external ID, because the link would deactivate a member who is meant
- * to stay.
+ * finds the account's own user. A lookup by userName may find another person, so that user must be
+ * active and have no external ID yet.
+ *
+ * The class `Members` never links a deactivated user without an external ID, because the link would
+ * deactivate a member who is meant to stay.
  */
 function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Parameter): boolean {
   if (features.members) return externalId ? by === 'id' : Boolean(active);
@@ -322,8 +335,8 @@ function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Para
 }
 
 /**
- * Deactivates a member whose directory user has been deleted. Only `Members` needs this, because it
- * does not check sign-ins.
+ * Deactivates a member whose directory user has been deleted. This applies only with the class
+ * `Members`, which does not check sign-ins and so would not otherwise keep the person out.
  */
 function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   if (!draft.features.members || !wasFollowed(draft.customer, account)) return;
@@ -348,8 +361,11 @@ export function wasFollowed(customer: Customer, account: Account): boolean {
 
 /**
  * Deactivates the accounts whose users are missing from a complete sync. Those users were deleted,
- * and the events were lost. During a rehearsal, `Members` only unlinks an account without an
- * external ID. Its user may have been a placeholder that the library itself deleted.
+ * and the events were lost.
+ *
+ * The class `Members` makes an exception before the directory is live: an account without an
+ * external ID is unlinked, and stays active. Its user may have been a placeholder that the library
+ * itself added and deleted.
  */
 function closeMissing(draft: Draft, syncStart: number, isLive: boolean): void {
   for (const account of draft.accounts) {
@@ -373,8 +389,8 @@ function eraseUser(draft: Draft, user: User, sequence: number): void {
 }
 
 /**
- * Returns true if the account is a guest's, or is active and linked to a user. Such an account is
- * kept when one of its former users is erased.
+ * Returns true if the account is a guest's, or is active and linked to a user. Erasing a user to
+ * which the account was linked earlier must then not erase the account.
  */
 function isInUse(account: Account): boolean {
   return account.guest || (account.open && account.user_id !== null);

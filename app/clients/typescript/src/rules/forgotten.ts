@@ -13,12 +13,13 @@ const SECOND_ACCOUNT = 'second_account:';
 const SECOND_ACCOUNTS_KEPT = 100;
 
 /**
- * Deactivates the accounts that have no user in a live directory, until they get one. These
- * accounts were added after `connect`, so Rollcall sends no event for them. `check` already refuses
- * them, and the deactivation tells the application so through `changed`.
+ * Deactivates the accounts that have no user in a live directory, until they get one. The
+ * application added these accounts after `connect`, so Rollcall sends no event for them. `check`
+ * already refuses them, but only a deactivation notifies the application, through its callback
+ * `changed`.
  *
- * Unless `hasJustGoneLive` is set, only accounts that may have a session are deactivated, so that
- * new invitations stay active.
+ * If the directory has just gone live, all of these accounts are deactivated. Later, only those
+ * that may have a session are, so that new invitations stay active.
  */
 export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void {
   if (draft.features.members) return; // `Members` leaves accounts without a user active.
@@ -43,12 +44,14 @@ export function resumeUnassigned(draft: Draft): void {
 }
 
 /**
- * Warns if a new account may duplicate a deactivated account with the same email. The old account's
- * owner was not assigned when the directory went live. The new user may be that person, assigned
- * late, or a different person. Only the customer can tell.
+ * Warns if a new account may duplicate a deactivated account with the same email. The old account
+ * was deactivated when the directory went live, because the provider had not provisioned its
+ * holder. The new user may be that person, provisioned late, or a different person. Only the
+ * customer can tell.
  */
 export function warnOfSecondAccount(draft: Draft, created: Account, user: User): void {
-  if (draft.features.members) return; // `Members` lists such a person as waiting.
+  // The class `Members` needs no warning, because its `status` lists the new user as waiting.
+  if (draft.features.members) return;
   const first = draft.find(
     (account) => wasNeverAssigned(account) && mayOwn(account, created, user),
   );
@@ -86,7 +89,7 @@ export function endWarningAbout(draft: Draft, account: Account): void {
   delete draft.customer.warnings[SECOND_ACCOUNT + account.id];
 }
 
-/** Ends the warnings about accounts that this decision has reactivated, removed or erased. */
+/** Clears the duplicate-account warnings of accounts that are now active, removed or erased. */
 export function endSettledWarnings(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!isClosedAndKept(account)) endWarningAbout(draft, account);

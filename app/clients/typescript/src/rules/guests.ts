@@ -1,7 +1,8 @@
 // Deactivates guests who were later provisioned and have then left.
 //
-// Guests are exempt from the directory, but a contractor may be hired and provisioned. When that
-// user leaves, the guest account must be deactivated too, or its password would go on working.
+// A guest, such as a contractor, has an account that needs no directory user. But the customer may
+// later hire and provision that person. When the person leaves, the guest account must be
+// deactivated too, or its password would go on working.
 import { keyOf, setOpen, setUserId } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameAddress, type Identity } from './identity.js';
@@ -21,10 +22,10 @@ export function exempt(account: Account): Account {
 }
 
 /**
- * Notes a user who is provisioned with a guest's email, and deactivates the guest when that user
- * leaves. The email alone does not link the account, because the user may be another person.
+ * Tracks a user who has a guest's email, and deactivates the guest when that user leaves. The
+ * guest's account is not linked to the user, because the two may be different people.
  *
- * @param owner The account that the user has, if any.
+ * @param owner The user's own account, if there is one.
  */
 export function watchGuests(draft: Draft, user: User, sequence: number, owner?: Account): void {
   const guests = draft.accounts.filter(
@@ -35,7 +36,8 @@ export function watchGuests(draft: Draft, user: User, sequence: number, owner?: 
       stopWatching(guest);
     } else if (user.active) {
       guest.namesake = user.id;
-      guest.user_key = keyOf(user); // The external ID finds the guest after the user is renamed.
+      // Store the external ID, so that the guest is still found after the user's email changes.
+      guest.user_key = keyOf(user);
       guest.stamp = sequence;
     } else {
       stopWatching(guest);
@@ -49,7 +51,7 @@ function isNamesake(guest: Account, user: User): boolean {
   return Boolean(user.active && user.externalId) && sameAddress(guest.email, user.email);
 }
 
-/** Returns true if an external ID or a subject shows that the user is not the guest's owner. */
+/** Returns true if an external ID or `sub` claim shows that the user is not this guest. */
 function isAnotherPerson(customer: Customer, guest: Account, owner?: Account): boolean {
   if (guest.entered_key) return true;
   // Compare subjects only if the customer has a single issuer, because one person may have a
@@ -66,9 +68,10 @@ export function stopWatching(guest: Account): void {
 }
 
 /**
- * Remembers a deleted user's external ID, in case that user also has a guest account. If the two
- * had different emails, nothing connects them yet. The guest's next sign-in then carries this
- * external ID, which shows that the person has left.
+ * Remembers a deleted user's external ID, in case that person also has a guest account. If the
+ * guest account has a different email, the library cannot yet tell that it is the same person's.
+ * The guest's next sign-in will carry this external ID, and the library then deactivates the
+ * account.
  */
 export function rememberDeletedUser(draft: Draft, user: User, sequence: number): void {
   const { customer } = draft;

@@ -20,7 +20,8 @@ export const CLAIMS = {
 };
 
 /**
- * `fromBroker` and `fromSaml` put the external ID into this claim, whatever the provider calls it.
+ * `fromBroker` and `fromSaml` copy the external ID into a claim with this name, regardless of which
+ * attribute the provider sent it in.
  */
 export const KEY_CLAIM = 'rollcall_key';
 
@@ -112,8 +113,9 @@ export function spell(provider: Provider | null, key: string): string {
 function readKey(provider: Provider | null, claim: string, claims: Claims): string | null {
   if (claim !== 'sub' || !(KEY_CLAIM in claims))
     return text(claims[claim]) ?? text(claims[KEY_CLAIM]);
-  // If the external ID's claim is empty, use the SAML NameID, which authentik sets to the external
-  // ID. Do not do so for Okta, whose NameID is the userName.
+  // If the claim for the external ID is empty, fall back to the SAML NameID in `sub`, because
+  // authentik sends the external ID there. Okta gets no fallback, because its NameID is the
+  // userName.
   const nameId = provider === 'okta' ? null : lastingSubject(text(claims.sub));
   return text(claims[KEY_CLAIM]) ?? nameId;
 }

@@ -6,8 +6,9 @@ import type { Account, Customer } from './records.js';
 export const GOOGLE = 'https://accounts.google.com';
 
 /**
- * This prefix is added to an account's issuer when the customer changes providers. The old subject
- * still finds the account, but a sign-in with a new subject may match it too.
+ * The library adds this prefix to an account's issuer when the customer changes providers. A
+ * sign-in with the stored `sub` claim still finds the account. But a different `sub` no longer
+ * rules the account out, because the new provider may have changed it.
  */
 export const FORMER = 'former:';
 

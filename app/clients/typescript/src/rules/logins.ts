@@ -1,5 +1,5 @@
-// Tracks the application's logins for `Members`. A login's email may differ from the email that the
-// provider sends for the same person.
+// Tracks logins for the class `Members`. A login is a person's credentials in the application. Its
+// email may differ from the email that the provider sends for the same person.
 import { createHash } from 'node:crypto';
 import { addSecondLogins, awaitsUser, hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
@@ -21,16 +21,17 @@ export function hasMoved(account: Account, email: string | null): boolean {
 }
 
 /**
- * Returns true if the member counts as an owner of the customer's organisation. An owner has the
- * flag `keep` and was provisioned. `keep` alone is not enough, because contractors may have it too.
+ * Returns true if the member counts as an owner of the customer's organisation. The application
+ * sets the flag `keep` on owners, so that going live does not remove them. It may set the flag on
+ * contractors too, so a member counts only if they were also provisioned.
  */
 export function isOwner(account: Account): boolean {
   return Boolean(account.keep && (account.user_id || account.user_key));
 }
 
 /**
- * Stores the email's hash and the flag `keep` from the member's row in the application. They are
- * needed after the member has left, when `list` no longer returns the row.
+ * Copies the flag `keep` and a hash of the email from the application's row to the account. The
+ * library needs both after the member has left, when the callback `list` no longer returns the row.
  */
 export function note(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
@@ -47,8 +48,9 @@ export function isKnownOnlyByEmail(account: Account): boolean {
 }
 
 /**
- * Records a person's second logins: other members that have the user's email or userName. They are
- * recorded now, because the email no longer finds them after the user is renamed.
+ * Records a person's additional logins: unlinked accounts with the user's email or userName. They
+ * must be deactivated when the person leaves. By then the user's email may have changed, so their
+ * ids are stored now.
  */
 export function noteSecondLogins(draft: Draft, user: User): void {
   const own = user.active && user.externalId && draft.boundTo(user);
@@ -66,13 +68,15 @@ export function secondLoginsOf(accounts: Account[]): Set<string> {
 
 /**
  * Deactivates the additional logins (`second_logins`) of each person who has just left. A login
- * stays active if it has `keep`, or if its email now belongs to another person.
+ * stays active if the application has protected it with the flag `keep`, or if its email now
+ * belongs to another person.
  */
 export function closeSecondLogins(draft: Draft, before: Account[]): void {
   for (const [index, old] of before.entries()) {
     const own = draft.accounts[index];
-    // Include a leaver whom the reconciliation job deactivated before this webhook arrived. The
-    // webhooks in between may have revealed another login of that person.
+    // A person counts as leaving if this operation has deactivated their account. They also count
+    // when their webhook arrives after the reconciliation job has already deactivated it, because
+    // the library may have found another of their logins in the meantime.
     const isLeaving = own.leaver && (old.open || own.stamp === draft.customer.sequence);
     if (!isLeaving || !own.second_logins) continue;
     for (const login of own.second_logins.flatMap((id) => draft.withId(id) ?? [])) {
@@ -84,9 +88,11 @@ export function closeSecondLogins(draft: Draft, before: Account[]): void {
 }
 
 /**
- * Returns true if `login` belongs to the same person as the account `own`. Records from release
- * 0.9.0 may lack `user_name_of`. Such a login counts as this person's unless an active, linked
- * member has its email.
+ * Returns true if `login` belongs to the same person as the account `own`. Normally
+ * `login.user_name_of` names the login's user, which must be a current or former user of `own`.
+ *
+ * A login that release 0.9.0 stored may lack that field. The result is then true unless an active
+ * account that is linked to a user has the login's email.
  */
 function belongsTo({ accounts }: Draft, login: Account, own: Account): boolean {
   if (login.user_name_of) return [own.user_id, ...own.former_ids].includes(login.user_name_of);

@@ -1,9 +1,9 @@
 // Links accounts to their users again when a deleted directory is restored from a backup.
 //
-// The external ID usually finds the account. But an erased account has no external ID, and an ID
-// that equals the userName or email is never stored. So each account also keeps its user's id in
-// `lost_id`. Without that id, some members would stay locked out, and an erased leaver would get a
-// new account.
+// The library usually finds a user's account by the external ID. But an erased account has no
+// external ID, and the library never stores one that equals the userName or email. So when a
+// directory is deleted, each account saves its user's id in `lost_id`. Without that id, some
+// members would stay locked out, and an erased leaver would get a new account.
 import { attach, hasNameOf, keyOf, RESTORE_GAP } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashEmail } from './logins.js';
@@ -12,8 +12,8 @@ import type { Account } from './records.js';
 
 /**
  * Stores the user's id in `lost_id` when the directory is deleted or lost. Without the option
- * `provision`, this is done only for erased accounts. Release 0.7.0 may then share the tables, and
- * it rejects unknown fields.
+ * `provision`, only erased accounts get this field. The reason is that an application without that
+ * option may share its tables with release 0.7.0 of the library, which rejects unknown fields.
  */
 export function rememberLostUser(draft: Draft, account: Account): void {
   const userId = account.user_id ?? account.former_ids.at(-1);
@@ -35,9 +35,9 @@ export function rebindLostUser(draft: Draft, person: Found): void {
     attach(draft, account, user);
   }
   delete account.lost_id;
-  // An erased account matches by the user id alone, so the user may be another person. Mark the
-  // account as removed. The user then stays locked out, and gets a new account after the provider's
-  // next update.
+  // If the account is an erased one, only the user id has matched, so the user may be another
+  // person. Mark the account as removed, so that nobody gets it. The user stays locked out until
+  // the provider next updates that user, and then gets a new account.
   if (!known) account.removed = true;
 }
 

@@ -22,7 +22,10 @@ export type Person = {
   user: User;
   resource?: Resource;
   roles?: string[] | null;
-  /** False if Rollcall was restored, and the provider has not written this user since. */
+  /**
+   * False if Rollcall was restored from a backup, and the provider has not updated this user since.
+   * The user's data may then be out of date.
+   */
   confirmed?: boolean;
 };
 

@@ -10,9 +10,10 @@ import type { Account, Customer } from './records.js';
 import { replaceRemoved, successorOf } from './removal.js';
 
 /**
- * Returns true if the person should get an account now. The directory must be live, because wrong
- * external IDs in a rehearsal would create duplicate accounts. The user must be `confirmed`,
- * because a restore from a backup may show a leaver as active.
+ * Returns true if the person should get an account now. The directory must be live, because until
+ * then the provider may send wrong external IDs, which would create duplicate accounts. The user's
+ * data must not come from a restored backup (`confirmed` is false), because a backup may show a
+ * leaver as active.
  */
 export function isDueAnAccount(customer: Customer, person: Found): boolean {
   const { user, sequence, confirmed = true } = person;
@@ -22,12 +23,12 @@ export function isDueAnAccount(customer: Customer, person: Found): boolean {
 
 /** Creates an account for the person, unless an existing account is or may be theirs. */
 export function provide(draft: Draft, person: Found): void {
-  // Clear any warning that `create` has declined this user. If `create` declines again, the draft
-  // is discarded, so the warning stays.
+  // Clear any warning that the callback `create` has declined this user. If `create` declines
+  // again, this change is discarded, so the warning stays.
   endDeclinedWarning(draft, person.user.id);
   const known = findAccount(draft, person.user);
-  // Link an existing account now, because the user's last event may have been ignored while the
-  // customer was disconnected.
+  // Link the existing account to its user now. An event normally does this, but the library ignores
+  // user updates while a customer is disconnected.
   const isFollowed = draft.features.members && draft.customer.connected && person.user.active;
   if (isFollowed && known && !known.user_id) follow(draft, person, 'state');
   if (!isDueAnAccount(draft.customer, person)) return;
@@ -39,7 +40,8 @@ export function provide(draft: Draft, person: Found): void {
   } else if (known.removed) {
     provideAgain(draft, known, person);
   } else if (!known.stamp) {
-    follow(draft, person, 'state'); // The account was added after the user's last event.
+    // Link the account now, because the application added it after the user's last event.
+    follow(draft, person, 'state');
   }
 }
 

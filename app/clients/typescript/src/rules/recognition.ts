@@ -8,9 +8,10 @@ import type { Account, Customer } from './records.js';
 import { currentAccountOf } from './removal.js';
 
 /**
- * Finds the account for a sign-in whose user was found in the directory. The identifiers from
- * earlier sign-ins are tried first, then the linked user, and last the email. The linked user is
- * less reliable, because a provider may reuse a leaver's user for a new person with the same email.
+ * Finds the account for a sign-in whose user was found in the directory. The search tries the
+ * identifiers from earlier sign-ins, then the account that is linked to the user, and last the
+ * email. The link ranks second, because a provider may reuse a leaver's user for a new person with
+ * the same email.
  *
  * @param key The sign-in's external ID, or null if that ID merely repeats a userName or email.
  */
@@ -71,20 +72,22 @@ export function isPrivateGoogleAccount(customer: Customer, who: Identity): boole
 }
 
 /**
- * Returns true if the account has a verified external ID other than `key`. Some sign-in brokers
- * derive the subject from the email, so only the external ID distinguishes a new person from a
- * leaver. An ID is verified if both the last sign-in and the linked user have it. A sign-in alone
- * is not enough, because its claim may have been misconfigured.
+ * Returns true if the account has a verified external ID other than `key`. An ID is verified if
+ * both the last sign-in and the linked user have it. A sign-in alone is not enough, because its
+ * claim may have been misconfigured.
+ *
+ * Callers use this to tell a leaver from a new person with the same email. The `sub` claim may be
+ * the same for both, because some sign-in brokers derive it from the email.
  */
 function hasAnotherProvenKey(account: Account, key: string | null): boolean {
   return enteredWithAnotherKey(account, key) && account.entered_key === account.user_key;
 }
 
 /**
- * Returns true if the account's last sign-in was by a different person than this sign-in. Subjects
- * are compared if both sign-ins have the same issuer. Otherwise external IDs are compared, because
- * subjects may differ between issuers. External IDs are also compared if this sign-in has no
- * subject, as when `fromSaml` has dropped the NameID.
+ * Returns true if this sign-in is by a different person than the account's last sign-in. If both
+ * sign-ins have a `sub` claim from the same issuer, those claims are compared. If the issuers
+ * differ, the external IDs are compared, because a person may have a different `sub` at each
+ * issuer. The external IDs are also compared if this sign-in has an external ID but no `sub`.
  */
 function excludes(account: Account, who: Identity, key: string | null): boolean {
   if (key && !who.subject) return enteredWithAnotherKey(account, key);

@@ -1,4 +1,5 @@
-// The records that the library stores. Fields are spelt as in the tables and in cases.json.
+// The records that the library stores. Their field names are the same as in the database tables and
+// in the shared test cases (cases.json).
 import type { Provider } from './identity.js';
 
 /** Attributes of a user, as the option `profile` selects them. */
@@ -8,31 +9,49 @@ export type Profile = Record<string, unknown>;
 export type Member = {
   /** The name of the customer's directory. */
   customer: string;
-  /** The application's id. It is empty until `create` has returned. */
+  /**
+   * The account's id in your application. It is empty until your callback `create` has returned.
+   */
   id: string;
   name: string | null;
   email: string | null;
   /**
-   * The person's roles, or null until the customer's roles apply. Keep your own roles meanwhile.
+   * The person's roles from the directory. While this is null, the directory does not manage the
+   * person's roles, so keep the ones that your application has assigned.
    */
   roles: string[] | null;
-  /** False after the person has left. Only `admit` and `check` say who may sign in. */
+  /**
+   * True while the account is active, and false after the person has left. To decide whether a
+   * person may sign in, call `admit` or `check` instead of reading this field.
+   */
   open: boolean;
-  /** A guest is exempt from the directory. */
+  /** True for a guest: an account that needs no user in the directory, such as a contractor's. */
   guest: boolean;
-  /** True if the person was erased. Erase your own copies too. */
+  /** True if the person's personal data was erased. Erase your own copies of that data too. */
   erased: boolean;
   /** The id of the directory's user to which the account is linked. */
   user_id: string | null;
-  /** With `tickets`, `admit` and `check` return this secret. Keep it in the session for `valid`. */
+  /**
+   * A secret that `admit` and `check` return if the option `tickets` is set. Store it in the
+   * session, and pass it to `valid` at each request to learn whether the person still has access.
+   */
   ticket?: string;
-  /** With provisioning, the sorted ids of the person's groups, including their parent groups. */
+  /**
+   * The sorted ids of the person's groups, including their parent groups. This field needs one of
+   * the options `provision`, `group` or `profile`.
+   */
   groups?: string[];
-  /** With provisioning, the attributes of its user. A deactivated or unlinked account has none. */
+  /**
+   * The user's attributes, such as the job title. This field needs one of the options `provision`,
+   * `group` or `profile`. It is empty if the account is deactivated or has no user.
+   */
   profile?: Profile | null;
-  /** True if provisioning has created the account, before any sign-in. */
+  /** True if the account was created when the person was provisioned, rather than at a sign-in. */
   provided?: boolean;
-  /** In `create`, the id of this person's removed account. That id may have been reused since. */
+  /**
+   * If you have removed an earlier account of this person, your callback `create` gets that
+   * account's id here. Another account may have taken the id since.
+   */
   previous_id?: string;
 };
 
@@ -54,9 +73,9 @@ type History = {
   /** The directory's sequence number when the user's state was last copied to the account, or 0. */
   stamp: number;
   /**
-   * On an active account, true if somebody has signed in without being found in the directory, and
-   * may still have a session. On a deactivated account, true if it was deactivated only because it
-   * has no user.
+   * This flag has two meanings. On an active account, it means that somebody signed in without
+   * being found in the directory, and may still have a session. On a deactivated account, it means
+   * that the lack of a directory user was the only reason for the deactivation.
    */
   unproven: boolean;
   /**
@@ -69,29 +88,32 @@ type History = {
   /** True if the application has deleted the account. No more callbacks run for it. */
   removed?: boolean;
   /**
-   * True if provisioning must not recreate this removed account. The flag is cleared when the user
-   * leaves, so that a returning person gets an account.
+   * True if the library must not recreate this removed account, although its user is still active.
+   * The flag is cleared when the user leaves, so that the person gets an account if they return.
    */
   withheld?: boolean;
-  /** True if `changed` must still be called, because it has failed or was postponed. */
+  /** True if the callback `changed` must still run, because it has failed or was postponed. */
   owed?: boolean;
   /** True if `endSessions` must still be called, because it was postponed. */
   owed_ending?: boolean;
   /**
-   * With `Members`, the hash of the login's last known email. It is kept even after the account is
-   * removed or erased.
+   * With `Members`, a hash of the member's last known email in the application. The hash is kept
+   * even after the account is removed or erased.
    */
   login_hash?: string;
-  /** With `Members`, true if the member's row had `keep` when the library last read it. */
+  /**
+   * With `Members`, the last known value of the flag `keep` in the application's row. The flag
+   * protects a member from being removed when the directory goes live.
+   */
   keep?: boolean;
   /**
-   * With `Members`, true if the login's email matched the user's userName, and not the user's
-   * email.
+   * With `Members`, true if the member's email in the application matched the directory user's
+   * userName rather than that user's email.
    */
   by_user_name?: boolean;
   /**
-   * With `Members`, set on a person's additional login: the id of the last active user whose email
-   * or userName matched this login's email.
+   * With `Members`, if this account is a person's additional login, the id of that person's user.
+   * This is the last active user whose email or userName matched this account's email.
    */
   user_name_of?: string;
   /**
@@ -100,17 +122,23 @@ type History = {
    */
   second_logins?: string[];
   /**
-   * With `Members`, the hashed external IDs of this login's possible owners. These people had the
-   * login's email while the customer was disconnected.
+   * With `Members`, the hashed external IDs of the people to whom this account may belong. They had
+   * the account's email while the customer was disconnected.
    */
   claimants?: string[];
-  /** With provisioning, the id of its user in a directory that was deleted or lost. */
+  /**
+   * The id that the account's user had in a directory that was deleted or lost. If a backup brings
+   * the directory back, the library uses this id to link the two again.
+   */
   lost_id?: string;
 };
 
-// Store an optional field only while a feature uses it, because the library of 0.7.0 cannot read
-// a record that has one.
-/** An account, as calls and callbacks give it. {@link Member} lists the fields to read. */
+// Store an optional field only while a feature uses it, because release 0.7.0 of the library
+// rejects records with unknown fields.
+/**
+ * An account, as the library returns it and passes it to your callbacks. {@link Member} lists the
+ * fields that you may read.
+ */
 export type Account = Member & History;
 
 export type Customer = {
@@ -138,7 +166,10 @@ export type Customer = {
   /** If the most recently applied messages were warnings, the range of their sequence numbers. */
   trailing_warnings?: { first: number; last: number };
   survey?: Survey;
-  /** With `Members`, true if any provisioned member has ever had `keep`. */
+  /**
+   * With `Members`, true if the customer has ever had an owner, meaning a provisioned member whom
+   * the application has marked with `keep`.
+   */
   had_owner?: boolean;
 };
 
@@ -157,10 +188,13 @@ export type Survey = {
   has_waiting: boolean;
 };
 
-/** A record that has no login in the application gets a generated id with this prefix. */
+/**
+ * The prefix of generated account ids. The library generates an id for a record that has no
+ * corresponding account in the application.
+ */
 export const VACATED = 'removed:';
 
-/** Returns true if the record has a generated id, and so has no login in the application. */
+/** Returns true if the record has a generated id, and so has no account in the application. */
 export function isVacated(account: Account): boolean {
   return account.id.startsWith(VACATED);
 }

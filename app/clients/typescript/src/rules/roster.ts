@@ -1,6 +1,7 @@
-// Handles new rows in the application's table of members. The application does not report
-// invitations to `Members`, which may find a new row only minutes later. The row's id is the id of
-// a login, and that login may have been a member before.
+// Handles new rows in the application's table of members. The application adds a row without
+// telling the class `Members`, which may find it only minutes later. A row has the id of the
+// person's login (their credentials in the application). So a new row may have the same id as a
+// former member.
 import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { follow } from './events.js';
@@ -12,9 +13,9 @@ import type { Account } from './records.js';
 import { accepted, refused, type Listed, type Verdict } from './steps.js';
 
 /**
- * Returns true if a new account may reuse the login id of the existing record `holder`. That record
- * must be removed, and must belong to the same person. To give a login to a different person, the
- * application has to invite that person.
+ * Returns true if a new account may take over the id of the existing record `holder`. `holder` must
+ * be marked as removed, and must belong to the same person. A different person gets the id only if
+ * the application invites them.
  */
 export function mayTakeLogin(account: Account, holder: Account): boolean {
   const hasSameKey = holder.user_key !== null && holder.user_key === account.user_key;
@@ -23,15 +24,18 @@ export function mayTakeLogin(account: Account, holder: Account): boolean {
 
 /**
  * Handles a former member who has reappeared in the application's table. If the provider manages
- * that person, the old record is reused and `changed` is called, which removes a leaver again.
- * Otherwise the result is `no_account`, which means that the login needs a new record.
+ * that person, the library reuses the old record and runs the callback `changed`. So if the person
+ * is a leaver, the callback removes them again.
+ *
+ * If the provider does not manage the person, the result is `no_account`. The caller must then
+ * create a new record.
  */
 export function restore(draft: Draft, step: Listed): Verdict {
   const account = draft.withId(step.account);
   if (!account) return refused('no_account');
   if (step.email && hasMoved(account, step.email)) delete account.claimants;
-  // Clear an email that the login no longer has, so that the next person with that email is not
-  // matched to this login.
+  // If the member's email has changed in the application, clear the stored one. Otherwise the next
+  // person with the old email would be matched to this account.
   if (awaitsUser(account) && !sameAddress(account.email, step.email)) account.email = null;
   const own = ownPerson(account, step);
   const waiting = holdersOfEmail(draft, step).filter((person) => isWaiting(draft, person));
@@ -69,9 +73,12 @@ export function match(draft: Draft, step: Listed): void {
 }
 
 /**
- * Unlinks a member from a placeholder user that the provider has not assigned. For example, a
- * member who gets the flag `keep` would otherwise be deactivated when the directory goes live. And
- * if a member's email changes, the next person with the old email would otherwise get the login.
+ * Unlinks a member from the placeholder user that the library added for them. A member whom the
+ * provider has since provisioned stays linked.
+ *
+ * Keeping the link could do harm. For example, if the application has set `keep` to protect the
+ * member, going live would still deactivate them. If the member's email has changed, the next
+ * person with the old email would get the account.
  */
 export function spare(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
@@ -96,9 +103,9 @@ function withEarlyDeparture(draft: Draft, person: Found): Found {
 }
 
 /**
- * Deactivates a new member who has a leaver's email. The login is linked to the leaver, who gets it
- * back on returning. It stays unlinked if the leaver has another login, or if several leavers have
- * the email.
+ * Deactivates a new member who has a leaver's email. The new account is linked to the leaver's
+ * user, so that it is reactivated if the leaver returns. It stays unlinked if the leaver has
+ * another account, or if several leavers have the email.
  */
 function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
   const [leaver] = leavers;
@@ -112,12 +119,15 @@ function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
 }
 
 /**
- * Returns true if the provider decides whether this person is a member. A member who was not
- * assigned when the directory went live has never had an external ID, and may be invited again.
+ * Returns true if the provider decides whether this person is a member. The provider decides for
+ * active members who have a user, and for leavers whom it once provisioned. It does not decide for
+ * a person whom it never provisioned, and who lost access when the directory went live. The
+ * application may invite that person again.
  */
 function isManaged(account: Account, own?: Found): boolean {
   if (account.open) return account.user_id !== null;
-  if (account.erased) return true; // An erased account has no external ID left to check.
+  // Count an erased account as managed, because its external ID can no longer be checked.
+  if (account.erased) return true;
   return Boolean(account.leaver && (account.user_key || own?.user.externalId));
 }
 

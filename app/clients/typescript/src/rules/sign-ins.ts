@@ -64,7 +64,9 @@ function admitUser(draft: Draft, who: Identity, key: string | null, answer: Foun
   update(draft, account, answer, 'state');
   if (!account.open) return refuseClosed(user);
   if (account.removed) {
-    rememberSignIn(account, who, key); // The new account may have been added with this subject.
+    // Store this sign-in's `sub` claim first. If the application has added a new account for this
+    // person, `replaceRemoved` can then find it by that claim.
+    rememberSignIn(account, who, key);
     account = replaceRemoved(draft, account, user);
     update(draft, account, answer, 'state');
   }
@@ -96,8 +98,8 @@ function forgetRemoved(draft: Draft, who: Identity, key: string | null): void {
 }
 
 /**
- * Handles a sign-in that has an unknown issuer, or lacks the external ID. The sign-in is reported
- * to Rollcall, because such sign-ins fail once the directory is live. A guest's sign-in is not
+ * Handles a sign-in that has an unknown issuer, or lacks the external ID. The library reports it to
+ * Rollcall, because the same sign-in will fail once the directory is live. A guest's sign-in is not
  * reported, because guests may use any issuer.
  */
 function admitWithoutLookup(draft: Draft, who: Identity, missed: Report['missed']): Verdict {
@@ -125,11 +127,13 @@ function admitWithoutUser(
   closeGuestOfDeletedUser(draft, account, who, key);
   const verdict = decideByAnswer(draft, account, answer);
   if (verdict.kind === 'refused') return verdict;
-  // Match the sign-in again, because the lookup may just have changed the account's email.
+  // Check that the sign-in still matches this account, because the directory's answer may just have
+  // changed the account's email.
   if (findAccountWithoutUser(draft, who, key) !== account) return refused(reason);
 
-  // If this sign-in has no external ID, keep the stored ID. But drop it if the issuer changes
-  // before the first `connect`, because the ID would then seem to come from the new issuer.
+  // If this sign-in has no external ID, keep the stored ID. The exception is a sign-in from a new
+  // issuer before the customer's first `connect`. Drop the ID then, because it would seem to come
+  // from that new issuer.
   const keepsKey = draft.customer.issuer !== null || sameIssuer(account.issuer, who.issuer);
   rememberSignIn(account, who, key ?? (keepsKey ? account.entered_key : null));
   account.unproven = true;

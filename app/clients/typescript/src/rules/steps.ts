@@ -3,20 +3,21 @@ import type { Claims, Provider } from './identity.js';
 import type { Answer, Found, Message, Status } from './messages.js';
 import type { Account, Customer } from './records.js';
 
-/** What the application knows of an account that it made itself. */
+/** The details that the application passes to `add` about an account that it has created. */
 export type Details = {
   /** A verified email. Whoever the provider provisions with this email gets the account. */
   email?: string | null;
   name?: string | null;
   /** The issuer of the last sign-in. */
   issuer?: string | null;
-  /** The subject of the last sign-in. It needs `issuer`. */
+  /** The `sub` claim of the last sign-in. If you pass it, pass `issuer` too. */
   subject?: string | null;
   /**
-   * The provider's external ID from the last sign-in, such as Entra ID's `oid`. It needs `issuer`.
+   * The provider's external ID from the last sign-in, such as Entra ID's `oid`. If you pass it,
+   * pass `issuer` too.
    */
   key?: string | null;
-  /** The user to which the application has linked the account itself. */
+  /** The id of the account's directory user, if the application has already matched the two. */
   user_id?: string | null;
   /** False for a person who has left. */
   open?: boolean;
@@ -32,7 +33,10 @@ export type Listed = {
 };
 
 export type Connect = {
-  /** Null if the application does not call `admit`. */
+  /**
+   * The issuer (`iss`) of the customer's sign-ins, or null if the application does not check
+   * sign-ins with `admit`.
+   */
   issuer: string | null;
   /** Additional issuers that belong to the same tenant of the provider. */
   aliases?: string[];
@@ -72,8 +76,8 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'exempt'; account: string }
     | { do: 'erase'; account: string }
     /**
-     * `withholds` keeps provisioning from recreating the member. It is false if the login has
-     * merely disappeared, and the application did not remove the member on purpose.
+     * If `withholds` is true, the library does not recreate the removed member. It is false if the
+     * member has merely disappeared from the application, and was not removed on purpose.
      */
     | { do: 'remove'; account: string; withholds?: boolean }
     | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' } & Listed)
@@ -91,9 +95,10 @@ export type Step = { answers?: Answers } & Features &
  *
  * - `inactive`: the user is deactivated.
  * - `no_user`: no user has the external ID, or the account has no user.
- * - `no_account`: the account is removed or unknown, or none fits at an unconnected customer.
+ * - `no_account`: the account is removed or unknown. For a customer that is not connected, it also
+ *   means that no account matches the sign-in.
  * - `closed`: the account is unlinked and deactivated.
- * - `unconfirmed`: the account was deactivated before a restore.
+ * - `unconfirmed`: the account is deactivated, and only a restored backup shows its user as active.
  * - `no_claim`, `other_issuer`: the sign-in lacks the claim or the issuer that `connect` named.
  * - `ambiguous`: several users have the email.
  * - `no_directory`: the directory was deleted or lost.
@@ -110,12 +115,16 @@ export type Reason =
   | 'no_directory';
 
 /**
- * `declined` means that `create` returned null. `exists` arises only with `provision`, if another
- * account already has the email of an invitation.
+ * Why an account was not created. `declined` means that your callback `create` returned null.
+ * `exists` means that you invited an email that another account already has, and occurs only with
+ * the option `provision`.
  */
 export type MemberReason = 'declined' | 'exists';
 
-/** Why a sign-in found no account. The application may `add` a `newcomer`, and admit again. */
+/**
+ * Why a sign-in found no account. With `untrusted_address`, the email is missing or cannot be
+ * trusted. With `newcomer`, the person is new: you may `add` an account, and call `admit` again.
+ */
 export type Detail = 'untrusted_address' | 'newcomer';
 
 export type Verdict =
@@ -135,7 +144,10 @@ export type Outcome = Verdict & {
   accounts: Account[];
   /** The sorted ids of the accounts whose sessions end. */
   ended: string[];
-  /** Query parameters for /access, which report a sign-in that could not be looked up. */
+  /**
+   * Set if a sign-in had an unknown issuer or no external ID. The caller reports this to Rollcall
+   * by sending these query parameters to /access.
+   */
   report?: Report;
 };
 
