@@ -22,7 +22,8 @@ class Refused(Exception):
 
     Attributes:
         reason: The cause, as a code for programs.
-        detail: "newcomer" or "untrusted_address", if that is why a sign-in found no account.
+        detail: Why a sign-in found no account, or None. It is "newcomer" if the person is new, or
+            "untrusted_address" if the email is missing or unverified.
     """
 
     def __init__(self, reason: str, detail: str | None = None) -> None:

@@ -43,7 +43,7 @@ class Transport(Protocol):
 
 
 class HttpTransport:
-    """The default transport. It keeps its connections, and is safe with threads and after a fork.
+    """The default transport. It reuses connections, and is safe with threads and after a fork.
 
     Args:
         ssl_context: The TLS settings. By default, the system's certificate authorities are trusted.
@@ -58,8 +58,9 @@ class HttpTransport:
     def __init__(
         self, *, ssl_context: ssl.SSLContext | None = None, proxy: str | bool | None = None
     ) -> None:
-        # Share no lock across a fork, because a child that inherits a held lock would wait forever.
-        # So each process has its own lock, and the pool uses only a deque's atomic operations.
+        # A child process that inherits a held lock at a fork would wait for it forever. So
+        # `_context_locks` has one lock per process, and `_idle` relies on a deque's atomic
+        # operations instead of a lock.
         self._idle: dict[tuple[str, str], deque[_IdleConnection]] = {}
         self._context_locks: dict[int, threading.Lock] = {}
         self._given_context = ssl_context
@@ -114,7 +115,7 @@ class HttpTransport:
                     idle.pop().connection.close()
 
     def __del__(self) -> None:
-        if hasattr(self, "_idle"):  # It is missing if the constructor got wrong arguments.
+        if hasattr(self, "_idle"):  # `_idle` is missing if the constructor got wrong arguments.
             self.close()
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -140,7 +141,8 @@ class HttpTransport:
         # Do the TLS handshake in the caller's thread. A helper thread would take an OpenSSL lock
         # when it ends, and a child that is forked at that moment would wait for the lock forever.
         try:
-            # Allow half of the time, so that another attempt can follow a stalled handshake.
+            # Use only half of the remaining time, so that another attempt can follow a stalled
+            # handshake.
             connection.sock.settimeout(_time_left(deadline) / 2)
             connection.sock = self._ssl_context().wrap_socket(
                 connection.sock, server_hostname=server.hostname
@@ -177,8 +179,8 @@ class _IdleConnection:
     since: float
 
     def is_usable(self) -> bool:
-        # Use no connection from before a fork, because parent and child would read each other's
-        # responses.
+        # Do not reuse a connection that was opened before a fork, because parent and child would
+        # read each other's responses.
         if self.process_id != os.getpid():
             return False
         if time.monotonic() - self.since > MAX_IDLE_S:
@@ -241,7 +243,8 @@ def _connect(connection: HTTPConnection, deadline: float) -> HTTPConnection:
         except Exception as error:
             connected.set_exception(error)
 
-    # Allow half of the time, so that the host's next address can be tried if the first is dead.
+    # Use only half of the remaining time, so that the host's next address can be tried if the first
+    # is dead.
     connection.timeout = _time_left(deadline) / 2
     _limit_responses(connection, deadline)
     threading.Thread(target=connect, name="rollcall-connect", daemon=True).start()

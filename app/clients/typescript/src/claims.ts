@@ -5,8 +5,8 @@ import { KEY_CLAIM, lastingKey, text, type Claims } from './rules/identity.js';
 const PERSISTENT = 'urn:oasis:names:tc:SAML:2.0:nameid-format:persistent';
 const TRANSIENT = 'urn:oasis:names:tc:SAML:2.0:nameid-format:transient';
 /**
- * The SAML attributes that may hold the external ID. The set-up page tells the customer to send the
- * first attribute, and Entra ID always sends the second.
+ * The SAML attributes that may hold the external ID. The set-up page tells the customer to send
+ * `externalId`, and Entra ID always sends `objectidentifier`.
  */
 const KEY_ATTRIBUTES = [
   'externalId',
@@ -48,27 +48,33 @@ export type PolisProfile = {
 
 /** The options of `fromPolis`. */
 export type PolisOptions = {
-  /** The part before `#tenant` in the issuer that you pass to `connect`. The default is `polis`. */
+  /**
+   * A name for your Polis installation. The returned claims have the issuer `name#tenant`, which
+   * you must also pass to `connect`. The default is `polis`.
+   */
   issuer?: string;
   /**
    * Your product's name in Polis. Set it if Polis also serves other products, whose tenants may
    * have the same names.
    */
   product?: string;
-  /** The `clientID` of each of this tenant's connections, if a sign-in may choose among them. */
+  /**
+   * The `clientID`s of this tenant's SSO connections in Polis. Set this if a sign-in may select a
+   * connection by its id.
+   */
   connections?: readonly string[];
 };
 
 /**
  * Returns the claims of a sign-in through a broker, such as Auth0, Cognito, Keycloak or Polis.
  *
- * A broker has one issuer for all customers, so the returned issuer is `iss#connection`. Pass the
- * same value to `connect`. The returned subject is the external ID, because the broker may derive
- * its own subject from the person's email.
+ * A broker has one issuer for all customers. To tell them apart, the returned issuer has the form
+ * `iss#connection`. Pass that issuer to `connect` too. The returned subject is the external ID,
+ * because the broker may derive its own subject from an email, which can change.
  *
  * @param claims The broker's verified claims, with `iss` and `email`.
  * @param connection The name of the customer's SSO connection, as the broker has verified it.
- * @param key The value of the provider's external ID, wherever the broker puts it. It may be
+ * @param key The person's external ID, taken from whichever claim the broker puts it in. It may be
  *   missing.
  * @throws {TypeError} The issuer or the connection is missing.
  */
@@ -129,9 +135,9 @@ export function fromPolis(profile: PolisProfile, options: PolisOptions = {}): Cl
 /**
  * Returns true if the sign-in used an SSO connection that belongs to `requested.tenant`.
  *
- * Polis copies that field from the browser's request, even if `client_id` or `idp_hint` selected
- * another tenant's connection. An IdP-initiated sign-in needs no check, because Polis then reports
- * the tenant that owns the connection.
+ * The tenant cannot be trusted by itself, because Polis copies it from the browser's request, even
+ * if `client_id` or `idp_hint` selected another tenant's connection. An IdP-initiated sign-in needs
+ * no check, because Polis then reports the tenant that owns the connection.
  */
 function usedOwnConnection(requested: PolisProfile['requested'], own: readonly string[]): boolean {
   if (requested.isIdPFlow === true) return true;

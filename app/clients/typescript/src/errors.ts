@@ -27,14 +27,16 @@ export class Refused extends Error {
 
   /**
    * @param reason The cause, as a code for programs.
-   * @param detail Why a sign-in found no account, if the application can do something about it.
+   * @param detail Why a sign-in found no account. It is set only for causes that the application
+   *   can act on.
    */
   constructor(
     reason: Reason | MemberReason,
     readonly detail?: Detail,
   ) {
     super(`You have no access, because ${REFUSALS[reason]}. Ask your administrator.`);
-    // Keep the narrower type, so that an exhaustive `switch` written for 0.7.0 still compiles.
+    // Keep `MemberReason` out of the field's type, so that an application's exhaustive `switch`
+    // from release 0.7.0 still compiles.
     this.reason = reason as Reason;
   }
 

@@ -14,7 +14,10 @@ export type Id = string | number | bigint;
  */
 export type Callback<C, T = unknown> = (connection: C, account: Account) => T | Promise<T>;
 
-/** A callback of `Members` with the option `domains`. */
+/**
+ * A callback of `Members` if the option `domains` is set. Its third argument, `owns`, tells whether
+ * an email is in one of the customer's verified domains.
+ */
 export type CallbackWithOwns<C, T = unknown> = (
   connection: C,
   account: Account,
@@ -39,8 +42,8 @@ export type Group = {
 };
 
 /**
- * The warning kinds in docs/reference/warnings.md, and the library's own. A later server may add
- * more.
+ * The kinds of warning that the server (see docs/reference/warnings.md) or the library can raise. A
+ * later release of the server may add more.
  */
 export type WarningKind =
   | 'cut_off'
@@ -74,8 +77,8 @@ export type Options<C> = ApiOptions & {
    */
   tickets?: boolean;
   /**
-   * Creates an account for each assigned person once the directory is live. It requires the
-   * `failed` callback.
+   * If true, the library creates an account for each person whom the identity provider provisions,
+   * once the directory is live. This requires the `failed` callback.
    */
   provision?: boolean;
   /**
@@ -100,14 +103,17 @@ export type Options<C> = ApiOptions & {
   /** Selects an account's `profile` from its user's SCIM resource. Only the result is stored. */
   profile?: (resource: Resource, customer: string) => Profile | null;
   /**
-   * Receives the error of a callback that threw during a webhook or `catchUp`. With this option,
-   * only that callback is rolled back, so its failure does not delay any deactivation. `catchUp`
-   * retries the callback.
+   * Receives the error of a callback that threw during a webhook or `catchUp`. If you set `failed`,
+   * the library rolls back only the callback that threw, so the error does not delay any
+   * deactivation. `catchUp` retries the callback.
    */
   failed?: (error: unknown, subject: Account | Group) => unknown;
   /** @internal The `list` callback of `Members`, which reads the application's table of members. */
   listMembers?: List<C>;
-  /** @internal True if `Members` has the option `domains`, so callbacks also receive `owns`. */
+  /**
+   * @internal True if `Members` has the option `domains`, so callbacks get the function `owns` as a
+   * third argument.
+   */
   passesOwns?: boolean;
 };
 

@@ -24,8 +24,8 @@ class _Rows(models.QuerySet):
     def delete(self) -> _Deleted:
         """Deletes exactly the selected rows, and sends no signals.
 
-        If a signal has receivers, Django would delete by `pk`, which also matches other customers'
-        rows.
+        To send signals, Django would delete the rows by `pk`. Here `pk` is only one column of the
+        real primary key, so Django would delete other customers' rows too.
         """
         self._for_write = True
         count = self._raw_delete(self.db)

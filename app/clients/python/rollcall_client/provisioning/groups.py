@@ -5,7 +5,8 @@ deactivated (`open` is False) after the last account has left it.
 
 The callback does not run while a customer is disconnected, so teams can outlive a deleted
 directory. These "former teams" are stored separately, because a new directory reuses their ids for
-other groups. When the customer reconnects, they are deactivated but keep their members.
+other groups. When the customer reconnects, the library deactivates the former teams without
+removing their members.
 """
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
@@ -29,9 +30,9 @@ class CopiedGroup:
     #: The state that the `group` callback last accepted, or None if no call has succeeded yet.
     told: Group | None
     sequence: int
-    #: True if the `group` callback has run for this group, and has missed no change since. This
-    #: differs from `told`, which is set even if the application has no `group` callback. Releases
-    #: up to 0.10.0 did not store this field.
+    #: True if the `group` callback has run for this group, and has missed no change since. `told`
+    #: cannot show this, because the library sets `told` even if the application has no `group`
+    #: callback. Releases up to 0.10.0 did not store this field.
     heard: bool = False
 
     @property
@@ -73,8 +74,9 @@ class Groups:
         self.keys = GroupKeys(store, self.items)
         #: Deleted groups that accounts may still list in `groups`.
         self.closing = Backlog(store, "closing", CLOSED_PER_TRANSACTION)
-        #: The groups that accounts already listed, but whose teams were only created in this
-        #: transaction. The `changed` callback must run again for their members.
+        #: The groups whose teams this transaction has created late, after the groups were already
+        #: in `account.groups`. The `changed` callback must run again, to add the members to the
+        #: teams.
         self.introduced: set[str] = set()
         #: The groups whose members changed in this transaction while no `group` callback was
         #: configured.
@@ -149,8 +151,8 @@ class Groups:
         if not item or not item.is_owed or not self._is_connected():
             return
         # Before creating a team, deactivate the teams left over from a deleted directory, which may
-        # use the same id. They are still active if a script without callbacks reconnected the
-        # customer.
+        # use the same id. `connect` normally does this, but cannot if it runs in a script without
+        # callbacks.
         if not item.told and group_id in self.close_former():
             return
         if not item.group.open:

@@ -30,7 +30,7 @@ def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
 def customers_without_backlog(sql: Sql, names: list[str]) -> list[Customer]:
     """Returns the customers whose backlogs are empty.
 
-    Avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items.
+    The query avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items.
     """
     kinds = get_args(BacklogKind)
     first = "SELECT id FROM rollcall_items WHERE customer = name AND kind = ? ORDER BY id LIMIT 1"
@@ -46,9 +46,9 @@ def waiting_ids(store: Store, kind: BacklogKind) -> list[str]:
 
 
 def mark_unfinished(store: Store) -> None:
-    """Marks the customer as having postponed removals.
+    """Records that the customer still has queued callbacks that remove members.
 
-    All marks are stored under `NO_CUSTOMER`, so that one query finds every marked customer.
+    The row is stored under `NO_CUSTOMER`, so that one query finds all such customers.
     """
     store.sql.insert_each(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, store.name]])
 
@@ -66,7 +66,7 @@ def unfinished_customers(sql: Sql) -> list[str]:
 class Allowance:
     """Limits how many accounts one transaction may update, to keep the transaction short.
 
-    Accounts that the webhook's events name directly do not count.
+    An account does not count against the limit if the webhook has an event about its user.
     """
 
     left: int = sys.maxsize
@@ -80,7 +80,7 @@ class Allowance:
         return time.monotonic() - self.began
 
     def divide(self, customers: int) -> None:
-        """Reduces the limit to one customer's share, if a webhook covers several customers."""
+        """Divides the limit evenly among the customers whose events arrived in one webhook."""
         self.left //= customers
 
     def spend(self) -> bool:
@@ -128,7 +128,8 @@ class Backlog:
     def add_named(self, item_id: str) -> None:
         """Adds an id that does not count against `allowance`, the transaction's limit on updates.
 
-        Use it for an id that an event names directly, or that has already been counted.
+        Use this method if the webhook has an event about this id, or if the id has already been
+        counted.
         """
         self.add(item_id)
         self._named.add(item_id)
@@ -138,7 +139,7 @@ class Backlog:
         return item_id in self._added
 
     def take(self) -> list[str]:
-        """Removes and returns as many ids as the limits allow. Ids from `add` come first."""
+        """Removes and returns as many ids as the limits allow. Newly added ids come first."""
         allowed = (one for one in self._added if one in self._named or self._allowance.spend())
         own = list(islice(allowed, self._limit))
         for item_id in own:

@@ -41,8 +41,8 @@ class Batch(Store):
         self._driver = sql.driver
         self._cache = AccountCache()
         self._unsaved: set[str] = set()
-        #: The ids that the `create` callback has returned. The batch assumes that no stored account
-        #: has them, and `flush` checks them all at once.
+        #: The ids that the `create` callback has returned. To save queries, the batch assumes that
+        #: these ids are not in use yet. `flush` later verifies this for all of them at once.
         self._presumed_free: set[str] = set()
         self._has_nested_write = False
         self._has_ended = False
@@ -54,7 +54,8 @@ class Batch(Store):
     def runs_on(self, sql: Sql) -> bool:
         """Returns True if the batch is still running on this connection.
 
-        A task that a callback has started inherits the batch, and may outlast it.
+        The batch may have ended, because an asyncio task that a callback starts can still see the
+        batch afterwards.
         """
         return not self._has_ended and sql.driver is self._driver
 
@@ -64,7 +65,8 @@ class Batch(Store):
         try:
             result = work(self)
             if self._has_nested_write:
-                # Fail the batch even though a callback has caught the error of `lock_customer`.
+                # A callback must not write through the library during a batch. If one has tried,
+                # fail the batch, even if the callback caught the error.
                 raise RuntimeError(_NESTED_WRITE)
             self.flush()
             return result

@@ -100,7 +100,7 @@ class Memberships:
         query = f"SELECT group_id, member_id {_OF_CUSTOMER}"
         if column == "member_id":
             rows = rows_by_ids(self._sql, query, [self._customer], column, list(ids))
-        else:  # Query each group separately, because different sizes need different plans.
+        else:  # Query each group separately, because the best plan depends on its size.
             lists = [[self._customer, one] for one in ids]
             rows = self._sql.rows_of_each(f"{query} AND {column} = ?", lists)
         return [Membership(*row) for row in rows]

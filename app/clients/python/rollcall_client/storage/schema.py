@@ -42,12 +42,13 @@ INDEXES = [
     for name in INDEXED
 ]
 
-#: Casts the column `data` to `jsonb`. That type rejects an escaped NUL, so the prefix of every
-#: Unicode escape is first replaced by an escaped tab.
+#: Casts the column `data` to `jsonb`. The cast would fail on an escaped NUL, so `replace` first
+#: turns each Unicode escape into harmless text.
 RECORD = r"CAST(replace(data, '\u', '\t') AS jsonb)"
 
-#: Selects the few accounts that refer to a user other than their current one: a former user
-#: (`former_ids`), or a user who has a guest's email (`namesake`).
+#: An SQL condition for the few accounts that store the id of a user to whom they are not linked.
+#: `former_ids` lists users who were linked earlier. `namesake` is a user with the same email as a
+#: guest account.
 REMEMBERS_USERS = f"({RECORD} -> 'former_ids' <> '[]' OR {RECORD} ->> 'namesake' IS NOT NULL)"
 
 #: When a user is erased, this PostgreSQL index finds the accounts that still refer to the user.
@@ -85,8 +86,9 @@ COPY = [
 #: The statements that create the two tables, for an application that runs its own migrations.
 SCHEMA = [part.create for part in TABLES + INDEXES]
 
-#: Further statements for PostgreSQL. Without them, an erasure scans the customer's accounts.
+#: Further statements for PostgreSQL. They create an index, without which erasing a user scans all
+#: of the customer's accounts.
 POSTGRES_SCHEMA = [ERASURE_INDEX.create]
 
-#: Further statements for the options `provision`, `group` and `profile`.
+#: The statements that create the extra tables for the options `provision`, `group` and `profile`.
 PROVISION_SCHEMA = [part.create for part in COPY]

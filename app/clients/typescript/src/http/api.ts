@@ -50,7 +50,7 @@ type FetchResponse = {
 type Reply = { kind: 'reply'; status: number; headers: FetchResponse['headers']; body: string };
 type Failure = { kind: 'failure'; cause: unknown };
 
-/** Thrown if a route is unavailable until the cluster's upgrade is complete. */
+/** Thrown if a request needs a new feature, and the Rollcall cluster is not yet fully upgraded. */
 export class OldFormat extends Unavailable {}
 
 /** Refuses a name that no directory can have, before anything is stored or sent. */
@@ -145,8 +145,8 @@ export class Api {
 
   /**
    * Looks up a user for a purpose other than a sign-in. Rollcall counts a request to `/access` by
-   * external ID or email as a sign-in, and uses it to judge whether SSO works. To avoid that, this
-   * method finds the user by a SCIM search, and then asks `/access` by id.
+   * external ID or email as a sign-in, and uses it to judge whether SSO works. To keep this lookup
+   * out of that count, the method finds the user by a SCIM search, and then asks `/access` by id.
    */
   async search(customer: string, by: string, value: string): Promise<Answer> {
     if (by === 'id' || by === 'userName') return this.access(customer, { [by]: value });
@@ -235,8 +235,8 @@ function validToken(given: string | undefined): string {
 }
 
 /**
- * Returns the time to wait before a retry, or null if the request is not retried. A delay that is
- * taken from `backoff` is removed from that list.
+ * Returns the time to wait before a retry, or null if the request is not retried. `backoff` lists
+ * the remaining delays, and this function removes the one that it uses.
  */
 function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null {
   // Retry, because a node may have stopped, and the next attempt may reach another. Jitter spreads
@@ -309,8 +309,8 @@ function redact(text: string, token: string): string {
 }
 
 /**
- * Reduces an error that contains the token to its message. Some HTTP clients attach the whole
- * request to their errors.
+ * If the error contains the token, returns a new error with only the redacted message. Some HTTP
+ * clients attach the whole request to their errors.
  */
 function safeCause(cause: unknown, token: string): unknown {
   const shown = inspect(cause, { depth: 8, maxStringLength: null });

@@ -1,6 +1,7 @@
 // The library's local copy of a customer's directory. Accounts get their groups and profiles from
-// this copy. Each item stores the sequence number of the last message that wrote it, so that a full
-// sync can delete the items that it did not include.
+// this copy. Each item stores the sequence number of the last webhook message that wrote it. After
+// Rollcall has resent the whole directory (a full sync), the library deletes the items that still
+// have an older number.
 // eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
 import type { Account, Message, Profile } from '../records.js';
@@ -54,15 +55,15 @@ export class Copy<C> {
   /** Users whose accounts may have outdated groups or an outdated profile. */
   readonly stale: Backlog<C>;
   /**
-   * Users for whom the `changed` callback must run again, because one of their groups now has a
-   * team, or a domain was verified.
+   * Users for whom the `changed` callback must run again. Either the application has just created a
+   * team for one of their groups, or a newly verified domain may allow their email to change.
    */
   readonly untold: Backlog<C>;
   /** Users who may need an account. */
   readonly unprovided: Backlog<C>;
   /** Users for whom `create` has not made an account. Only `catchUp` retries them. */
   readonly declined: Backlog<C>;
-  /** Groups whose users must still be added to `stale`. */
+  /** Changed groups whose users have not yet been added to the `stale` queue. */
   readonly #staleGroups = new Set<string>();
 
   constructor(
@@ -125,8 +126,9 @@ export class Copy<C> {
     const user = await this.users.get(userId);
     account.profile = user?.profile ?? null;
     account.groups = await this.groups.filterOpen(await this.#memberships.groupsAbove([userId]));
-    // If the account has no roles yet, use the roles of the stored user. This happens when an email
-    // change matches the user to an invited member, because that event carries no roles.
+    // If the account has no roles yet, use the roles of the stored user. Roles are missing if the
+    // user was just linked to an invited member because the user's email changed. The event for an
+    // email change carries no roles.
     if (this.callbacks.app.listMembers) account.roles ??= user?.roles ?? null;
   }
 
@@ -232,7 +234,7 @@ export class Copy<C> {
   }
 
   /**
-   * Clears the directory's stored creation time if this user was created before it. An older user
+   * Forgets the directory's creation time if this user is older than the directory. An older user
    * means that a backup has brought back an earlier directory with the same name. If the stored
    * time stayed, `status` and the reconciliation job would ignore the restored directory.
    */
@@ -247,12 +249,12 @@ export class Copy<C> {
     for (const person of users) await this.#putUser(person, sequence);
     await this.groups.items.load(groups.map(({ group }) => group.id));
     for (const { group } of groups) await this.groups.put(group, sequence);
-    // Create these users' teams now, because a sync sends users before groups, and `changed` must
-    // not name a group that has no team.
+    // Create the teams for these users' groups now, because the `changed` callback must not see a
+    // group that has no team. A full sync sends the groups only after the users.
     const named = await this.#memberships.groupsAbove(users.map(({ user }) => user.id));
     await this.groups.introduce([...groups.map(({ group }) => group.id), ...named]);
-    // Refresh a member only if the membership is new. A full sync mostly repeats known memberships,
-    // which would fill the queue with needless work.
+    // Queue a member for an update only if the membership is new. A full sync mostly repeats known
+    // memberships, which would fill the queue with needless work.
     for (const { member } of await this.#memberships.filterNew(members)) this.#touch(member);
     for (const membership of members) this.#memberships.add(membership, sequence);
   }

@@ -5,7 +5,8 @@
 //
 // The callback does not run while a customer is disconnected, so teams can outlive a deleted
 // directory. These "former teams" are stored separately, because a new directory reuses their ids
-// for other groups. When the customer reconnects, they are deactivated but keep their members.
+// for other groups. When the customer reconnects, the library deactivates the former teams without
+// removing their members.
 import { isDeepStrictEqual } from 'node:util';
 // eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
@@ -25,9 +26,9 @@ export type CopiedGroup = {
   told: Group | null;
   sequence: number;
   /**
-   * True if the `group` callback has run for this group, and has missed no change since. This
-   * differs from `told`, which is set even if the application has no `group` callback. Releases up
-   * to 0.10.0 did not store this field.
+   * True if the `group` callback has run for this group, and has missed no change since. `told`
+   * cannot show this, because the library sets `told` even if the application has no `group`
+   * callback. Releases up to 0.10.0 did not store this field.
    */
   heard?: boolean;
 };
@@ -42,8 +43,8 @@ export class Groups<C> {
   /** Deleted groups that accounts may still list in `groups`. */
   readonly closing: Backlog<C>;
   /**
-   * The groups that accounts already listed, but whose teams were only created in this transaction.
-   * The `changed` callback must run again for their members.
+   * The groups whose teams this transaction has created late, after the groups were already in
+   * `account.groups`. The `changed` callback must run again, to add the members to the teams.
    */
   readonly introduced = new Set<string>();
   /**
@@ -133,8 +134,8 @@ export class Groups<C> {
     const item = await this.items.get(id);
     if (!item || !isOwed(item) || !this.isConnected()) return;
     // Before creating a team, deactivate the teams left over from a deleted directory, which may
-    // use the same id. They are still active if a script without callbacks reconnected the
-    // customer.
+    // use the same id. `connect` normally does this, but cannot if it runs in a script without
+    // callbacks.
     if (!item.told && (await this.closeFormer()).has(id)) return;
     if (!item.group.open) return this.closing.add(id);
     if (!(await this.#call(item.group))) return;

@@ -24,8 +24,8 @@ export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]):
 }
 
 /**
- * Returns the customers without a backlog. It avoids NOT EXISTS, which PostgreSQL may turn into a
- * scan of all items.
+ * Returns the customers that have no queued work. The query avoids NOT EXISTS, which PostgreSQL may
+ * turn into a scan of all items.
  */
 export async function customersWithoutBacklog<C>(
   sql: Sql<C>,
@@ -46,8 +46,8 @@ export function waitingIds<C>(store: Store<C>, kind: BacklogKind): Promise<strin
 }
 
 /**
- * Marks the customer as having postponed removals. All marks are stored under `NO_CUSTOMER`, so
- * that one query finds every marked customer.
+ * Records that the customer still has queued callbacks that remove members. The row is stored under
+ * `NO_CUSTOMER`, so that one query finds all such customers.
  */
 export function markUnfinished<C>({ sql, name }: Store<C>): Promise<void> {
   return sql.insertEach(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, name]]);
@@ -63,8 +63,8 @@ export function unfinishedCustomers<C>({ sql }: Store<C>): Promise<string[]> {
 }
 
 /**
- * Limits how many accounts one transaction may update, to keep the transaction short. Accounts that
- * the webhook's events name directly do not count.
+ * Limits how many accounts one transaction may update, to keep the transaction short. An account
+ * does not count against the limit if the webhook has an event about its user.
  */
 export class Allowance {
   /** If false, the transaction skips work that earlier transactions queued, to commit sooner. */
@@ -78,7 +78,7 @@ export class Allowance {
     return performance.now() - this.began;
   }
 
-  /** Reduces the limit to one customer's share, if a webhook covers several customers. */
+  /** Divides the limit evenly among the customers whose events arrived in one webhook. */
   divide(customers: number): void {
     this.left = Math.floor(this.left / customers);
   }
@@ -125,8 +125,8 @@ export class Backlog<C> {
   }
 
   /**
-   * Adds an id that does not count against `allowance`, the transaction's limit on updates. Use it
-   * for an id that an event names directly, or that has already been counted.
+   * Adds an id that does not count against `allowance`, the transaction's limit on updates. Use
+   * this method if the webhook has an event about this id, or if the id has already been counted.
    */
   addNamed(id: string): void {
     this.#added.add(id);
@@ -138,7 +138,7 @@ export class Backlog<C> {
     return this.#added.has(id);
   }
 
-  /** Removes and returns as many ids as the limits allow. Ids from `add` come first. */
+  /** Removes and returns as many ids as the limits allow. Newly added ids come first. */
   async take(): Promise<string[]> {
     const own = [];
     for (const id of this.#added) {

@@ -32,8 +32,8 @@ export class Batch<C> extends Store<C> {
   #cache = new AccountCache();
   readonly #unsaved = new Set<string>();
   /**
-   * The ids that the `create` callback has returned. The batch assumes that no stored account has
-   * them, and `flush` checks them all at once.
+   * The ids that the `create` callback has returned. To save queries, the batch assumes that these
+   * ids are not in use yet. `flush` later verifies this for all of them at once.
    */
   readonly #presumedFree = new Set<string>();
   #hasLock = false;
@@ -52,7 +52,8 @@ export class Batch<C> extends Store<C> {
     batches.set(Object(this.sql.connection), this);
     try {
       const result = await work(this);
-      // Fail the batch even if a callback has caught the error of `lockCustomer`.
+      // A callback must not write through the library during a batch. If one has tried, fail the
+      // batch, even if the callback caught the error.
       if (this.#hasNestedWrite) throw new Error(NESTED_WRITE);
       await this.flush();
       return result;
@@ -62,9 +63,9 @@ export class Batch<C> extends Store<C> {
   }
 
   /**
-   * Locks the customer at the first call. A second call throws, because it means that a callback is
-   * writing through the library. The callback could roll that write back, and the cache would not
-   * notice.
+   * Locks the customer, and throws if the batch already has the lock. A second call means that a
+   * callback is writing through the library, which is unsafe during a batch. The callback could
+   * roll that write back, and the cache would not notice.
    */
   override async lockCustomer(willSave?: boolean): Promise<Customer> {
     if (this.#hasLock) {

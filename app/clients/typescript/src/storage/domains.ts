@@ -10,8 +10,9 @@ export type Domains = {
   /** The verified domains, sorted. */
   names: string[];
   /**
-   * The newly verified domains. The application may have skipped email changes to these domains, so
-   * they stay listed until the library has queued those changes again.
+   * The newly verified domains. While a domain was unverified, the application may have refused to
+   * change members' emails to it. The domain stays in this list until the library has queued the
+   * `changed` callback for those members.
    */
   added: string[];
 };

@@ -1,18 +1,21 @@
-// Stores the gaps in the events that webhooks have delivered. members/missed.ts repairs them.
+// Stores gaps: ranges of events that the library has missed. members/missed.ts repairs them.
 import { Items } from './items.js';
 import type { Store } from './store.js';
 
 /** The sequence numbers of consecutive events that were not applied. */
 export type Gap = { first: number; last: number };
 
-/** The id of a special row, which holds the sequence number up to which the gaps are repaired. */
+/**
+ * The id of a special row that records progress: the library has caught up on all missed events up
+ * to the sequence number in that row.
+ */
 const MENDED = 'mended';
 
 export type Gaps = {
   noted: Gap[];
   /**
-   * The gaps up to this sequence number are repaired. It is null if an older release connected the
-   * customer.
+   * The library has caught up on all missed events up to this sequence number. The field is null if
+   * an older release connected the customer.
    */
   mended: number | null;
 };

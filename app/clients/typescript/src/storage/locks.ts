@@ -38,9 +38,10 @@ export async function lockCustomer<C>(
 
   const [free] = await sql.rows(`${LOCK} SKIP LOCKED`, name);
   const row = free ?? (await waitForCustomer(sql, name));
-  // Update the row without changing it, so that a waiting REPEATABLE READ transaction fails with a
-  // serialization error. That transaction would otherwise miss a session that this one stores.
-  // Update only once, because each new row version slows down this transaction's later calls.
+  // Update the row without changing it, so that any REPEATABLE READ transaction that waits for the
+  // lock fails with a serialization error. With its old snapshot, it could miss a leaver's new
+  // session. Update only once per transaction, because each new row version slows down later
+  // queries.
   if (!willSave && row.written !== name) await sql.run(WRITE, name);
   return row.data;
 }

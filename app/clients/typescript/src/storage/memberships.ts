@@ -100,7 +100,7 @@ export class Memberships<C> {
     const { sql, name } = this.store;
     const query = `SELECT group_id, member_id ${OF_CUSTOMER}`;
     if (column === 'member_id') return rowsByIds(sql, query, [name], column, ids);
-    // Query each group separately, because groups differ widely in size and need different plans.
+    // Query each group separately, because the best query plan depends on the group's size.
     const lists = ids.map((id) => [name, id]);
     return sql.rowsOfEach(`${query} AND ${column} = ?`, lists);
   }

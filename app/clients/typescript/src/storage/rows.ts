@@ -7,14 +7,17 @@ import type { Store } from './store.js';
 
 /** A member, as the application's table has it. */
 export type Row = {
-  /** The id of the person's login in the application. It must never be reused. */
+  /** The application's own id of this person's account. It must never be reused. */
   id: Id;
-  /** A verified email, or null. The person who is provisioned with it is matched to this member. */
+  /**
+   * A verified email, or null. If the identity provider provisions a person with this email, the
+   * library links that person to this member.
+   */
   email: string | null;
   name?: string | null;
   /**
-   * If true, this member is not removed when the directory goes live. The identity provider manages
-   * the member only once it has provisioned the person.
+   * If true, this member keeps access when the directory goes live, even if the identity provider
+   * has not provisioned them. Once the provider does provision them, it can also remove them.
    */
   keep?: boolean;
 };
@@ -61,7 +64,7 @@ export async function readPairs<C>(
   return [...wanted].map((id) => ({ id, row: rows.get(id), account: accounts.get(id) }));
 }
 
-/** Returns what the application has done to this member since the last comparison. */
+/** Compares a member's row with the library's account, and returns how the row has changed. */
 export function changeOf(
   customer: Customer,
   { row, account }: Pair,
@@ -87,9 +90,9 @@ function isNoted(account: Account, { email, keep }: Row): boolean {
 }
 
 /**
- * Returns true if the account should have a row in the application's table of members. An
- * `unproven` account keeps its row even if it may not sign in, because it was deactivated only for
- * having no user in the directory.
+ * Returns true if the account should have a row in the application's table of members. An active
+ * account has a row. So does an account that was deactivated only because it has no user in the
+ * directory (`unproven`).
  */
 export function isMember(account: Account): boolean {
   return account.open || account.unproven;

@@ -38,14 +38,15 @@ export const INDEXES = INDEXED.map((column) =>
 );
 
 /**
- * Casts the column `data` to `jsonb`. That type rejects an escaped NUL, so the prefix of every
- * Unicode escape is first replaced by an escaped tab.
+ * Casts the column `data` to `jsonb`. The cast would fail on an escaped NUL, so `replace` first
+ * turns each Unicode escape into harmless text.
  */
 export const RECORD = String.raw`CAST(replace(data, '\u', '\t') AS jsonb)`;
 
 /**
- * Selects the few accounts that refer to a user other than their current one: a former user
- * (`former_ids`), or a user who has a guest's email (`namesake`).
+ * An SQL condition for the few accounts that store the id of a user to whom they are not linked.
+ * `former_ids` lists users who were linked earlier. `namesake` is a user with the same email as a
+ * guest account.
  */
 export const REMEMBERS_USERS = `(${RECORD} -> 'former_ids' <> '[]' OR ${RECORD} ->> 'namesake' IS NOT NULL)`;
 
@@ -86,8 +87,13 @@ export const COPY = [
 /** The statements that create the two tables, for an application that runs its own migrations. */
 export const SCHEMA = [...TABLES, ...INDEXES].map((part) => part.create);
 
-/** Further statements for PostgreSQL. Without them, an erasure scans the customer's accounts. */
+/**
+ * Further statements for PostgreSQL. They create an index, without which erasing a user scans all
+ * of the customer's accounts.
+ */
 export const POSTGRES_SCHEMA = [ERASURE_INDEX.create];
 
-/** Further statements for the options `provision`, `group` and `profile`. */
+/**
+ * The statements that create the extra tables for the options `provision`, `group` and `profile`.
+ */
 export const PROVISION_SCHEMA = COPY.map((part) => part.create);

@@ -71,8 +71,8 @@ async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Pr
 }
 
 /**
- * Adds the erased accounts whose users a restored backup of Rollcall has brought back. The search
- * may read all accounts, so it runs only for a restored user who has no linked account.
+ * Adds erased accounts to `loaded` if their users exist again after a restore from backup. The
+ * search may read all accounts, so it runs only for a restored user who has no linked account.
  */
 async function withErased<C>(store: Store<C>, loaded: Account[], step: Step): Promise<Account[]> {
   const accounts = new Map(loaded.map((account) => [account.id, account]));

@@ -13,8 +13,8 @@ export type Match = [column: (typeof INDEXED)[number] | 'id', value: string | nu
 type Lookup = { column: string; value: string };
 
 /**
- * Longer values are hashed before they are indexed. An entry of a PostgreSQL index holds at most
- * 2,704 bytes, which must include the customer's name.
+ * Values above this size are hashed before they are indexed. An entry of a PostgreSQL index holds
+ * at most 2,704 bytes, which must include the customer's name.
  */
 const INDEXED_BYTES_MAX = 2600;
 
@@ -37,7 +37,7 @@ const SAVE_ACCOUNTS = `
   VALUES {rows} ON CONFLICT (customer, id) DO UPDATE
   SET ${[...INDEXED, 'data'].map((column) => `${column} = excluded.${column}`).join(', ')}`;
 
-/** The store that has last taken a lock on each connection. */
+/** For each connection, the `Store` that most recently locked a customer. */
 const lastLockers = new WeakMap<object, object>();
 
 export async function customerNames<C>(sql: Sql<C>): Promise<string[]> {
@@ -125,7 +125,7 @@ export class Store<C> {
     return account;
   }
 
-  /** Returns the stored account, if any, that already has an id that `create` returned. */
+  /** Returns the account that already uses this id, if any. The id comes from `create`. */
   occupant(id: string): Promise<Account | undefined> {
     return this.account(id);
   }
@@ -236,7 +236,7 @@ export class Store<C> {
   }
 }
 
-/** Returns the query for a customer's accounts with one value in this column. */
+/** Returns the SQL that looks up a customer's accounts by this column. */
 export function lookupBy(column: string): string {
   return `${SELECT_ACCOUNTS} AND ${column} = ?`;
 }
@@ -251,8 +251,8 @@ export function inOrder(accounts: Account[]): Account[] {
 }
 
 export function indexedColumns(account: Account): Match[] {
-  // Fall back on `lost_id`, the user's id in a deleted or lost directory, so that the account is
-  // found again if the directory is restored.
+  // If the account's directory was deleted or lost, index the user id that it had there
+  // (`lost_id`). The account can then be found again if the directory is restored.
   const userId = account.user_id ?? account.lost_id ?? null;
   const values = { ...account, user_id: userId, address: fold(account.email) };
   return INDEXED.map((column) => [column, values[column]]);

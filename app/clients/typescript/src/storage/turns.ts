@@ -1,5 +1,5 @@
-// Queues the calls that wait for a customer's lock in memory, before they take a database
-// connection. Otherwise one busy or blocked customer would use up the pool, and stop all others.
+// Makes calls that need a customer's lock wait in an in-memory queue, before they take a database
+// connection. Otherwise one busy customer could use up the pool, and block all other customers.
 import { LockTimeout } from './locks.js';
 
 /**

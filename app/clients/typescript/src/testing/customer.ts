@@ -42,7 +42,7 @@ export class FakeCustomer {
   }
 
   /**
-   * Verifies a domain. This sends no webhook, so call `catchUp` afterwards.
+   * Marks a domain as verified. This sends no webhook, so call `catchUp` afterwards.
    *
    * @throws {Error} Rollcall would refuse this name.
    */
@@ -58,7 +58,8 @@ export class FakeCustomer {
    * with this email for an existing account, that user is reused.
    *
    * @param details.key The provider's `externalId`. The default is a random UUID.
-   * @throws {Error} A user has this external ID, or an active person has this email.
+   * @throws {Error} Another user already has this external ID, or an active person already has this
+   *   email.
    */
   join(details: PersonDetails & { key?: string }): FakePerson {
     const { directory } = this;

@@ -32,15 +32,15 @@ export class Directory {
   readonly undelivered = new Set<Event>();
   readonly users = new Map<string, StoredUser>();
   /**
-   * The ids of the placeholder users that the library has added for existing members. An id is
-   * dropped once its user is updated.
+   * The ids of the placeholder users that the library has added for the application's existing
+   * members. A user stops being a placeholder at its first update.
    */
   readonly announcements = new Set<string>();
   readonly customRoles = new Map<string, Role>();
   readonly verifiedDomains = new Set<string>();
   /**
-   * Each user's roles. The map stays empty until the directory is live, and has a default role or a
-   * group that grants a role.
+   * Each user's roles. The fake fills this map only once the directory is live and uses roles,
+   * either as a default role or through a group.
    */
   readonly roles = new Map<string, string[]>();
   /** The body of the application's last `PUT` to `/report`, which confirms removals. */

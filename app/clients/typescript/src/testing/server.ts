@@ -23,7 +23,10 @@ export class FakeServer {
    */
   down = false;
 
-  /** Spread these into the options of `Members` or `Rollcall`. */
+  /**
+   * The settings that point the library at this fake. Spread them into the options of `Members` or
+   * `Rollcall`.
+   */
   readonly options: Required<Omit<ApiOptions, 'timeoutMs'>> & { secret: string } = {
     url: 'https://rollcall.invalid',
     token: 'token-of-the-fake',

@@ -33,8 +33,8 @@ export function drizzle<Transaction extends Executor>(
 ): Database<Transaction> {
   async function borrow<T>(work: (connection: Transaction) => Promise<T>): Promise<T> {
     prepare(db);
-    // Pass `db` itself in place of a transaction. The work only reads, and `db` has the same query
-    // methods.
+    // Pass `db` itself in place of a transaction. This is safe, because `work` only reads, and `db`
+    // has the same query methods.
     const read = (): Promise<T> => work(db as Executor as Transaction);
     return driverOf(db) === POSTGRES_JS ? readFromPool(read) : read();
   }
@@ -87,8 +87,9 @@ function transactionThrough<Transaction, T>(
   const standIn = Object.create(session, { client: { value: client } });
   const view = Object.create(primary, { session: { value: standIn } });
 
-  // Also redirect the real session to `standIn`, until `view.transaction` has returned its promise.
-  // If `db` is a proxy, it may bind `transaction` to the real database, which would bypass `view`.
+  // If `db` is a proxy, `view.transaction` may be bound to the real database, and so ignore
+  // `client`. To cover that case, redirect the real session's `transaction` to `standIn` during the
+  // call below.
   const own = Object.getOwnPropertyDescriptor(session, 'transaction');
   session.transaction = session.transaction.bind(standIn);
   try {

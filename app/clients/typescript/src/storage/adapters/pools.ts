@@ -29,8 +29,8 @@ export function guardAll(pool: EventEmitter): void {
 }
 
 /**
- * The private members of a `pg` pool that remove a connection. The public `release` is not used,
- * because it throws if the ORM releases the same connection too.
+ * The private API of a `pg` pool, which this module uses to remove a connection. The public
+ * `release` is not used, because it throws if the ORM releases the same connection too.
  */
 interface PoolInternals {
   _clients?: unknown[];
@@ -56,8 +56,8 @@ function track(this: PoolInternals, client: EventEmitter): void {
 }
 
 /**
- * The results of the running `findPools` calls. The calls share one patch of `emit`, because
- * separate patches could be undone in the wrong order.
+ * For each running `findPools` call, the pools that it has found so far. The calls share one patch
+ * of `emit`, because separate patches could be undone in the wrong order.
  */
 const searches = new Set<EventEmitter[]>();
 let stopWatching: (() => void) | undefined;
@@ -67,7 +67,8 @@ let stopWatching: (() => void) | undefined;
  * connection back, so this function watches all event emitters while the ORM releases one. The
  * result may include unrelated pools that emitted `release` at the same time.
  *
- * @param use Makes the ORM use a connection, and calls `watch` as late as it can before the release.
+ * @param use A function that makes the ORM acquire and release a connection. It must call `watch`
+ *   shortly before the release.
  */
 export async function findPools(
   use: (watch: () => void) => PromiseLike<unknown>,

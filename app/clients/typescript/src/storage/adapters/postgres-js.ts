@@ -32,8 +32,8 @@ export class Fence implements PostgresJs {
       return this.#stallIfLost(work(this.#fenced(scope)));
     };
     try {
-      // Detect a lost connection by this promise. postgres.js rejects it as soon as the socket
-      // closes, even if `work` is still running.
+      // Await `begin` to detect a lost connection. postgres.js rejects its promise as soon as the
+      // socket closes, even if `work` is still running.
       return await this.pool.begin(run).catch((error) => {
         if (hasBegun || !mayBeStale(error)) throw error;
         return this.pool.begin(run);
@@ -80,8 +80,8 @@ export class Fence implements PostgresJs {
   }
 
   /**
-   * Returns a promise that follows `work`, but never settles if the connection is lost. That keeps
-   * postgres.js from sending COMMIT or ROLLBACK on the lost connection.
+   * Returns a promise that has the outcome of `work`, but never settles if the connection is lost.
+   * That keeps postgres.js from sending COMMIT or ROLLBACK on the lost connection.
    */
   #stallIfLost<T>(work: Promise<T>): Promise<T> {
     return work.finally(() => this.#loss && new Promise(() => {}));

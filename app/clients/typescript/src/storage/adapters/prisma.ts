@@ -16,8 +16,8 @@ export type PrismaTransaction<Client> = RawQueries &
   Omit<Client, '$connect' | '$disconnect' | '$extends' | '$on' | '$transaction' | '$use'>;
 
 /**
- * Raise the time limits, because Prisma's 2 and 5 seconds are too short for a webhook that creates
- * 100 accounts.
+ * Raise the time limits, because Prisma's defaults of 2 and 5 seconds are too short for a webhook
+ * that creates 100 accounts.
  */
 const LIMITS = { maxWait: 30_000, timeout: 120_000 };
 
@@ -25,8 +25,8 @@ const LIMITS = { maxWait: 30_000, timeout: 120_000 };
  * Lists the schemas that contain `rollcall_accounts`. It returns no rows if the application has
  * chosen its own `search_path`.
  *
- * Hosts such as Supabase preset a path that resolves to `public`. So a path that resolves to
- * `public` counts as chosen only if the connection has set it, or if it is exactly `public`.
+ * A path that resolves to `public` may be just the preset of a host such as Supabase. The query
+ * assumes a preset, unless the connection has set the path or the path is exactly `public`.
  */
 const PLACES = `
   SELECT CAST(schemaname AS TEXT) AS schema, schemaname = current_schema() AS "isCurrent",

@@ -72,7 +72,7 @@ class Command(BaseCommand):
         try:
             customers = customers_in(alias)
         except Exception:
-            # Stop watching a database that is down, so that it neither fails nor delays the job.
+            # Stop checking this database, so that its outage cannot fail or delay the job.
             self._watched.remove(alias)
             return
         if customers and (lacking := customers - customers_in(own)):
