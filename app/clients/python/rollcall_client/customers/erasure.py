@@ -16,7 +16,7 @@ def erase_users(engine: Engine, account: Account) -> list[str]:
 
 
 def _is_taken_over(engine: Engine, account: Account, user_id: str) -> bool:
-    """Returns True if a former user now belongs to another person, and so must not be erased."""
+    """Returns True if the account's former user now belongs to another person."""
     answer = engine.api.access(account.customer, {"id": user_id})
     key = answer.get("user", {}).get("externalId")
     if key not in (None, account.entered_key, account.user_key):

@@ -28,8 +28,8 @@ def _create(api: Api, path: str, role: Json) -> None:
     try:
         api.request("POST", path, role)
     except ApiError as error:
-        # Try an update after a 409, because another process may just have created the role. If the
-        # role is still missing, a limit was reached.
+        # A 409 may mean that another process has just created the role, so try to update it. If the
+        # role does not exist, the 409 meant that the limit on roles is reached.
         if error.status != 409 or not api.found("PATCH", f"{path}/{role['name']}", role):
             raise
 

@@ -1,1 +1,1 @@
-"""Fetches the data that the rules need, stores their results, and runs the callbacks."""
+"""Loads the data for the decisions in `rules/`, saves the results, and runs the callbacks."""

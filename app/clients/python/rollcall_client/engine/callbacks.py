@@ -41,8 +41,8 @@ class Callbacks:
         #: The number of errors that have been passed to the application's `failed` callback.
         self.failures = 0
         self._sql = store.sql
-        #: Do not call `failed` in a batch. A failed batch is retried one account at a time, and the
-        #: error is reported then.
+        #: The callback for errors, or None if they are raised. They are always raised while
+        #: accounts are written in bulk, so that the engine retries one account at a time.
         self._failed = None if origin == "call" or store.is_batch else app.failed
 
     def attempt(
@@ -69,7 +69,7 @@ class Callbacks:
                 self._sql.check_constraints()
 
     def report(self, error: Exception, subject: Account | Group) -> None:
-        """Passes the error of a callback to `failed`, or raises it."""
+        """Passes a callback's error to `failed`, or raises it if `failed` is not in use."""
         if not self._failed:
             raise error
         self.failures += 1

@@ -23,9 +23,9 @@ from .survey import survey_of
 from .writer import Writer
 
 REPEATED_PER_TRANSACTION = 100
-#: Pause after a transaction that takes longer than this, so that a waiting webhook can get the
-#: customer's lock. The time spent waiting for the lock is added to the pause. Otherwise concurrent
-#: `catch_up` calls would keep passing the lock to each other.
+#: After a transaction that takes longer than this, `catch_up` pauses, so that a waiting webhook can
+#: get the customer's lock. If `catch_up` itself had to wait for the lock, it pauses that much
+#: longer. Otherwise concurrent `catch_up` calls would keep passing the lock to each other.
 _LONG_TRANSACTION_S = 1
 _PAUSE_S = 0.15
 
@@ -50,8 +50,9 @@ def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = Tru
         return
     if "survey" in pending:
         _survey(engine, transaction)
-    # Retry the users whom `create` has declined only if the queue `unprovided` is empty. A
-    # concurrent call may be draining that queue, and might never finish if it were refilled.
+    # Give the users whom `create` has declined another try, by moving them to `unprovided`, the
+    # queue of users who need an account. Do so only if that queue is empty, because a concurrent
+    # call that is draining it might otherwise never finish.
     if asks_declined and "declined" in pending and "unprovided" not in pending:
         _in_portions(engine, transaction, _requeue_declined)
     if engine.options.keeps_copy:
@@ -76,8 +77,8 @@ def catch_up_all(engines: list[Engine], transaction: Transaction) -> None:
 def finish_postponed(engine: Engine, transaction: Transaction) -> None:
     """Runs the customer's postponed callbacks.
 
-    `connect` does this first, because it may create a new directory, which reuses the old
-    directory's ids.
+    `connect` calls this function before it creates a new directory, in which the old user and group
+    ids would refer to other records.
     """
     with transaction():
         expect_writes(engine.store.sql)
@@ -89,9 +90,9 @@ def finish_postponed(engine: Engine, transaction: Transaction) -> None:
 def finish_removals(engine: Engine, transaction: Transaction) -> None:
     """Runs the postponed callbacks that remove members, for all customers.
 
-    The application may no longer call `catch_up` for a customer whose directory was deleted, so
-    those members would keep their access. With the option `tickets` this is unnecessary, because
-    their sessions are already invalid.
+    After a directory is deleted, the application may stop calling `catch_up` for that customer. Its
+    remaining members would then keep their access. The option `tickets` makes this step
+    unnecessary, because it invalidates sessions without any callback.
     """
     if engine.options.features.tickets or not engine.options.features.provision:
         return
@@ -114,7 +115,7 @@ def _find_pending(store: Store, options: Options) -> list[str]:
     pending = pending_backlogs(store, kinds)
     customer = store.customer()
     if options.features.members and not customer.connected:
-        return pending  # Skip retries, because `Members` removes nobody while disconnected.
+        return pending  # Retry no callback, as it could remove a disconnected customer's member.
     survey = survey_of(customer)
     return [*pending, "survey"] if survey["requested"] > survey["done"] else pending
 
@@ -129,7 +130,7 @@ def _in_portions(
         nonlocal waited_s
         waited_s = time.monotonic() - began
         assert writer.copy
-        # Count the wait for the lock too, so that overlapping calls share one time limit.
+        # Start the transaction's time limit from before the wait for the lock.
         writer.copy.allowance.began = began
         return work(writer, writer.copy)
 
@@ -183,7 +184,7 @@ def _find_arrears(store: Store, has_copy: bool) -> _Arrears:
     accounts = store.all_accounts()
     groups = copied_groups(store).all() if has_copy else []
     users = copied_users(store).all() if has_copy else []
-    users = [one for one in users if one.obstacle != "declined"]  # They are queued separately.
+    users = [one for one in users if one.obstacle != "declined"]  # These have their own queue.
     # Skip postponed accounts, because `reconcile` runs their callbacks, and `failed` must not get
     # an error twice.
     postponed = set(waiting_ids(store, "postponed") if has_copy else [])

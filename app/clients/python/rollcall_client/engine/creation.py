@@ -1,4 +1,4 @@
-"""Calls `create` to get a new account's id, and frees that id if a removed account has it."""
+"""Calls `create` to get a new account's id, which may be the id of a removed account."""
 import re
 import uuid
 from copy import copy
@@ -30,8 +30,9 @@ def create(callbacks: Callbacks, store: Store, account: Account) -> Created | No
 
     Returns None if the callback has declined, or if its error was passed to `failed`.
     """
-    # Skip the savepoint in a batch, because the whole batch is rolled back and retried if `create`
-    # declines. With `Members`, `create` declines often, so a savepoint is cheaper than the retries.
+    # A savepoint undoes the writes of a `create` that declines the person. A bulk write needs none,
+    # because it is rolled back as a whole and retried. `Members` still uses a savepoint, because
+    # its `create` declines often, and the retries would cost more.
     if store.is_batch and not callbacks.app.list_members:
         return _call_create(callbacks.app, store, account)
     try:
@@ -52,8 +53,8 @@ def _call_create(app: Options, store: Store, account: Account) -> Created:
     if not account_id:
         raise TypeError("`create` must return the id of the new account, or None.")
 
-    # Check whether the id is taken, because a `create` that finds accounts by email would give a
-    # leaver's account to a new person.
+    # Check whether another account already has this id. If `create` looks people up by email, it
+    # may return a leaver's id for a new person with the same email.
     if app.list_members:
         store.preload([("id", one) for one in _block_of(account_id)])
     occupant = store.occupant(account_id)
@@ -84,9 +85,9 @@ def vacated_id() -> str:
 
 
 def vacate(store: Store, removed: Account) -> None:
-    """Frees the id of a removed account.
+    """Makes a removed account's id available for a new account.
 
-    If the record still identifies its person, it is kept under another id.
+    If the old record has a user id or an external ID, it is kept under a generated id.
     """
     store.delete(removed.id)
     # Keep the record only if it has a user id or an external ID. Without one, a request to erase

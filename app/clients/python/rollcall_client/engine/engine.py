@@ -1,4 +1,4 @@
-"""Runs the library's operations (`Step`), and fetches the users that the rules need."""
+"""Runs the library's operations (`Step`), and looks up the users that they need in Rollcall."""
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
@@ -56,8 +56,8 @@ class Engine:
         """Runs an operation that may need lookups in Rollcall.
 
         The lookups run before the customer is locked, so that a slow response blocks no other
-        request. If a webhook makes a response outdated in the meantime, that lookup is repeated
-        while the lock keeps further webhooks out.
+        request. A webhook may change the user before the lock is taken. In that case, the lookup is
+        repeated under the lock.
         """
         if needs_lock:
             expect_writes(self.store.sql)
@@ -71,8 +71,8 @@ class Engine:
         if not needs_lock and not self._must_write(accounts, preview):
             return account_of(preview)
 
-        # Begin a transaction if needed, because a check without the lock may run in autocommit
-        # mode.
+        # Begin a transaction for the write if necessary. A caller that expected only to read may be
+        # in autocommit mode.
         transaction = nullcontext() if needs_lock else self.store.sql.transaction()
         with transaction, self.write() as writer:
             outcome = self._answer(writer.customer, step, answers, partial(writer.take, step))
@@ -107,7 +107,8 @@ class Engine:
 def _changes_only_stamps(before: list[Account], outcome: Outcome) -> bool:
     """Returns True if the outcome changes only the accounts' sequence numbers (`stamp`).
 
-    Such a change is not worth saving, because every event in the directory causes one.
+    The new numbers alone are not worth a write, because they rise with every event in the
+    directory.
     """
 
     def unstamped(accounts: list[Account]) -> list[Account]:

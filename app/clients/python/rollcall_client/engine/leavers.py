@@ -48,9 +48,9 @@ def may_lead_queue(messages: list[Message], provision: bool) -> bool:
 
 
 def fetch_leavers(api: Api, customer: str, messages: list[Message]) -> list[Found]:
-    """Returns the leavers whose events come after these messages.
+    """Fetches the leavers whose events come after these messages.
 
-    It returns nobody if the request fails, because those events will follow anyway.
+    If the request fails, the list is empty. That is safe, because their webhooks will still arrive.
     """
     page = api.try_request("GET", f"{path_of(customer)}/{NEWEST_LEAVERS}") or {}
     return leavers_after(messages[-1].sequence, page.get("events", []))
@@ -78,10 +78,9 @@ def put_leavers_first(writer: Writer, messages: list[Message], ahead: list[Found
 
 
 def _needs_backlogs(message: Message) -> bool:
-    """Returns True if the message puts its own work into the stored queues.
+    """Returns True if applying the message adds work to the queues in the database.
 
-    The queues must then be processed in this transaction, or even a small customer's changes would
-    be delayed.
+    The transaction must not skip the queues then, or the message would take effect only later.
     """
     return isinstance(message, GroupDeleted) or concerns_everybody(message)
 

@@ -1,4 +1,4 @@
-"""Runs the lookups in Rollcall that the rules ask for."""
+"""Looks up users in Rollcall when the functions in `rules/` need them for a decision."""
 from ..errors import Unavailable
 from ..http.api import Api, path_of
 from ..rules import Customer
@@ -33,8 +33,8 @@ def look_up(api: Api, customer: Customer, step: Step, question: Question) -> Ans
 def _has_just_passed_on(api: Api, customer: Customer, email: str, holder: User) -> bool:
     """Returns True if the email belonged to a leaver whose webhook has not been applied yet.
 
-    An invited account with this email may then be the leaver's. If it were linked to the new
-    person's user, the leaver's password would go on working.
+    Another person, `holder`, has the email now, but an account that was invited by this email may
+    be the leaver's. Linking that account to `holder` would keep the leaver's password working.
     """
     for user in _leavers_ahead(api, customer):
         had_email = same_address(email, user.email) or same_address(email, user.user_name)

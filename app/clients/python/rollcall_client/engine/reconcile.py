@@ -35,7 +35,8 @@ def reconcile(writer: Writer, copy: Copy) -> bool:
 def refresh_teams(writer: Writer, copy: Copy) -> None:
     """Updates the groups and profiles of the queued accounts.
 
-    Once no account is queued, the application is told to remove the teams of deleted groups.
+    Once no account is queued, this function tells the application to remove the teams of deleted
+    groups.
     """
     refresh_by_ids(writer, copy.postponed.take())
     stale = copy.take_stale()
@@ -59,10 +60,10 @@ def refresh_by_ids(writer: Writer, ids: list[str]) -> None:
 def _refresh_all(
     writer: Writer, accounts: list[Account], untold: Container[str | None] = ()
 ) -> None:
-    """Updates these accounts from the local copy, unless the application has removed them.
+    """Updates these accounts from the local copy of the directory.
 
-    `untold` holds user ids. `changed` is called for the active accounts of those users even if
-    nothing has changed.
+    If the application has removed a member, the removal is recorded instead. `untold` lists the ids
+    of users whose active accounts need a call of `changed` even if nothing has changed.
     """
     if writer.copy:
         writer.copy.load([one.user_id for one in accounts if one.open and one.user_id])
@@ -127,7 +128,7 @@ def _provide_one(writer: Writer, copy: Copy, user: CopiedUser) -> Obstacle | Non
 def without_account(
     customer: Customer, users: list[CopiedUser], accounts: list[Account]
 ) -> list[str]:
-    """Returns the ids of the users who may need an account. The rule `provide` decides later."""
+    """Returns the ids of the users who have no account, and may need one."""
     served = {account.user_id for account in accounts if not account.removed}
     due = [one.person.user.id for one in users if is_due_an_account(customer, one.person)]
     return [user_id for user_id in due if user_id not in served]

@@ -1,8 +1,9 @@
 """Tracks when `catch_up` must run a survey: a full scan of a customer's records.
 
 Most pending work is stored in queues. A scan is needed only if a callback has failed, a user has
-lost its account, or release 0.8.0 has applied a webhook. The scan holds no lock, so requests are
-counted. That way, a request that arrives during a scan is not lost.
+lost its account, or release 0.8.0 has applied a webhook. The scan holds no lock, so another
+transaction may request a new scan while one is running. Requests are stored as a counter rather
+than a flag, so that finishing one scan does not cancel the next.
 """
 from operator import attrgetter
 
@@ -14,7 +15,8 @@ _keys = attrgetter("entered_key", "user_key", "subject")
 def is_from_older_release(stored: Customer) -> bool:
     """Returns True if release 0.8.0 or older applied the customer's last webhook.
 
-    Those releases advance the customer's `sequence`, but not its copy in the field `survey`.
+    Newer releases store each sequence number twice: in `sequence`, and inside `survey`. The older
+    ones update only `sequence`, so the two numbers then differ.
     """
     if stored.survey:
         return stored.survey["sequence"] != stored.sequence
@@ -22,9 +24,10 @@ def is_from_older_release(stored: Customer) -> bool:
 
 
 def survey_of(stored: Customer) -> Survey:
-    """Returns the stored customer's `survey`, which counts the requests for a full scan.
+    """Returns the customer's counters of requested and finished full scans (`survey`).
 
-    One request is added if an older release applied the last webhook.
+    If release 0.8.0 or older applied the last webhook, the result requests one more scan, to find
+    any work that the old release left undone.
     """
     survey = (stored.survey or Survey(sequence=0, requested=0, done=0, has_waiting=False)).copy()
     survey["sequence"] = stored.sequence
@@ -38,7 +41,8 @@ class SurveyNotes:
 
     def __init__(self) -> None:
         self.is_requested = False
-        #: The new value of the survey's `has_waiting`, or None to keep the stored one.
+        #: Whether some user is waiting for an account, because an existing account may turn out to
+        #: be that person's. If this field is not set, the stored `has_waiting` stays as it is.
         self.has_waiting: bool | None = None
         self._done = 0
         self._has_freed_user = False

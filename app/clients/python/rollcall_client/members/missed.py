@@ -36,8 +36,9 @@ def mend_gaps(engine: Engine, newest: int) -> None:
     with engine.store.sql.committing():
         sequence = engine.store.customer().sequence
         noted, mended = read_gaps(engine.store)
-    # `mended` is the sequence number up to which gaps are repaired. Ignore it if it exceeds the
-    # directory's latest number, which happens if Rollcall was restored with a wrong clock.
+    # Skip the gaps that an earlier run has repaired: those up to the sequence number `mended`.
+    # Ignore `mended` if it is higher than the directory's latest number. That can happen if
+    # Rollcall was restored from a backup on a host with a wrong clock.
     through = mended if mended is not None and mended <= newest else 0
     gaps = [gap for gap in noted if gap.last > through]
     # Also check whether the latest events are missing. A gap is normally noticed when the next
@@ -53,8 +54,8 @@ def mend_gaps(engine: Engine, newest: int) -> None:
     if is_loss:
         _match_unmanaged(engine, gaps)
     had_leavers = may_have_leavers and _close_unlisted(engine, newest)
-    # Request a sync if events were lost. Older releases did not record gaps, so on the first run
-    # after an upgrade, a missed leaver also counts as a lost event.
+    # Request a full sync if events were lost. Older versions of the library did not record lost
+    # events. So the first run after an upgrade also requests a sync if it has found a leaver.
     if is_loss or (mended is None and had_leavers):
         request_sync(engine)
     if is_loss or noted or mended is None:
@@ -64,7 +65,7 @@ def mend_gaps(engine: Engine, newest: int) -> None:
 
 
 def _is_all_delivered(engine: Engine) -> bool:
-    """Returns True if all events are delivered, and some endpoint can receive a sync."""
+    """Returns True if no webhook is pending, and an unpaused endpoint has `sync` enabled."""
     delivery = engine.api.try_request("GET", f"{path_of(engine.customer)}/delivery")
     if not delivery or delivery["oldest_waiting"]:
         return False
@@ -77,11 +78,11 @@ def _has_expired(engine: Engine, sequence: int) -> bool:
 
 
 def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
-    """Returns True if the gaps contain only events that a webhook endpoint filters out."""
+    """Returns True if the events are missing only because an endpoint filters them out."""
     received = {gap.last + 1 for gap in gaps if gap.last < applied}
     for types in map(_selection_of, endpoints_of(engine)):
-        # Skip an endpoint that does not receive `user.created`, because it must belong to another
-        # application.
+        # Skip an endpoint that does not subscribe to `user.created`. This library needs that event,
+        # so the endpoint must belong to another application.
         if "user.created" not in types:
             continue
         sent = _find_events(engine, types, _start_of(gaps))
@@ -93,8 +94,8 @@ def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
 def _selection_of(endpoint: Json) -> list[str]:
     """Returns the event types that the endpoint subscribes to, except for warning events.
 
-    A warning event right after a gap does not advance the customer's stored sequence number. It
-    would therefore look lost, even though it was delivered.
+    Warnings are left out because the library does not always store their sequence numbers. A
+    warning that arrived right after a gap in the numbers would look like a lost event.
     """
     return [one for one in endpoint.get("types") or [] if not one.startswith("directory.warning")]
 
@@ -198,8 +199,9 @@ def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | N
 def _may_be_withdrawn(engine: Engine, account: Account, user_id: str) -> bool:
     """Returns True if the missing user may be a placeholder that the library itself deleted.
 
-    Only the deletion event tells a placeholder from a leaver. So the answer is True if the user had
-    no external ID, and that event may have expired.
+    A placeholder stands for a member whom the provider has not assigned, and has no external ID.
+    Only the deletion event shows whether a user without that ID was a placeholder or a leaver. So
+    the case is in doubt if Rollcall may no longer have the event.
     """
     if account.user_key:
         return False

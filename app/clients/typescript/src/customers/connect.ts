@@ -14,18 +14,19 @@ import { Enrolment } from './enrolment.js';
 
 /** How a customer's people sign in. */
 export type SignIn = {
-  /** The `iss` of their sign-ins, or all issuers of that one tenant. */
+  /** The `iss` claim of the customer's ID tokens. Pass a list if the tenant has several issuers. */
   issuer: string | readonly string[];
   provider: Provider;
-  /** The claim that equals a user's `externalId`. Most providers have a default. */
+  /** The ID token's claim that holds the user's `externalId`. Most providers have a default. */
   claim?: string;
 };
 
 /** The options of `Rollcall.connect`. */
 export type ConnectOptions = SignIn & {
   /**
-   * Whether to release the directory's external IDs. By default, they are released if the issuer
-   * belongs to another tenant, or if the directory is recreated with another provider.
+   * Whether to clear (release) the external IDs of the directory's users. By default, `connect`
+   * clears them if the new issuer belongs to a different tenant than the stored issuer. It also
+   * clears them if it recreates the directory for another provider.
    */
   release?: boolean;
   /** The settings of a new directory, such as `default_role`. */
@@ -61,8 +62,8 @@ export function validateSignIn(signIn: SignIn): Connect {
 
 /**
  * Connects the customer, and finds or adds a directory user for each unlinked account. If `select`
- * is given, only the account ids that it returns are handled. The result maps the id of each
- * account that got no user to the reason.
+ * is given, only the account ids that it returns are handled. The result says why each remaining
+ * account got no user, keyed by account id.
  */
 export async function connect<C>(
   engine: Engine<C>,
@@ -101,7 +102,8 @@ export async function connect<C>(
 
 /**
  * Returns true if `Members` has yet to receive the webhook `directory.live`. Until then, the local
- * copy may still have wrong external IDs from the rehearsal, so `Members` must not create logins.
+ * copy may still have wrong external IDs from before going live, so `Members` must not create
+ * accounts.
  */
 async function awaitsGoingLive<C>(
   { api, options }: Engine<C>,
@@ -129,8 +131,8 @@ async function record<C>(
 }
 
 /**
- * Creates the directory, or clears a former provider's external IDs from it, if necessary. Returns
- * the directory, and a `Connect` step that tells the rules what was done.
+ * Creates the directory if it is missing, and clears outdated external IDs if needed. Returns the
+ * directory, and a `Connect` command that records what was done.
  */
 async function prepareDirectory<C>(
   engine: Engine<C>,
@@ -157,12 +159,14 @@ async function prepareDirectory<C>(
     throw new Error(`The directory ${customer} must match by externalId.`);
   }
 
-  // Detect a restore of Rollcall. The tables were read before this request, so only a restore can
-  // make Rollcall's sequence number lower than the stored one.
+  // Check whether Rollcall was restored from a backup. In that case its sequence number may be
+  // lower than the stored one. A concurrent webhook cannot have the same effect, because the stored
+  // number was read first.
   const sequence = newest && (await sequenceOf(api, customer));
   if (sequence !== undefined && sequence < newest) step.rewound = sequence;
 
-  // Release the external IDs last, because that raises the sequence number and can hide a restore.
+  // Clear the external IDs only after the check above. Clearing them raises Rollcall's sequence
+  // number, so the check could miss that Rollcall was restored from a backup.
   if (release && !step.created) {
     directory = await releaseKeys(api, known, directory);
     step.released = await sequenceOf(api, customer);
@@ -191,14 +195,14 @@ async function releaseKeys(api: Api, known: Customer, directory: Directory): Pro
   }
 }
 
-/** Returns true if the directory is in rehearsal, and none of its users has an external ID. */
+/** Returns true if the directory is not live, and none of its users has an external ID. */
 export async function isReleased(api: Api, customer: string, { live }: Status): Promise<boolean> {
   const path = `${pathOf(customer)}/scim/v2/Users?count=0&filter=externalId%20pr`;
   return !live && (await api.request<{ totalResults: number }>('GET', path)).totalResults === 0;
 }
 
 /**
- * Returns the error text that advises deleting the directory. A new rehearsal needs a new
+ * Returns the error text that advises deleting the directory. Starting the set-up again needs a new
  * directory, because a `support` token cannot add users to a directory that has been live. Use this
  * text only for a disconnected customer, because the deletion would remove a connected customer's
  * members.
@@ -217,14 +221,14 @@ function askToRelease(customer: string): string {
 }
 
 /**
- * Returns true if the external IDs must be cleared, because the provider's tenant has changed. A
- * different spelling of the same issuer must not count, because clearing the IDs also revokes the
- * provider's token.
+ * Returns true if the external IDs must be cleared, because the IdP tenant has changed. A different
+ * spelling of the same issuer is not treated as a change. Clearing the IDs needlessly would stop
+ * provisioning, because it also revokes the provider's SCIM token.
  */
 export function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
-  // For a new directory, compare the providers too, because all providers behind a sign-in broker
-  // share one issuer. Clearing the external IDs is harmless here, since a new directory has no
-  // token to revoke.
+  // The issuer alone may not reveal a change of provider, because all providers behind a sign-in
+  // broker share one issuer. So for a new directory, compare the providers too. Clearing the
+  // external IDs revokes the SCIM token, but a new directory has none yet.
   if (isNew && known.provider && known.provider !== step.provider) return true;
   if (!known.provider) return false;
   if (!isSameTenant(known, step)) return true;

@@ -10,8 +10,9 @@ import type { Parameter } from '../rules/steps.js';
 const refused = new WeakSet<Api>();
 
 /**
- * Adds directory users for the members who have joined during a rehearsal. The set-up page then
- * lists those members. Nothing is added if the token lacks the permission.
+ * Adds placeholder users for the members who joined between `connect` and going live. The set-up
+ * page can then list those members as losing access. Nothing is added if the API token is not
+ * allowed to add users.
  */
 export async function enrolNewMembers<C>(
   engine: Engine<C>,
@@ -53,8 +54,8 @@ export class Enrolment<C> {
     if (!account.email) return 'it has no address';
     if (account.claimants) return "it may be a leaver's";
 
-    // Do not add a user to a live directory, because the next person with this email would be
-    // matched to that user.
+    // Add a user for the account only if the directory is not live yet. In a live directory, the
+    // next person who is provisioned with this email would take over that user.
     let obstacle = 'the directory is live';
     try {
       if (!this.isLive) return await this.#addUser(account);

@@ -15,7 +15,7 @@ export async function eraseUsers<C>(engine: Engine<C>, account: Account): Promis
   return erased;
 }
 
-/** Returns true if a former user now belongs to another person, and so must not be erased. */
+/** Returns true if the account's former user now belongs to another person. */
 async function isTakenOver<C>(engine: Engine<C>, account: Account, id: string): Promise<boolean> {
   const answer = await engine.api.access(account.customer, { id });
   const key = answer.user?.externalId;

@@ -16,7 +16,10 @@ import { isUnknown } from './forget.js';
 /** A message with the name of its directory. A `webhook.test` message has no directory. */
 type Addressed = Message & { directory?: string };
 
-/** One page of a restored cluster's directory names: those with `after` < name ≤ `through`. */
+/**
+ * One page of the directory names that Rollcall sends after it was restored from a backup. The page
+ * covers the range `after` < name ≤ `through`.
+ */
 type Listing = { names: string[]; after: string | null; through: string | null; from: number };
 
 export type Webhook =
@@ -38,8 +41,8 @@ export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<v
     const looksAhead = mayLeadQueue(own, options.provision);
     const leavers = looksAhead ? await fetchLeavers(api, customer, own) : [];
     const work = async (writer: Writer<C>): Promise<void> => {
-      // Delete the row that taking the lock has just created, because `Members` ignores unknown
-      // customers.
+      // `Members` ignores the webhooks of an unknown customer. Taking the lock has created a blank
+      // row for that customer, so delete the row.
       if (options.listMembers && isUnknown(writer.customer)) return writer.store.deleteCustomer();
       writer.copy?.allowance.divide(customers.size);
       if (writer.copy) writer.copy.allowance.began = began;
@@ -97,9 +100,10 @@ async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Prom
 }
 
 /**
- * Deactivates the people who are missing from a sync during a rehearsal. This is needed only for
- * people whose external ID equals their userName or email. Accounts do not store such an ID, so the
- * rules would treat these people as never assigned, and leave them active.
+ * Deactivates the leavers that a full sync would overlook before the customer is live. Until then,
+ * a person who is missing from a sync is deactivated only if the account has an external ID. But an
+ * account does not store an external ID that equals the userName or email. This function finds
+ * those people in the local copy of the directory instead.
  */
 async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Message): Promise<void> {
   if (!writer.app.listMembers || message.type !== 'sync.finished' || message.data.live) return;

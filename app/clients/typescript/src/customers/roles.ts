@@ -39,8 +39,8 @@ async function create(api: Api, path: string, role: Role): Promise<void> {
   try {
     await api.request('POST', path, role);
   } catch (error) {
-    // Try an update after a 409, because another process may have just created the role. If the
-    // role is still missing, the 409 means that a limit is reached.
+    // A 409 may mean that another process has just created the role, so try to update it. If the
+    // role does not exist, the 409 meant that the limit on roles is reached.
     if (!(error instanceof ApiError) || error.status !== 409) throw error;
     const updated = await api.request('PATCH', `${path}/${role.name}`, role).catch(unlessMissing);
     if (!updated) throw error;

@@ -26,8 +26,9 @@ export class Callbacks<C> {
   readonly connection: C;
   readonly sql: Sql<C>;
   /**
-   * True if a callback's error is passed to `failed` instead of being thrown. In a batch, errors
-   * are always thrown, so that the engine retries the work one account at a time.
+   * True if a callback's error is passed to `failed` instead of being thrown. It is false while
+   * accounts are written in bulk (`isBatch`). The thrown error then makes the engine retry the work
+   * one account at a time.
    */
   readonly #isolates: boolean;
   readonly #store: Store<C>;
@@ -45,7 +46,7 @@ export class Callbacks<C> {
   }
 
   /**
-   * Calls `create` or `changed`. If the options ask for it, the callback also gets the function
+   * Calls `create` or `changed`. With the option `domains`, the callback also gets the function
    * `owns`, which checks an email against the customer's verified domains. The domains are read
    * once per transaction.
    */
@@ -58,7 +59,7 @@ export class Callbacks<C> {
     return withOwns.call(app, connection, account, (email) => covers(names, email));
   }
 
-  /** Runs work that calls the application. Returns false if it has failed and was rolled back. */
+  /** Runs `work`, which calls a callback. Returns false if `work` failed and was rolled back. */
   async attempt(subject: Account | Group, work: () => unknown): Promise<boolean> {
     try {
       await (this.#isolates ? this.savepoint(work) : work());
@@ -77,7 +78,7 @@ export class Callbacks<C> {
     });
   }
 
-  /** Passes the error of a callback to `failed`, or throws it. */
+  /** Passes a callback's error to `failed` if errors are isolated, and otherwise throws it. */
   async report(error: unknown, subject: Account | Group): Promise<void> {
     if (!this.#isolates) throw error;
     this.failures += 1;

@@ -20,9 +20,9 @@ import type { Writer } from './writer.js';
 
 const REPEATED_PER_TRANSACTION = 100;
 /**
- * Pause after a transaction that takes longer than this, so that a waiting webhook can get the
- * customer's lock. The time spent waiting for the lock is added to the pause. Otherwise concurrent
- * `catchUp` calls would keep passing the lock to each other.
+ * After a transaction that takes longer than this, `catchUp` pauses, so that a waiting webhook can
+ * get the customer's lock. If `catchUp` itself had to wait for the lock, it pauses that much
+ * longer. Otherwise concurrent `catchUp` calls would keep passing the lock to each other.
  */
 const LONG_TRANSACTION_MS = 1000;
 const PAUSE_MS = 150;
@@ -39,8 +39,9 @@ export async function catchUp<C>(
   const pending = await engine.read(customer, (store) => findPending(store, engine.options));
   if (pending.length === 0) return;
   if (pending.includes('survey')) await survey(engine, customer);
-  // Retry the users whom `create` has declined only if the queue `unprovided` is empty. A
-  // concurrent call may be draining that queue, and might never finish if it were refilled.
+  // Give the users whom `create` has declined another try, by moving them to `unprovided`, the
+  // queue of users who need an account. Do so only if that queue is empty, because a concurrent
+  // call that is draining it might otherwise never finish.
   if (asksDeclined && pending.includes('declined') && !pending.includes('unprovided')) {
     await inPortions(engine, customer, requeueDeclined);
   }
@@ -60,8 +61,8 @@ export async function catchUpAll<C>(engine: Engine<C>): Promise<void> {
 }
 
 /**
- * Runs the customer's postponed callbacks. `connect` does this first, because it may create a new
- * directory, which reuses the old directory's ids.
+ * Runs the customer's postponed callbacks. `connect` calls this function before it creates a new
+ * directory, in which the old user and group ids would refer to other records.
  */
 export async function finishPostponed<C>(engine: Engine<C>, customer: string): Promise<void> {
   const pending = await engine.read(customer, (store) => pendingBacklogs(store, ['postponed']));
@@ -69,10 +70,10 @@ export async function finishPostponed<C>(engine: Engine<C>, customer: string): P
 }
 
 /**
- * Runs the postponed callbacks that remove members, for all customers. The application may no
- * longer call `catchUp` for a customer whose directory was deleted, so those members would keep
- * their access. With the option `tickets` this is unnecessary, because their sessions are already
- * invalid.
+ * Runs the postponed callbacks that remove members, for all customers. After a directory is
+ * deleted, the application may stop calling `catchUp` for that customer. Its remaining members
+ * would then keep their access. The option `tickets` makes this step unnecessary, because it
+ * invalidates sessions without any callback.
  */
 export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {
   if (engine.options.tickets || !engine.options.provision) return;
@@ -89,8 +90,8 @@ async function findPending<C>(store: Store<C>, options: Options<C>): Promise<str
   if (options.provision) kinds.push('declined');
   const pending = await pendingBacklogs(store, kinds);
   const customer = await store.customer();
-  // Do not retry failed callbacks until `connect`, because `Members` removes nobody while the
-  // customer is disconnected.
+  // While the customer is disconnected, `Members` must not remove anybody. So skip the scan that
+  // retries failed callbacks, since one of them may be a removal.
   if (options.listMembers && !customer.connected) return pending;
   const { requested, done } = surveyOf(customer);
   return requested > done ? [...pending, 'survey'] : pending;

@@ -1,4 +1,4 @@
-// Calls `create` to get a new account's id, and frees that id if a removed account has it.
+// Calls `create` to get a new account's id, which may be the id of a removed account.
 import { randomUUID } from 'node:crypto';
 import type { Account } from '../records.js';
 import { VACATED } from '../rules/records.js';
@@ -23,8 +23,9 @@ export async function create<C>(
   store: Store<C>,
   account: Account,
 ): Promise<Created | null> {
-  // Skip the savepoint in a batch, because the whole batch is rolled back and retried if `create`
-  // declines. With `Members`, `create` declines often, so a savepoint is cheaper than the retries.
+  // A savepoint undoes the writes of a `create` that declines the person. A bulk write needs none,
+  // because it is rolled back as a whole and retried. `Members` still uses a savepoint, because its
+  // `create` declines often, and the retries would cost more.
   if (store.isBatch && !callbacks.app.listMembers) return callCreate(callbacks, store, account);
   try {
     return await callbacks.savepoint(() => callCreate(callbacks, store, account));
@@ -45,8 +46,8 @@ async function callCreate<C>(
   const id = String(result ?? '');
   if (!id) throw new TypeError('`create` must return the id of the new account, or null.');
 
-  // Check that the id is free, because a `create` that finds accounts by email would give a
-  // leaver's account to a new person.
+  // Check whether another account already has this id. If `create` looks people up by email, it may
+  // return a leaver's id for a new person with the same email.
   if (app.listMembers) await store.preload(blockOf(id).map((one) => ['id', one]));
   const occupant = await store.occupant(id);
   if (app.listMembers && occupant && !mayTakeLogin(account, occupant)) throw new Declined();
@@ -74,8 +75,8 @@ export function vacatedId(): string {
 }
 
 /**
- * Frees the id of a removed account. If the record still identifies its person, it is kept under
- * another id.
+ * Makes a removed account's id available for a new account. If the old record has a user id or an
+ * external ID, it is kept under a generated id.
  */
 export async function vacate<C>(store: Store<C>, removed: Account): Promise<void> {
   await store.delete(removed.id);

@@ -1,5 +1,5 @@
-// Runs the library's operations (`Step`): opens transactions, and fetches from Rollcall the users
-// that the rules need.
+// Runs the library's operations (`Step`). The functions in `rules/` decide what an operation
+// changes. This module opens the transactions, and fetches the users that those functions need.
 import { isDeepStrictEqual } from 'node:util';
 import { Refused, Unavailable } from '../errors.js';
 import { Api, DEFAULT_TIMEOUT_MS } from '../http/api.js';
@@ -20,7 +20,7 @@ const LOOKUPS_MAX = 10;
 
 type AskingStep = Step & { answers: Answers };
 
-/** A lookup has failed. */
+/** The result of a failed lookup in Rollcall. */
 type Failure = { kind: 'failure'; error: unknown };
 
 export class Engine<C> {
@@ -90,8 +90,8 @@ export class Engine<C> {
    * if one is given, and otherwise the account.
    *
    * The lookups run before the customer is locked, so that a slow response blocks no other request.
-   * If a webhook makes a response outdated in the meantime, that lookup is repeated while the lock
-   * keeps further webhooks out.
+   * A webhook may change the user before the lock is taken. In that case, the lookup is repeated
+   * under the lock.
    */
   async askAndTake<T = Account>(customer: string, given: Step, enter?: Callback<C, T>): Promise<T> {
     const step: AskingStep = {
@@ -106,8 +106,9 @@ export class Engine<C> {
     const preview = await this.#answer(record, step, () => decide(record, accounts, step));
     if (preview.kind === 'failure') throw preview.error;
     if (preview.report && !isLocal(step)) await this.api.report(customer, preview.report);
-    // `check` needs the lock only if the application may store a session in this transaction.
-    // Without the lock, a concurrent `endSessions` could miss that session.
+    // Every operation except `check` always locks the customer. `check` needs the lock if the
+    // application may store a session in this transaction. Without the lock, a concurrent
+    // `endSessions` could miss that session.
     const needsLock = step.do !== 'check' || (this.options.endSessions && (enter || this.open));
     if (!needsLock && !this.#mustWrite(accounts, preview)) {
       const account = this.present(accountOf(preview));
@@ -132,14 +133,14 @@ export class Engine<C> {
   }
 
   /**
-   * Adds empty groups and an empty profile to a record that was stored before the library kept a
-   * copy of the directory.
+   * Fills in empty values for `groups` and `profile` if the account lacks these fields. They are
+   * missing from records that were stored before the library kept a copy of the directory.
    */
   present(account: Account): Account {
     return keepsCopy(this.options) ? { groups: [], profile: null, ...account } : account;
   }
 
-  /** Tries the work as a batch. After an error, repeats it one account at a time. */
+  /** Runs the work with bulk writes. After an error, repeats it one account at a time. */
   async #writeBatch<T>(customer: string, work: (store: Store<C>) => Promise<T>): Promise<T> {
     let batch: Batch<C> | undefined;
     try {
@@ -204,8 +205,8 @@ function runInSavepoint<C, T>(batch: Batch<C>, work: (store: Store<C>) => Promis
 }
 
 /**
- * Returns true if the outcome changes only the accounts' sequence numbers (`stamp`). Such a change
- * is not worth saving, because every event in the directory causes one.
+ * Returns true if the outcome changes only the accounts' sequence numbers (`stamp`). The new
+ * numbers alone are not worth a write, because they rise with every event in the directory.
  */
 function changesOnlyStamps(before: Account[], { accounts, ended }: Outcome): boolean {
   const unstamped = (account: Account): Account => ({ ...account, stamp: 0 });

@@ -27,8 +27,8 @@ export function mayLeadQueue(messages: Message[], provision = false): boolean {
 }
 
 /**
- * Returns the leavers whose events come after these messages. It returns nobody if the request fails,
- * because those events will follow anyway.
+ * Fetches the leavers whose events come after these messages. If the request fails, the list is
+ * empty. That is safe, because their webhooks will still arrive.
  */
 export async function fetchLeavers(
   api: Api,
@@ -66,8 +66,8 @@ export function putLeaversFirst<C>(
 }
 
 /**
- * Returns true if the message puts its own work into the stored queues. The queues must then be
- * processed in this transaction, or even a small customer's changes would be delayed.
+ * Returns true if applying the message adds work to the queues in the database. The transaction
+ * must not skip the queues then, or the message would take effect only later.
  */
 function needsBacklogs(message: Message): boolean {
   return message.type === 'group.deleted' || concernsEverybody(message);

@@ -1,4 +1,4 @@
-// Runs the lookups in Rollcall that the rules ask for.
+// Looks up users in Rollcall when the functions in `rules/` need them for a decision.
 import { Unavailable } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
 import type { Answer, Customer, Step } from '../records.js';
@@ -35,9 +35,9 @@ export async function lookUp(
 }
 
 /**
- * Returns true if the email belonged to a leaver whose webhook has not been applied yet. An invited
- * account with this email may then be the leaver's. If it were linked to the new person's user, the
- * leaver's password would go on working.
+ * Returns true if the email belonged to a leaver whose webhook has not been applied yet. Another
+ * person, `holder`, has the email now, but an account that was invited by this email may be the
+ * leaver's. Linking that account to `holder` would keep the leaver's password working.
  */
 async function hasJustPassedOn(
   api: Api,

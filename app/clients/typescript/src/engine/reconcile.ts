@@ -27,8 +27,8 @@ export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<bo
 }
 
 /**
- * Updates the groups and profiles of the queued accounts. Once no account is queued, the
- * application is told to remove the teams of deleted groups.
+ * Updates the groups and profiles of the queued accounts. Once no account is queued, this function
+ * tells the application to remove the teams of deleted groups.
  */
 export async function refreshTeams<C>(writer: Writer<C>, copy: Copy<C>): Promise<void> {
   await refreshByIds(writer, await copy.postponed.take());
@@ -49,10 +49,9 @@ export async function refreshByIds<C>(writer: Writer<C>, ids: string[]): Promise
 }
 
 /**
- * Updates these accounts from the local copy, unless the application has removed them.
- *
- * `untold` holds user ids. `changed` is called for the active accounts of those users even if
- * nothing has changed.
+ * Updates these accounts from the local copy of the directory. If the application has removed a
+ * member, the removal is recorded instead. `untold` lists the ids of users whose active accounts
+ * need a call of `changed` even if nothing has changed.
  */
 async function refreshAll<C>(
   writer: Writer<C>,
@@ -124,7 +123,7 @@ export async function knownUsers<C>(copy: Copy<C>, userIds: string[]): Promise<C
   return users.filter((user) => user !== null);
 }
 
-/** Returns the ids of the users who may need an account. The rule `provide` decides later. */
+/** Returns the ids of the users who have no account, and may need one. */
 export function withoutAccount(
   customer: Customer,
   users: CopiedUser[],

@@ -1,23 +1,26 @@
 // Tracks when `catchUp` must run a survey: a full scan of a customer's records.
 //
 // Most pending work is stored in queues. A scan is needed only if a callback has failed, a user has
-// lost its account, or release 0.8.0 has applied a webhook. The scan holds no lock, so requests are
-// counted. That way, a request that arrives during a scan is not lost.
+// lost its account, or release 0.8.0 has applied a webhook. The scan holds no lock, so another
+// transaction may request a new scan while one is running. Requests are stored as a counter rather
+// than a flag, so that finishing one scan does not cancel the next.
 import type { Account, Customer, Survey } from '../rules/records.js';
 
 const KEYS = ['entered_key', 'user_key', 'subject'] as const;
 
 /**
- * Returns true if release 0.8.0 or older applied the customer's last webhook. Those releases
- * advance the customer's `sequence`, but not its copy in the field `survey`.
+ * Returns true if release 0.8.0 or older applied the customer's last webhook. Newer releases store
+ * each sequence number twice: in `sequence`, and inside `survey`. The older ones update only
+ * `sequence`, so the two numbers then differ.
  */
 export function isFromOlderRelease({ survey, sequence, issuer }: Customer): boolean {
   return survey ? survey.sequence !== sequence : sequence > 0 || issuer !== null;
 }
 
 /**
- * Returns the stored customer's `survey`, which counts the requests for a full scan. One request is
- * added if an older release applied the last webhook.
+ * Returns the customer's counters of requested and finished full scans (`survey`). If release 0.8.0
+ * or older applied the last webhook, the result requests one more scan, to find any work that the
+ * old release left undone.
  */
 export function surveyOf(stored: Customer): Survey {
   const { requested = 0, done = 0, has_waiting = false } = stored.survey ?? {};
@@ -29,7 +32,10 @@ export function surveyOf(stored: Customer): Survey {
 /** Collects one transaction's changes to `customer.survey`, which tracks full scans. */
 export class SurveyNotes {
   isRequested = false;
-  /** The new value of `has_waiting`, or undefined to keep the stored one. */
+  /**
+   * Whether some user is waiting for an account, because an existing account may turn out to be
+   * that person's. If this field is not set, the stored `has_waiting` stays as it is.
+   */
   hasWaiting?: boolean;
   #done = 0;
   #hasFreedUser = false;

@@ -1,7 +1,8 @@
 // A ticket is a string that the application keeps in a session: `customer:id:secret`.
 //
-// The session is valid while the account stores the same ticket. The secret is random, because a
-// counter could repeat after a restore or the reuse of an id, and make an old session valid again.
+// The session is valid while the account stores the same ticket. The secret is random, so that an
+// old ticket never becomes valid again. A counter could repeat if the database were restored from a
+// backup, or if an account's id were reused.
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Account } from '../records.js';
 

@@ -1,4 +1,4 @@
-// Saves the results of the rules, and runs the callbacks, while the customer is locked.
+// Saves changed accounts, and runs their callbacks, while the customer is locked.
 import { isDeepStrictEqual } from 'node:util';
 import { keepsCopy, type Options } from '../options.js';
 import { Copy } from '../provisioning/copy.js';
@@ -15,8 +15,9 @@ import { SurveyNotes, isFromOlderRelease } from './survey.js';
 import { newTicket } from './tickets.js';
 
 /**
- * Without the option `tickets`, a leaver keeps access until the callbacks have run. So a webhook
- * runs callbacks for this long before it postpones the rest.
+ * How long a webhook that affects all accounts may run callbacks before it postpones the rest. The
+ * limit is generous, because a leaver keeps access until the callbacks have run. It does not apply
+ * with the option `tickets`, which ends sessions without a callback.
  */
 const REMOVING_MS = 10_000;
 
@@ -95,8 +96,9 @@ export class Writer<C> {
     if (provision && step.do === 'message' && concernsEverybody(step)) {
       due = await this.#postponeExcess(before, outcome, await this.#writeUrgent(due, write));
     }
-    // Write removed accounts only after `create` has succeeded. If `create` declines the
-    // replacement, the removed account must stay linked to its user.
+    // A new account may replace a removed one, and take over its user. So write the removed
+    // accounts only after `create` has succeeded. If `create` declines, the removed account must
+    // stay linked to the user.
     const present = due.filter((account) => account.id && !account.removed);
     const removed = due.filter((account) => account.removed);
     const added = outcome.accounts.find((account) => !account.id);
@@ -119,10 +121,10 @@ export class Writer<C> {
     return outcome;
   }
 
-  /** Gives a stored account its present groups and profile, and runs its pending callbacks. */
+  /** Updates an account's groups and profile, and runs its pending callbacks. */
   async refresh(stored: Account, repeatsChanged = false): Promise<void> {
-    // Read the account again if an earlier callback has called the library, which may have changed
-    // it.
+    // An earlier callback may have changed this account by calling the library. In that case, read
+    // the account again.
     const old = this.store.isShared ? await this.store.account(stored.id) : stored;
     if (!old) return;
     const account = { ...old };
@@ -131,7 +133,7 @@ export class Writer<C> {
     await this.#write(old, account, false, !this.#failed.has(account.id));
   }
 
-  /** Calls `list` to verify that `changed` has removed leavers and re-added returners. */
+  /** Checks that `changed` has really removed or restored the members, by calling `list`. */
   async checkRows(): Promise<void> {
     const ids = [...this.unchecked].sort();
     if (ids.length === 0) return;
@@ -147,8 +149,8 @@ export class Writer<C> {
     for (const { row, account } of pairs) {
       if (!account || account.removed || account.owed) continue;
       if (row && !isMember(account)) {
-        // The leaver is still in the application's table, so retry `changed` later. Otherwise the
-        // row would be mistaken for an invitation of the next person with that email.
+        // The leaver is still in the application's table, so retry `changed` later. If the row
+        // stayed, the library could match it to the next person who gets that email.
         await this.#oweChanged(account);
       } else if (!row && account.open && account.user_id) {
         await this.take({ do: 'remove', account: account.id, withholds: false });
@@ -163,8 +165,9 @@ export class Writer<C> {
   }
 
   /**
-   * Writes accounts until the webhook's time limit, and returns those that remain. With the option
-   * `tickets`, nothing is written here, because access ends without any callback.
+   * Saves accounts and runs their callbacks, until the webhook's time limit is reached. Returns the
+   * accounts that remain. With the option `tickets` it returns them all at once. The callbacks are
+   * not urgent then, because a leaver's sessions end without them.
    */
   async #writeUrgent(
     accounts: Account[],
@@ -184,9 +187,9 @@ export class Writer<C> {
   }
 
   /**
-   * Returns as many accounts as this transaction may still run callbacks for. The other accounts
-   * are saved now, and their callbacks are queued for later transactions. With the option
-   * `tickets`, saving a deactivated account already invalidates its sessions.
+   * Postpones the callbacks that exceed this transaction's limit. Returns the accounts within the
+   * limit, for the caller to write. It saves the other accounts, and queues their callbacks. With
+   * the option `tickets`, saving a deactivated account is enough to end its sessions.
    */
   async #postponeExcess(
     before: Map<string, Account>,
@@ -214,8 +217,8 @@ export class Writer<C> {
 
   /**
    * Loads the accounts that the operation may affect. If `add`, `bind` or `exempt` is given the id
-   * of a removed account, the application is reusing that id for a new account. The id is then
-   * freed first.
+   * of a removed account, the application is reusing that id for a new account. This method then
+   * first takes the id away from the removed account.
    */
   async #loadScope(step: Step): Promise<Account[]> {
     const accounts = await loadScope(this.store, this.customer, step);
@@ -226,7 +229,7 @@ export class Writer<C> {
     return loadScope(this.store, this.customer, step);
   }
 
-  /** Frees an id for a new account, so that the former owner's sessions do not carry over. */
+  /** Prepares an account id for reuse, so that old sessions cannot reach the new account. */
   async #evict(id: string): Promise<void> {
     const occupant = await this.store.account(id);
     if (occupant?.removed) {
@@ -251,8 +254,9 @@ export class Writer<C> {
     const runsOwed = repeatsOwed || isChanged;
     const tells = !account.removed && ((account.owed && runsOwed) || isNews(old, account));
     const endsOwed = account.owed_ending && runsOwed && this.app.endSessions;
-    // Clear `owed`, which marks a pending call of `changed`. Keep the flag if the caller has no
-    // such callback, as in a script, so that the main application makes the call later.
+    // Clear `owed`, the flag for a pending call of `changed`, because the call follows below. A
+    // script may use the library without that callback. In that case keep the flag, so that the
+    // main application makes the call later.
     if (tells && (this.app.changed || this.origin !== 'call')) delete account.owed;
     if (endsOwed) delete account.owed_ending;
     if (!isDeepStrictEqual(old, account)) await this.store.save(account);
@@ -286,8 +290,8 @@ export class Writer<C> {
 
   /**
    * Returns true if a sync must call `changed` even though the account is unchanged. With the class
-   * `Rollcall`, the callback is optional. An application that adds it later gets the existing
-   * accounts this way.
+   * `Rollcall`, `changed` is optional, so an application may add it later. A full sync then passes
+   * all existing accounts to the new callback.
    */
   #repeatsChanged(step: Step, account: Account): boolean {
     if (step.do !== 'message' || step.type !== 'sync.page') return false;
@@ -379,8 +383,9 @@ export class Writer<C> {
 }
 
 /**
- * Sorts the accounts without a user first. When a user moves between accounts, the old account must
- * give up the user id first, in case the application has a unique index on it.
+ * Sorts the accounts so that those without a user come first. When a user moves between accounts,
+ * the old account must lose the user id before the new one gets it, because the application may
+ * have a unique index on that id.
  */
 function inOrderOfWriting(accounts: Account[]): Account[] {
   const unbound = accounts.filter((account) => !account.user_id);
@@ -401,8 +406,9 @@ function isOwedCallback(account: Account): boolean {
 }
 
 /**
- * Returns true if `changed` must be called. A new record without a user needs no call, because all
- * its data came from the application.
+ * Returns true if the account has changed in a way that requires a call of `changed`. A new account
+ * needs the call only if it is linked to a directory user. Otherwise all of its data came from the
+ * application itself.
  */
 function isNews(old: Account | undefined, account: Account): boolean {
   if (!old) return account.user_id !== null;

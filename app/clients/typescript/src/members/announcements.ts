@@ -1,12 +1,13 @@
-// Withdraws (deletes) the placeholder users that are no longer needed.
+// Deletes the placeholder users that are no longer needed.
 //
 // Before a customer goes live, the library adds a placeholder user to the directory for each member
-// whom the provider has not assigned. The set-up page lists these users as losing access. They have
-// no external ID, and the API calls them announcements.
+// whom the provider has not assigned. The set-up page can then list these members as losing access.
+// A placeholder has no external ID. The API calls it an announcement, and calls its deletion a
+// withdrawal.
 //
-// A reconciliation job of release 0.10.0 may share the tables, and it treats any deleted user as a
-// leaver. So a placeholder is *retired* before it is deleted: the library links it to a dummy
-// account, which keeps every job from linking a member to it again.
+// Version 0.10.0 of the library may share the tables. Its reconciliation job removes any member who
+// is linked to a deleted user. So before this module deletes a placeholder, it links the
+// placeholder to a dummy account. No job can then link a member to that placeholder.
 import { isUnknown } from '../customers/forget.js';
 import { vacatedId } from '../engine/creation.js';
 import type { Engine } from '../engine/engine.js';
@@ -34,8 +35,8 @@ export type Outdated = { user: User; accountIds: string[]; holderIds: string[] }
 
 /**
  * Finds the placeholder users that are no longer needed, without locking the customer. To save
- * requests, it queries Rollcall only if the local copy of the directory contains a candidate, or is
- * missing events.
+ * requests, the function first searches the local copy of the directory. It asks Rollcall only if
+ * that search finds a candidate, or if the copy is out of date.
  */
 export async function findOutdated<C>(
   engine: Engine<C>,
@@ -61,8 +62,8 @@ export async function withdraw<C>(
   const api = engine.api.hasty();
   for (const portion of chunks(outdated, USERS_PER_TRANSACTION)) {
     for (const id of await engine.write(name, (writer) => retire(writer, portion), 'catch_up')) {
-      // Ignore a 404, because the provider may have assigned the user, the directory may have gone
-      // live, or another job may have deleted the user.
+      // Ignore a 404, which means that the placeholder is gone. The provider may have assigned the
+      // person, the directory may have gone live, or another job may have deleted the user.
       await api.request('DELETE', `${pathOf(name)}/announcements/${id}`).catch(unlessMissing);
     }
   }
@@ -71,7 +72,7 @@ export async function withdraw<C>(
 /**
  * Unlinks members from placeholder users that the library has already deleted. Restoring the
  * application's database from a backup can bring these links back. Call this function before
- * treating a missing user as a leaver, or these members would lose access.
+ * treating a missing user as a leaver, or the linked members would lose access.
  */
 export async function unbindWithdrawn<C>(engine: Engine<C>, name: string): Promise<void> {
   const accounts = await engine.read(name, (store) => store.allAccounts());
@@ -152,8 +153,8 @@ function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated
  */
 async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string[]> {
   const { store, copy, customer } = writer;
-  // Locking a customer creates its row. If `forget` has deleted the customer in the meantime,
-  // delete that new row too.
+  // `forget` may have just deleted the customer. Taking the lock has then created a blank row for
+  // the customer, so delete that row.
   if (isUnknown(customer)) await store.deleteCustomer();
   if (!copy || !customer.connected || customer.live) return [];
   const users = portion.map(({ user }) => user);
@@ -184,9 +185,9 @@ async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string
 }
 
 /**
- * Reads the accounts, and their rows in the application's table of members. Accounts without a
- * login have made-up ids. These ids are not passed to the `list` callback, which may cast each id
- * to a number.
+ * Reads the accounts, and their rows in the application's table of members. An account that exists
+ * only in the library has a generated text id. Those ids are not passed to the `list` callback,
+ * because it may cast each id to a number.
  */
 async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise<Pair[]> {
   const accounts = await store.accounts(ids.map((id) => ['id', id]));
@@ -197,7 +198,7 @@ async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise
 
 /**
  * Unlinks an account from its placeholder user. Returns false and changes nothing if the account is
- * deactivated, has an external ID, or has no login.
+ * deactivated, has an external ID, or exists only in the library.
  */
 async function unbind<C>(writer: Writer<C>, account: Account): Promise<boolean> {
   if (!mayBeAnnounced(account)) return false;

@@ -1,5 +1,6 @@
-// Finds and records the members that the application itself has added or removed. The search takes
-// no lock. The differences are then checked again under the customer's lock, in batches.
+// Finds and records the members that the application itself has added or removed. This module
+// compares the application's table of members with the library's accounts, without a lock. It then
+// locks the customer, checks each difference again, and records it.
 import { usersOf } from '../customers/receiver.js';
 import type { Engine } from '../engine/engine.js';
 import { knownUsers } from '../engine/reconcile.js';
@@ -19,8 +20,8 @@ import type { Store } from '../storage/store.js';
 
 const COMPARED_PER_TRANSACTION = 100;
 /**
- * The events after which a user may no longer hold an email. A member who was invited with that
- * email must be matched to the user before the event is applied.
+ * The events that can take an email away from a user. Members are matched to users by email, so the
+ * library must match newly invited members before it applies one of these events.
  */
 const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 
@@ -51,8 +52,9 @@ export class Comparison<C> {
   }
 
   /**
-   * Records the application's changes to the members that these messages affect. If changes to
-   * other members are found too, at most one batch of those is recorded.
+   * Records the application's changes to the members that these messages affect. The search may
+   * also find changes to other members. Only a limited number of those are recorded now, so that
+   * the webhook stays fast.
    */
   async compareFor(messages: Message[]): Promise<void> {
     if (!this.customer.connected) return;
@@ -60,8 +62,8 @@ export class Comparison<C> {
     const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
     const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
     for (const id of secondLoginsOf(accounts)) ids.add(id);
-    // Ignore accounts that the library deactivated early, before their webhook arrived. Their
-    // records no longer show whether the application had already removed the member.
+    // Find the users who have a matching member. Leave out an account that the library deactivated
+    // before its webhook arrived, because the application may have removed that member unnoticed.
     const current = accounts.filter((one) => one.open || one.stamp <= this.customer.sequence);
     const served = new Set(current.filter((one) => !one.removed).map((one) => one.user_id));
     // If a user without a matching member is updated, deactivated or deleted, compare all members.
@@ -73,8 +75,8 @@ export class Comparison<C> {
     const isDeleted = messages.some(({ type }) => type === 'directory.deleted');
     const needsAll = isDeleted || !this.customer.live || losing.some(({ id }) => !served.has(id));
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
-    // Also compare all members if the application has just removed the member of a user in
-    // `losing`, because that person may have switched to another login.
+    // The application may have just removed a member whose user these messages change. Compare all
+    // members in that case too, because the person may have rejoined under another member id.
     const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');
     const unserved = new Set(removed.map(({ account }) => account?.user_id));
     if (!needsAll && losing.some(({ id }) => unserved.has(id))) {
@@ -89,7 +91,7 @@ export class Comparison<C> {
     await this.#apply([...changed.filter(isUrgent), ...others.slice(0, COMPARED_PER_TRANSACTION)]);
   }
 
-  /** Returns the ids of the members who must be linked to a new or former directory user. */
+  /** Returns the ids of the members who still need to be linked to a directory user. */
   findUnlisted(members: Pair[]): string[] {
     const seconds = secondLoginsOf(members.flatMap(({ account }) => account ?? []));
     const isDue = ({ row, account }: Pair): boolean => {
@@ -124,8 +126,9 @@ export class Comparison<C> {
   }
 
   /**
-   * Records the changes in batches. Removals come first, because a person may have switched from
-   * the removed login to a new one.
+   * Records the changes in batches, beginning with the removals. A person may have rejoined under a
+   * new member id. The old member must then be removed before the new one can be matched to the
+   * person's user.
    */
   async #apply(changed: Pair[]): Promise<void> {
     const ordered = [...changed.filter(({ row }) => !row), ...changed.filter(({ row }) => row)];
@@ -176,8 +179,8 @@ export class Comparison<C> {
 }
 
 /**
- * Records that the application has removed a member. If the person has a second login, that login
- * takes the removed member's place.
+ * Records that the application has removed a member. The same person may also be a member under a
+ * second id. That second member is then matched to the person's directory user.
  */
 async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promise<void> {
   const seconds = secondLoginsOf((await writer.take({ do: 'remove', account })).accounts);
@@ -188,8 +191,9 @@ async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promis
 }
 
 /**
- * Applies a change to a member's `keep` flag or email. If the change unlinks the member from its
- * directory user, the member is matched again.
+ * Records a change to a member's email or `keep` flag. The flag protects a member from removal when
+ * the customer goes live. If the change unlinks the member from its directory user, this function
+ * looks for a matching user again.
  */
 async function spare<C>(writer: Writer<C>, pair: Pair, listed: Listed): Promise<void> {
   const { accounts } = await writer.take({ do: 'spare', ...listed });

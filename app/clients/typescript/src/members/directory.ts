@@ -47,8 +47,8 @@ export class DirectoryReader {
       await listPeople(get, people);
       return { live, warnings, people };
     } catch (error) {
-      // Back off only if no users arrived, because a large directory can time out even when
-      // Rollcall is healthy.
+      // After a failure, pause further reads only if no users arrived. If some did, Rollcall is
+      // probably healthy, and the directory is just too large for the time limit.
       const isOutage = error instanceof Unavailable && people.size === 0;
       if (isOutage) this.#backoffUntil = performance.now() + BACKOFF_MS;
       return null;

@@ -33,7 +33,7 @@ export async function requireDomains(api: Api): Promise<void> {
 }
 
 /**
- * Fetches the verified domains, and reruns the callbacks that a new domain affects. `known` holds
+ * Fetches the verified domains, and reruns `create` and `changed` if a domain is new. `known` holds
  * the domains that the caller read from the database. They stay in effect if the request fails.
  */
 export async function refreshDomains<C>(
@@ -94,8 +94,9 @@ async function replaceNames<C>(
 }
 
 /**
- * Queues the `changed` callback for members whose email change a new domain may allow. The search
- * needs no lock, because the new domains are already stored, so any concurrent webhook sees them.
+ * Queues a call of `changed` for each member whose email may now be updated. The callback may have
+ * rejected an email change while a domain was unverified. The search for these members needs no
+ * lock, because concurrent webhooks already see the new domains.
  */
 async function queueRenames<C>(
   engine: Engine<C>,
@@ -122,20 +123,20 @@ function writeIfConnected<C, T>(
   work: (writer: Writer<C>) => Promise<T>,
 ): Promise<T | null> {
   return engine.write(customer, async (writer) => {
-    // Locking a customer creates its row. If `forget` has deleted the customer in the meantime,
-    // delete that new row too.
+    // `forget` may have just deleted the customer. Taking the lock has then created a blank row for
+    // the customer, so delete that row.
     if (isUnknown(writer.customer)) await writer.store.deleteCustomer();
     return writer.customer.connected ? work(writer) : null;
   });
 }
 
 /**
- * Returns true if a newly verified domain may allow this login's email to change. Only these
- * members are passed to `changed` again, because a needless call could reset a role that was set by
- * hand.
+ * Returns true if a newly verified domain may allow the member's email to be updated. The library
+ * calls `changed` again only in that case, because a needless call could overwrite a role that was
+ * set by hand.
  */
 function mayAllowRename({ names, added }: Domains, row: Row, email: string | null): boolean {
-  // If `list` returns no email for the login, its domain is unknown, so check only the new email.
+  // If the `list` callback does not return the member's current email, check only the new email.
   if (!row.email) return covers(names, email);
   if (sameAddress(row.email, email)) return false;
   return covers(added, row.email) || covers(added, email);

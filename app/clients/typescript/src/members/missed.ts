@@ -29,8 +29,9 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   const isDelivered = await isAllDelivered(api, name);
   const { sequence } = await engine.read(name, (store) => store.customer());
   const { noted, mended } = await engine.read(name, readGaps);
-  // `mended` is the sequence number up to which gaps are repaired. Ignore it if it exceeds the
-  // directory's latest number, which happens if Rollcall was restored with a wrong clock.
+  // Skip the gaps that an earlier run has repaired: those up to the sequence number `mended`.
+  // Ignore `mended` if it is higher than the directory's latest number. That can happen if Rollcall
+  // was restored from a backup on a host with a wrong clock.
   const through = mended !== null && mended <= newest ? mended : 0;
   const gaps = noted.filter(({ last }) => last > through);
   // Also check whether the latest events are missing. A gap is normally noticed when the next
@@ -45,15 +46,15 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   if (mayHaveLeavers) await unbindWithdrawn(engine, name);
   if (isLoss) await matchUnmanaged(engine, name, gaps);
   const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
-  // Request a sync if events were lost. Older releases did not record gaps, so on the first run
-  // after an upgrade, a missed leaver also counts as a lost event.
+  // Request a full sync if events were lost. Older versions of the library did not record lost
+  // events. So the first run after an upgrade also requests a sync if it has found a leaver.
   if (isLoss || (mended === null && hadLeavers)) await requestSync(api, name);
   if (!isLoss && noted.length === 0 && mended !== null) return;
   const reached = isLoss ? newest : Math.min(sequence, newest);
   await engine.write(name, ({ store }) => noteMended(store, reached), 'catch_up');
 }
 
-/** Returns true if all events are delivered, and some endpoint can receive a sync. */
+/** Returns true if no webhook is pending, and an unpaused endpoint has `sync` enabled. */
 async function isAllDelivered(api: Api, name: string): Promise<boolean> {
   const path = `${pathOf(name)}/delivery`;
   const delivery = await api.tryRequest<{ oldest_waiting: string | null }>('GET', path);
@@ -66,7 +67,7 @@ async function hasExpired(api: Api, name: string, sequence: number): Promise<boo
   return oldest !== null && oldest.events.every((event) => event.sequence > sequence);
 }
 
-/** Returns true if the gaps contain only events that a webhook endpoint filters out. */
+/** Returns true if the events are missing only because an endpoint filters them out. */
 async function areExplained(
   api: Api,
   name: string,
@@ -75,8 +76,8 @@ async function areExplained(
 ): Promise<boolean> {
   const received = gaps.map(({ last }) => last + 1).filter((sequence) => sequence <= applied);
   for (const types of (await endpointsOf(api, name)).map(selectionOf)) {
-    // Skip an endpoint that does not receive `user.created`, because it must belong to another
-    // application.
+    // Skip an endpoint that does not subscribe to `user.created`. This library needs that event, so
+    // the endpoint must belong to another application.
     if (!types.includes('user.created')) continue;
     const sent = await findEvents(api, name, types, startOf(gaps));
     if (isAnyIn(gaps, sent) || !received.every((sequence) => sent.has(sequence))) continue;
@@ -86,9 +87,9 @@ async function areExplained(
 }
 
 /**
- * Returns the event types that the endpoint subscribes to, except for warning events. A warning
- * event right after a gap does not advance the customer's stored sequence number. It would
- * therefore look lost, even though it was delivered.
+ * Returns the event types that the endpoint subscribes to, except for warning events. Warnings are
+ * left out because the library does not always store their sequence numbers. A warning that arrived
+ * right after a gap in the numbers would look like a lost event.
  */
 function selectionOf({ types }: Endpoint): string[] {
   return (types ?? []).filter((type) => !type.startsWith('directory.warning'));
@@ -196,17 +197,18 @@ async function confirmLeaver<C>(
   const sequence = await sequenceOf(api, customer);
   const answer = await findPerson(api, customer, id, externalId);
   if (!sequence || !hasLeft(answer)) return null;
-  // Keep the member if the missing user may be only a placeholder that the library itself deleted.
-  // The full sync will unlink the member from that user.
+  // Before going live, the library adds and deletes placeholder users for unassigned members. If
+  // the missing user may be one of those, keep the member. The full sync will remove the link.
   if (!answer.user && !answer.live && (await mayBeWithdrawn(engine, account, id))) return null;
   const user = answer.user ?? { externalId, name, email };
   return { user: { ...user, id, active: false }, sequence };
 }
 
 /**
- * Returns true if the missing user may be a placeholder that the library itself deleted. Only the
- * deletion event tells a placeholder from a leaver. So the answer is true if the user had no
- * external ID, and that event may have expired.
+ * Returns true if the missing user may be a placeholder that the library itself deleted. A
+ * placeholder stands for a member whom the provider has not assigned, and has no external ID. Only
+ * the deletion event shows whether a user without that ID was a placeholder or a leaver. So the
+ * case is in doubt if Rollcall may no longer have the event.
  */
 async function mayBeWithdrawn<C>(
   engine: Engine<C>,

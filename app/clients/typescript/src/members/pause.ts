@@ -1,7 +1,9 @@
-// Keeps a leaver's login from going to a new person with the same email. While a customer is
-// disconnected, logins are not matched to directory users. If an unmatched login has a leaver's
-// email, this module *reserves* the login: it records who may own it. This must happen before the
-// customer reconnects, because any webhook could then match the login to the wrong person.
+// Keeps a leaver's login (user record in the application) from going to a new person.
+//
+// While a customer is disconnected, the library does not match logins to directory users. Meanwhile
+// a person may leave, and a new employee may get the same email. After reconnecting, any webhook
+// could match the leaver's login to the new employee. To prevent that, this module first *reserves*
+// each unmatched login that has a leaver's email: it records which people the login may belong to.
 import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
 import { pathOf, type Api } from '../http/api.js';
@@ -36,9 +38,10 @@ export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Custom
 }
 
 /**
- * Records which logins may belong to users deleted while the customer is disconnected. This must
- * happen now, while the local copy still has the users' emails. By the time the customer
- * reconnects, their events may have expired or been erased.
+ * Handles the users that the provider deletes while the customer is disconnected. If an unmatched
+ * member has a deleted user's email, this function records that the member may be that leaver. This
+ * cannot wait until the customer reconnects, because by then both the local copy of the user and
+ * the deletion event may be gone.
  */
 export async function reserveLoginsOfDeleted<C>(
   engine: Engine<C>,
@@ -123,8 +126,8 @@ async function reserve<C>(writer: Writer<C>, ids: string[], holders: Holders): P
     const people = holders.get(fold(row?.email));
     if (!row || !people) continue;
     if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
-    // Add the account without its email, so that the next comparison treats the member as newly
-    // added. That comparison removes the member if the login clearly belongs to a leaver.
+    // Add the account without its email, so that `Comparison` later treats the member as newly
+    // added. It then checks who the member is, and removes the member if it is clearly a leaver.
     await writer.take({ do: 'add', account: id });
     await writer.take({ do: 'reserve', account: id, email: row.email, keep: row.keep, people });
   }

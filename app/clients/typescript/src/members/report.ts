@@ -18,7 +18,10 @@ import { isRestored, listPeople } from './directory.js';
 
 /** The time limit for all reports of one run, because a long run delays the next run's removals. */
 const REPORTING_MS_PER_CALL = 60_000;
-/** Once a run has recounted this many members, it skips customers with unchanged directories. */
+/**
+ * The limit on members that one run counts again for its reports. Beyond the limit, the run skips
+ * the customers whose directories have not changed.
+ */
 const RECOUNTED_MEMBERS_PER_CALL = 5000;
 
 /**
@@ -39,8 +42,8 @@ type Tally = {
   remaining: number;
   withoutUser: number;
   /**
-   * The user ids of members who may or may not be provisioned. Their accounts store no external ID,
-   * either because the user has none, or because it equals the userName or email.
+   * The user ids of members whose accounts store no external ID. These members may still be
+   * provisioned, because an account omits an external ID that equals the userName or email.
    */
   doubtful: string[];
 };
@@ -98,8 +101,8 @@ export class Reports<C> {
     } else if (await this.#canSkip(turn)) {
       return;
     }
-    // Compare the members after listing the directory, because a leaver may have been invited again
-    // meanwhile.
+    // Check the application's members only after the slow listing of the directory, because the
+    // application may have invited a leaver again in the meantime.
     const comparison = await Comparison.begin(engine, name);
     const members = await comparison.compareAll();
     this.#recounted += members.length;
@@ -110,8 +113,8 @@ export class Reports<C> {
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
     const report = { connected: true, sequence: stored.newest, ...counts };
     await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report);
-    // If `disconnect` ran concurrently, the request above may have overwritten its report. In that
-    // case, report the disconnection again.
+    // A concurrent `disconnect` may have told Rollcall that the customer is disconnected. The
+    // request above may have overwritten that message, so send it again.
     if (!(await this.#isConnected(name))) await reportDisconnection(engine.api, name);
   }
 
@@ -201,8 +204,8 @@ function tallyOf(members: Pair[]): Tally {
 function withoutMissed(members: Pair[], people: Map<string, Found>, newest: number): Pair[] {
   const keys = new Set([...people.values()].map(({ user }) => user.externalId));
   const hasLeft = (account: Account): boolean => {
-    // An account that was updated after `newest` does not count as a leaver, because the person was
-    // still active after all events that the report covers.
+    // The report covers only the events up to the sequence number `newest`. If a later event shows
+    // the person as active, do not count the person as a leaver.
     if (!account.user_id || !isMember(account) || account.stamp > newest) return false;
     return !people.has(account.user_id) && !(account.user_key && keys.has(account.user_key));
   };

@@ -21,8 +21,8 @@ export type Waiting = {
   name: string | null;
   email: string | null;
   /**
-   * The id of another member who has or had this email, if any. Take care, because an invitation
-   * would give this person that member's login.
+   * The id of another member who has or had this email, if any. Take care before you invite this
+   * person, who would then be signed in as that other member.
    */
   former: string | null;
   /** True if the application has removed this person. */
@@ -43,18 +43,18 @@ export type MembersStatus = {
    */
   pending: Waiting[];
   /**
-   * The ids of members whom the provider does not manage. If a person has two logins, the one that
-   * is not matched is listed too.
+   * The ids of members whom the provider does not manage. If one person is a member under two ids,
+   * the list includes the id that is not linked to the person's directory user.
    */
   unmanaged: string[];
   /**
-   * The ids of members who should have been removed, whose roles are outdated, or whose `changed`
-   * callback has failed or was postponed.
+   * The ids of members who are out of sync. Either the member should have been removed, or has
+   * outdated roles, or is waiting for a failed or postponed call of `changed`.
    */
   failing: string[];
   /**
-   * The members whose login email matches neither their email nor their userName at the provider.
-   * Maps each member's id to the email at the provider.
+   * The members whose email in your application matches neither their email nor their userName at
+   * the provider. Maps each member's id to the email at the provider.
    */
   differing?: Record<string, string | null>;
   /**
@@ -148,8 +148,8 @@ function addMember(status: Required<MembersStatus>, pair: Pair, { people }: List
 }
 
 /**
- * Returns true if the login was matched to a user by an email that it no longer has. If the
- * customer is not live yet, the next comparison of members undoes that match.
+ * Returns true if the member was matched to a user by email, and now has another email. If the
+ * customer is not live yet, the library undoes the match when it next checks the members.
  */
 function isStaleMatch({ row, account }: Pair): boolean {
   return Boolean(row && account && !account.user_key && hasMoved(account, row.email));
@@ -182,8 +182,8 @@ function findOutside(customer: Customer, { people }: Listing, tables: Tables): [
   const served = new Set<string | null>();
   const withheld = new Set<string>();
   /**
-   * Maps each email's hash to the logins that have or had the email. For a removed login, `own` is
-   * the id of the user that it belonged to.
+   * Maps each email's hash to the members who have or had the email. For a removed member, `own` is
+   * the id of that member's directory user.
    */
   const holders = new Map<string, { id: string; own: string | null }[]>();
   for (const pair of tables.pairs) {

@@ -2,8 +2,8 @@
 //
 // The job does its local work before it contacts Rollcall, so that an outage does not delay the
 // callbacks. If webhooks are late, the job fetches their events, but applies only the
-// deactivations. If it also matched or reactivated accounts, their webhooks would later be ignored
-// as outdated.
+// deactivations. It leaves all other changes to the webhooks, because the library ignores a webhook
+// that is older than the account's last update.
 import { findDirectory, sequenceOf } from '../customers/connect.js';
 import { enrolNewMembers } from '../customers/enrolment.js';
 import { catchUp, finishRemovals } from '../engine/catch-up.js';
@@ -43,8 +43,8 @@ export class Timer<C> {
   /** The customers whose members could not be compared with their accounts in this run. */
   readonly #uncompared = new Set<string>();
   /**
-   * The stored verified domains of each customer whose directory this run has reached. They are
-   * refreshed at the end of the run.
+   * The verified domains from the database, for each customer that this run has looked up in
+   * Rollcall. The run fetches their current domains at its end.
    */
   readonly #domains = new Map<string, Domains>();
   readonly #asked = new Set<string>();
@@ -81,8 +81,8 @@ export class Timer<C> {
 
   /**
    * Reconciles one customer. Applications call this after each accepted invitation, so it must be
-   * cheap. It therefore does not retry the people whom `create` declined, as long as the job for
-   * all customers has run recently.
+   * cheap. It normally does not retry the people whom `create` declined, and leaves them to the
+   * scheduled job. It retries them only if that job has not run recently.
    */
   async serve(name: string): Promise<void> {
     await this.#compare(name);
@@ -119,9 +119,9 @@ export class Timer<C> {
   }
 
   /**
-   * Checks the directories of customers that still have leavers among their members. Customers are
-   * normally checked round-robin, over several runs. These customers are checked now, because a
-   * later run may not count their members, and so would not report the leavers.
+   * Checks the directories of customers that still have leavers among their members. Each run
+   * normally checks only some directories, and reports to Rollcall only on those. The leavers that
+   * this run has found must be reported now, because a later run may not notice them.
    */
   async #askOutOfTurn(): Promise<void> {
     let spent = 0;
@@ -144,8 +144,9 @@ export class Timer<C> {
     const lacksEvents =
       newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
     if (lacksEvents || !live) await this.#reconcile(customer, newest, lacksEvents);
-    // Skip the report if the comparison failed. Also skip it if the stored sequence number is ahead
-    // of the directory's, because the library then ignores the directory's events.
+    // Send no report if this run could not check the customer's members. Also send none if the
+    // stored sequence number is higher than the directory's, because the library then ignores new
+    // events as outdated.
     if (!stored || newest < sequence || this.#uncompared.has(name)) return;
     this.reports?.noteTurn({ name, stored, hasChanged: lacksEvents });
   }
@@ -170,8 +171,8 @@ export class Timer<C> {
   async #reconcile(customer: Customer, newest: number, lacksEvents: boolean): Promise<void> {
     const { engine } = this;
     const { name, live, sequence } = customer;
-    // Compare the members unless this run already has, because a member's `keep` flag or email may
-    // have changed.
+    // Check for the application's own changes to the members, unless this run has already done so.
+    // The steps below need each member's current email and `keep` flag.
     if (!this.#unlisted.has(name)) await this.#compare(name);
     const outdated = lacksEvents ? null : await this.#findOutdated(name, false);
     if (outdated?.length === 0 && this.#unlisted.get(name)?.length === 0) return;
@@ -182,8 +183,8 @@ export class Timer<C> {
     if (newest > sequence) await this.#closeLeaversAfter(name, sequence);
     if (lacksEvents && !isRestored(directory)) await mendGaps(engine, name, newest);
     if (directory.live || live) return;
-    // Compare the members again, because recovering lost events may have unlinked a member from a
-    // deleted placeholder user. That member needs a new placeholder.
+    // Check again which members need a placeholder user in the directory. Recovering the lost
+    // events may have shown that a member's placeholder was deleted.
     if (lacksEvents && !this.#uncompared.has(name)) await this.#compare(name);
     if (!directory.was_live) {
       await this.#attempt(name, async () => {
@@ -194,8 +195,9 @@ export class Timer<C> {
   }
 
   /**
-   * Finds the placeholder users that are no longer needed. The search is skipped if comparing the
-   * customer's members has failed, so that a broken `list` callback is reported only once.
+   * Finds the placeholder users that are no longer needed. The search calls the `list` callback. It
+   * is skipped if this run has already failed to check the customer's members, so that the same
+   * error is not reported twice.
    */
   async #findOutdated(name: string, lacksEvents: boolean): Promise<Outdated[]> {
     return this.#uncompared.has(name) ? [] : findOutdated(this.engine, name, lacksEvents);
@@ -277,8 +279,9 @@ export class Timer<C> {
 }
 
 /**
- * Gives the leaver the sequence number of that person's last departure, because a deleted person
- * may have returned as a new user and left again. `leavers` is sorted newest first.
+ * Returns the leaver with the sequence number of that person's last departure. There can be several
+ * departures, because a deleted person may return as a new user and leave again. `leavers` is
+ * sorted newest first.
  */
 function withLastDeparture(leaver: Found, leavers: Found[]): Found {
   const key = keyOf(leaver.user);
