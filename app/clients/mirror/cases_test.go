@@ -14,7 +14,7 @@ type shortStep struct {
 	Email  string
 }
 
-// A shortPlan is a plan in the form of a case's "expect".
+// A shortPlan is a plan in the format of the field "expect" in cases.json.
 type shortPlan struct {
 	Steps     []shortStep
 	Waiting   []string

@@ -32,7 +32,7 @@ function factsFrom(array $facts): Facts
     );
 }
 
-/** @return array<string, mixed> the plan in the form of a case's "expect" */
+/** @return array<string, mixed> the plan in the format of the field "expect" in cases.json */
 function shorten(Plan $plan): array
 {
     $steps = array_map(fn (Step $step): array => [

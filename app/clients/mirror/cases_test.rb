@@ -14,7 +14,7 @@ def facts_from(links:, members:, people:, leavers:, **flags)
   )
 end
 
-# @return [Hash] the plan in the form of a case's "expect"
+# @return [Hash] the plan in the format of the field "expect" in cases.json
 def shorten(plan)
   steps = plan.steps.map do |step|
     { action: step.action.to_s, login: step.login, link: step.link.to_h, email: step.person&.email || '' }

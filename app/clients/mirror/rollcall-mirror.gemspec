@@ -8,7 +8,7 @@ Gem::Specification.new do |spec|
   spec.license = 'Apache-2.0'
   spec.metadata['rubygems_mfa_required'] = 'true'
 
-  # The gem includes this file, so that Bundler can use it unpacked.
+  # Include the gemspec itself, so that Bundler can load the gem from an unpacked folder.
   spec.files = Dir.glob(%w[rollcall.rb generators/**/*.rb README.md LICENSE *.gemspec], base: __dir__)
   spec.require_paths = ['.']
 

@@ -28,21 +28,23 @@ import (
 // Version is the release of Rollcall that this file belongs to.
 const Version = "0.11.0"
 
-// App has the callbacks that the application implements. An org is a customer's id, and a login is an account's id.
+// App has the callbacks that the application implements. The argument "org" is a customer's id, and "login" is the id
+// of an account in the application.
 type App interface {
 	// List returns all of the customer's members, by login.
 	List(ctx context.Context, db *sql.DB, org string) (map[string]Member, error)
-	// Create finds or adds a login for the person, and returns its id. It returns "" to decline the person.
+	// Create finds or adds the person's account in the application, and returns the account's id. It returns "" to
+	// decline the person.
 	Create(ctx context.Context, tx *sql.Tx, org string, person Person) (string, error)
 	// Changed writes the membership, or deletes it if person is nil. The membership may already be gone.
 	Changed(ctx context.Context, tx *sql.Tx, org, login string, person *Person) error
 }
 
-// A Member is a login that belongs to the customer.
+// A Member is an account of the application that belongs to the customer.
 type Member struct {
 	Email string `json:"email"` // The verified email, or "" if it is not verified.
 	Name  string `json:"name"`
-	Keep  bool   `json:"keep"` // The member stays when the directory goes live, even if unassigned.
+	Keep  bool   `json:"keep"` // If true, going live keeps the member, even if the provider has not assigned them.
 }
 
 // A Person is an active user of the directory. A person is "assigned" if the identity provider has given the user
@@ -54,25 +56,25 @@ type Person struct {
 	Email     string   `json:"email"`
 	UserName  string   `json:"user_name"`
 	Roles     []string `json:"roles"`     // If nil, keep the member's roles. If empty, remove them all.
-	Confirmed bool     `json:"confirmed"` // False after a restore, until the provider writes the user.
+	Confirmed bool     `json:"confirmed"` // False from a restore of a backup until the provider sends the user again.
 	Version   string   `json:"version"`   // A hash of the name, email, userName and roles.
 }
 
-// Status is the result of a run.
+// Status is the result of reconciling one customer's members with its directory.
 type Status struct {
-	State     string            `json:"state"`     // "off", "rehearsal" or "live".
+	State     string            `json:"state"`     // "off", "rehearsal" (connected, but not yet live) or "live".
 	Warnings  []string          `json:"warnings"`  // Messages for the customer's administrator.
-	Waiting   []Person          `json:"waiting"`   // Assigned people who need an invitation.
+	Waiting   []Person          `json:"waiting"`   // People who join only if the application invites them.
 	Pending   []Person          `json:"pending"`   // People whom the next run tries to add.
 	Unmanaged []string          `json:"unmanaged"` // Members whom the provider has not assigned.
 	Failing   []string          `json:"failing"`   // Members whose removal or update is unfinished.
-	Differing map[string]string `json:"differing"` // The provider's email, if the login's email differs.
+	Differing map[string]string `json:"differing"` // Maps a login to the provider's email, if the two emails differ.
 }
 
 type domainsKey struct{}
 
-// Owns reports whether the customer has verified the email's domain. Pass it the context that
-// Create or Changed received. It is false unless Mirror.Domains is set.
+// Owns reports whether the customer has verified the email's domain. Pass it the context that Create or Changed
+// received. The result is always false unless Mirror.Domains is set.
 func Owns(ctx context.Context, email string) bool {
 	domains, isSet := ctx.Value(domainsKey{}).(func() []string)
 	return isSet && isInDomains(email, domains())
@@ -105,8 +107,8 @@ func lowerASCII(letter rune) rune {
 
 // Part 1: the decision. This part is pure: it uses neither the database nor the network.
 //
-// cases.json is a list of {"name", "facts", "expect"}. "facts" has the JSON fields of the type
-// facts, of which only the last two are optional. "expect" is the plan, with people shortened:
+// cases.json is a list of {"name", "facts", "expect"}. "facts" is the input of decide, in which "domains" and
+// "domains_unknown" are optional. "expect" is the plan that decide must return, in this shortened form:
 //
 //	steps                a list of {"action", "login", "link", "email"}, in order, where
 //	                     "email" is that of the step's person, or "" without a person
@@ -116,28 +118,29 @@ func lowerASCII(letter rune) rune {
 //
 // A case of rule 15 also has "outdated", the ids that the function outdated must return.
 
-// A link records which user of the directory a login belongs to, and is kept after the membership ends. A link is
-// "open" until its person has left. It is then "closed", which means that its state is empty. In an "empty" link,
-// all three fields are empty.
+// A link records which user of the directory a login (an account of the application) belongs to. The link is kept
+// after the membership ends. It is called "open" while its state is not empty. Once the person has left, the mirror
+// "closes" the link by emptying the state. In an "empty" link, all three fields are empty.
 type link struct {
 	ID    string `json:"id"`
 	Key   string `json:"key"`
-	State string `json:"state"` // The person's version that was last applied, stateOut or stateLeaving.
+	State string `json:"state"` // The Person.Version last passed to Changed; or stateOut, stateLeaving or "".
 }
 
 const (
 	// stateOut marks an active person who must not become a member without an invitation.
 	stateOut = "out"
-	// stateLeaving lasts from the start of a removal until List no longer returns the member.
+	// stateLeaving is a link's state from the start of a removal until List no longer returns the member.
 	stateLeaving = "leaving"
-	// contestedSuffix marks a login whose email differs from its person's. The provider may give that email
-	// to somebody else. The mark is appended to the version in the link's state.
+	// contestedSuffix marks a login whose email is not the one that the provider has for the person. The provider may
+	// then give the login's email to somebody else. The mark is appended to the link's state.
 	contestedSuffix = "!"
-	// doubt marks a change of email that Changed may have skipped. The link's state gets one mark if the old email
-	// is outside the verified domains, and one if the new email is. See rule 14.
+	// doubt marks a change of email that Changed may have skipped because a domain was not verified. A later run then
+	// knows when to try again (rule 14). The old and the new email each add one mark to the link's state if their
+	// domain is not verified.
 	doubt = "?"
 	// maxDoubts is the number of "?" marks that a link gets if Changed ran while the verified domains could not be
-	// read. Changed is then called again once they can be read.
+	// read. A later run that can read the domains sees these marks, and calls Changed again.
 	maxDoubts = 3
 )
 
@@ -174,11 +177,11 @@ type leaver struct {
 
 // facts holds everything that a run has read. Emails and userNames are in lower case, and a missing string is "".
 type facts struct {
-	Live     bool              `json:"live"`     // False in a rehearsal.
+	Live     bool              `json:"live"`     // True if the directory is live now.
 	WasLive  bool              `json:"was_live"` // False until the directory first goes live.
-	Restored bool              `json:"restored"` // The directory has the warning "restored".
-	Links    map[string]link   `json:"links"`    // By login.
-	Members  map[string]Member `json:"members"`  // By login.
+	Restored bool              `json:"restored"` // True while Rollcall warns that a backup was restored.
+	Links    map[string]link   `json:"links"`    // Keyed by the login's id.
+	Members  map[string]Member `json:"members"`  // Keyed by the login's id.
 	People   []Person          `json:"people"`
 	Leavers  []leaver          `json:"leavers"`
 
@@ -186,8 +189,8 @@ type facts struct {
 	DomainsUnknown  bool     `json:"domains_unknown"` // The request for the domains has failed.
 }
 
-// Rule 14: doubts counts how many of two emails, the login's and the person's, are outside the verified domains.
-// Changed may skip the rename while the count is above zero.
+// Rule 14: doubts looks at a member's old and new email, and counts how many of them are outside the verified
+// domains. If the count is above zero, the callback Changed may decline to change the email.
 func (f *facts) doubts(email string, person Person) int {
 	if f.DomainsUnknown {
 		return maxDoubts
@@ -218,7 +221,7 @@ func (f *facts) addressesOfAssigned() map[string]bool {
 type action string
 
 const (
-	actionRemove action = "remove" // Calls Changed without a person.
+	actionRemove action = "remove" // Calls Changed with a nil person, to end the membership.
 	actionChange action = "change" // Calls Changed.
 	actionCreate action = "create" // Calls Create, and then Changed. The step's login is "".
 	actionLink   action = "link"   // Only saves the link, and runs no callback.
@@ -235,27 +238,28 @@ type step struct {
 type plan struct {
 	steps     []step
 	waiting   []Person
-	announce  []string // The logins that the set-up page should list as unassigned.
+	announce  []string // The members whom the set-up page should list as losing access.
 	unmanaged []string
 	differing map[string]string
 }
 
-// A decision is the working state of decide. If two entries have the same key in a map, the later entry wins.
+// A decision is the working state of decide.
 type decision struct {
 	facts
 	plan
-	logins            []string           // All linked or member logins, sorted as text: "10" precedes "9".
-	personOf          map[string]*Person // By login.
+	logins            []string           // The keys of Links and Members, sorted as text: "10" precedes "9".
+	personOf          map[string]*Person // Keyed by the login's id.
 	memberKeys        map[string]bool    // The external IDs of the people who are members.
 	servedKeys        map[string]bool    // The external IDs of the people who need no new login.
 	activeEmails      map[string]bool
 	assignedAddresses map[string]bool
 	linkedIDs         map[string]bool
-	leaverByID        map[string]leaver   // By id.
+	leaverByID        map[string]leaver   // Keyed by the user's id.
 	leaversWith       map[string][]string // Leavers' ids, by email.
 }
 
-// decide plans the steps of a run, by rules 3 to 9 and 14. It is a pure function.
+// decide plans which members to remove, update and add, by rules 3 to 9 and 14 of the mirror's README. It is a pure
+// function.
 func decide(f facts) plan {
 	d := newDecision(f)
 	d.matchByLink()
@@ -270,8 +274,8 @@ func decide(f facts) plan {
 			d.steps = append(d.steps, next)
 			continue
 		}
-		// Skip steps that leave the stored link unchanged. A member without a link does get an empty link stored,
-		// so that rule 8 never gives that login to a new person.
+		// Skip steps that leave the stored link unchanged. If a member has no link yet, store even an empty one. It
+		// records that the login has been used, so that rule 8 never gives the login to a new person.
 		if stored, exists := d.Links[login]; !exists || stored != next.link {
 			changes = append(changes, next)
 		}
@@ -322,8 +326,8 @@ func has[V any](entries map[string]V, key string) bool {
 	return exists
 }
 
-// Rule 3: linkOf returns a login's link. After a change of provider, a user may leave before any run has stored the
-// new external ID in the link. In that case, the ID is taken from the leaver.
+// Rule 3: linkOf returns a login's link, and fills in a missing external ID from the list of leavers. The ID is
+// missing if the customer changed providers, and the user left before a run could store the new ID.
 func (d *decision) linkOf(login string) link {
 	stored := d.Links[login]
 	if stored.awaitsKey() {
@@ -356,8 +360,9 @@ func (d *decision) matchByLink() {
 	}
 }
 
-// Rule 4: matchByAddress matches the remaining assigned people to members by email, because an invited or older
-// account has no link to its person yet. It runs twice: first with each person's email, and then with the userName.
+// Rule 4: matchByAddress matches people to members by email, where no stored link connects them. A member has no link
+// at first if they were invited, or joined before directory sync. The first call compares members' emails with each
+// person's email, and the second call compares them with each userName.
 func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	free := map[string]string{}
 	for _, login := range d.logins {
@@ -379,8 +384,8 @@ func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	}
 }
 
-// isFree checks whether the login may be matched by email. If its link is still open but matches no active user,
-// the login belongs to a leaver. A new person with the same email must not get that login.
+// isFree checks whether the login may be matched to a person by email. A login that is still linked to a deactivated
+// or deleted user normally may not, because a new person with the same email would get the leaver's account.
 func (d *decision) isFree(login string) bool {
 	email := d.Members[login].Email
 	if email == "" || d.personOf[login] != nil {
@@ -390,9 +395,9 @@ func (d *decision) isFree(login string) bool {
 	return !stored.isOpen() || d.isSuperseded(stored, email)
 }
 
-// isSuperseded checks whether a new provider has replaced the link's user. If the new provider knows the person by
-// a different email, it creates a second user, and going live deactivates the first user. The login may then be
-// matched by email again.
+// isSuperseded checks whether the linked user was only replaced when the customer changed providers. A new provider
+// that knows the person by a different email creates a second user, and going live deactivates the first user. The
+// person has not left, so the login may be matched to the second user by email.
 func (d *decision) isSuperseded(stored link, email string) bool {
 	if stored.Key != "" || stored.isLeaving() || stored.isContested() {
 		return false
@@ -423,25 +428,28 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	if d.Restored && !stored.hasLeft() && !has(d.leaverByID, stored.ID) {
 		return step{actionLink, login, stored, nil}
 	}
-	// Rule 5: remove a leaver, even one who has Keep, was invited again, or is missing from List.
+	// Rule 5: the link has an external ID, but no active user has that ID, so the person has left. Remove the
+	// membership even if Keep is set, the leaver was invited again, or List omits the leaver.
 	if stored.Key != "" {
 		return removeIf(isMember || stored.isOpen(), login, stored.closed())
 	}
 	if stored.isOpen() {
 		return d.stepWithoutKey(login, stored)
 	}
-	// Rule 6: remove a member who has a leaver's email. This is how going live removes unassigned members: it
-	// deactivates the users that rule 9 added for them. Store the leaver's id in the link, so that the member is
-	// not removed again after a new invitation.
+	// Rule 6: remove a member who has a leaver's email. This also removes the members whom the provider never
+	// assigned. Rule 9 added a placeholder user for each of them, and going live deactivates those users. Store the
+	// leaver's id in the link, so that a later run does not repeat the removal if the application invites the member
+	// back.
 	if ids := d.leaversWith[member.Email]; len(ids) > 0 && isMember && d.isUnlisted(member) {
-		// If several leavers have the email, remove the member even after a new invitation, because the login could
-		// belong to any of them.
+		// A member who was removed and then invited back normally stays. But if several leavers have the email,
+		// remove the member again, because the login could belong to any of them.
 		if len(ids) > 1 {
 			return removeIf(isRemovable, login, link{ID: "-"})
 		}
 		if id := ids[0]; id != strings.TrimPrefix(stored.ID, "-") {
-			// The login may not be this leaver's if the leaver has another login, or if the link names another
-			// user. Prefix the id with "-" in that case, so that the leaver does not get this login on returning.
+			// A leaver who returns gets back the login whose link has their id. But this login might be somebody
+			// else's, if the leaver or the login is already linked elsewhere. In that case, prefix the id with "-",
+			// so that it matches no user.
 			if d.linkedIDs[id] || stored.ID != "" {
 				id = "-" + id
 			}
@@ -451,15 +459,16 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	return step{actionLink, login, stored, nil}
 }
 
-// Rule 6: stepWithoutKey handles an open link that has no external ID and matches no active user. Either an earlier
-// removal is unfinished, or the customer's new provider has not assigned the person.
+// Rule 6: stepWithoutKey handles a login that is still linked to a user who is no longer active and has no external
+// ID. There are two possible causes. Either an earlier removal is unfinished, or the customer's new provider has not
+// assigned the person.
 func (d *decision) stepWithoutKey(login string, stored link) step {
 	member, isMember := d.Members[login]
 	if stored.isLeaving() || !member.Keep {
 		return removeIf(isMember, login, stored.closed())
 	}
-	// Leave the link open if the login's email may be somebody else's ("contested"). Otherwise rule 4 would match
-	// the login to that other person.
+	// This member stays because of Keep. Closing the link lets rule 4 match the login by email again. So do not close
+	// it if the provider may have given that email to somebody else ("contested").
 	if stored.isContested() {
 		return step{actionLink, login, stored, nil}
 	}
@@ -482,18 +491,19 @@ func (d *decision) isUnlisted(member Member) bool {
 // runs leave the member alone, so a role that was set by hand lasts until the next change.
 func (d *decision) stepForMember(login string, stored link, person Person) step {
 	d.servedKeys[person.Key] = true
-	// Rule 7: finish the removal, because it was a restore that reactivated this leaver, not the provider.
+	// Rule 7: finish a removal that an earlier run began. The leaver is active again only because Rollcall was
+	// restored from a backup.
 	if !person.Confirmed && stored.isLeaving() {
 		return step{actionRemove, login, link{person.ID, person.Key, stateOut}, nil}
 	}
-	// Rule 7: after a restore, postpone changes until the provider has written the user again, because the backup
-	// may have outdated roles.
+	// Rule 7: if Rollcall was restored from a backup, the user's roles may be outdated. So leave the member unchanged
+	// until the provider sends the user again.
 	if !person.Confirmed && stored.isOpen() && stored.State != stateOut {
 		return step{actionLink, login, link{person.ID, person.Key, stored.State}, nil}
 	}
 	email := d.Members[login].Email
-	// If the member signs in with the userName, pass that to Changed as the email, because a rename would lock the
-	// member out.
+	// If the member's email in the application is the person's userName, pass the userName to Changed as the email.
+	// Otherwise Changed would replace the address that the member signs in with.
 	if email != "" && email == person.UserName {
 		person.Email = email
 	}
@@ -511,8 +521,8 @@ func (d *decision) stepForMember(login string, stored link, person Person) step 
 	return step{actionLink, login, next, nil}
 }
 
-// Rule 14: isDue checks whether Changed must be called. It must if the person has changed, or if Owns now accepts
-// an email that it rejected at the last call.
+// Rule 14: isDue checks whether Changed must be called. The call is due if the person has changed. It is also due if
+// a newly verified domain may allow a change of email that the last call skipped.
 func (d *decision) isDue(stored link, email string, person Person) bool {
 	if stored.version() != person.Version {
 		return true
@@ -531,8 +541,9 @@ func (d *decision) nextLink(stored link, email string, person Person) link {
 	return link{person.ID, person.Key, person.Version + strings.Repeat(doubt, doubts)}
 }
 
-// Rule 4: isContested checks whether the provider may have given the login's email to another person. The result is
-// stored in the link, because after a change of provider that person would look like the login's owner.
+// Rule 4: isContested checks whether the provider may have given the login's email to another person. The link stores
+// the result. A later change of provider can make the mirror match logins by email again, and the other person must
+// not get this login then.
 func (d *decision) isContested(stored link, email string, person Person) bool {
 	if stored.isContested() {
 		return true
@@ -546,20 +557,21 @@ func (d *decision) stepForFormerMember(login string, stored link, person Person)
 		return step{actionLink, login, link{}, nil}
 	}
 	d.servedKeys[person.Key] = true
-	// Rule 7: a leaver who is assigned again returns to the old login.
+	// Rule 7: if the provider assigns a leaver again, restore the membership of their old login.
 	if stored.hasLeft() && person.Confirmed {
 		return step{actionChange, login, d.nextLink(stored, "", person), &person}
 	}
-	// Rule 7: do not add this person without an invitation. Either the application has removed the member, or a
-	// restore has reactivated a leaver.
+	// Rule 7: do not add this person without an invitation. Either the application has removed the member, or the
+	// person is a leaver who is active again only because Rollcall was restored from a backup.
 	if d.Live && isAssigned(&person) {
 		d.waiting = append(d.waiting, person)
 	}
 	return step{actionLink, login, link{person.ID, person.Key, stateOut}, nil}
 }
 
-// Rule 8: addJoiners plans a login for each assigned person who has none, and skips duplicates in the list. After a
-// restore, a person waits until the provider writes the user again, because the backup may show a leaver as active.
+// Rule 8: addJoiners plans one new login for each person whom the provider has assigned and who has none. If Rollcall
+// was restored from a backup, a leaver may appear active. So after a restore, a person gets no login until the
+// provider sends the user again.
 func (d *decision) addJoiners() {
 	for i := range d.People {
 		person := &d.People[i]
@@ -575,9 +587,9 @@ func (d *decision) addJoiners() {
 	}
 }
 
-// Rule 9: noteUnmanaged records a member whom the provider has not assigned. The member stays, so that invitations
-// keep working. Until the directory first goes live, the member is also announced (added to Rollcall as a user), so
-// that the set-up page can show who would lose access.
+// Rule 9: noteUnmanaged records a member whom the provider has not assigned. The member stays, because the
+// application may have invited them. Until the directory first goes live, the run also adds a placeholder user for
+// the member to Rollcall, so that the set-up page can show who would lose access.
 func (d *decision) noteUnmanaged(login string) {
 	member, isMember := d.Members[login]
 	if !isMember || isAssigned(d.personOf[login]) {
@@ -594,7 +606,8 @@ func (d *decision) noteUnmanaged(login string) {
 	}
 }
 
-// Rule 15: outdated finds the unassigned users whom the set-up page should no longer list as losing access.
+// Rule 15: outdated finds the placeholder users to delete. The mirror adds one for each member who would lose access
+// at going live. A placeholder is outdated once its member is gone or would keep access.
 func outdated(f facts, p plan) []string {
 	if f.WasLive {
 		return nil
@@ -606,8 +619,8 @@ func outdated(f facts, p plan) []string {
 			losing[member.Email] = true
 		}
 	}
-	// Keep any user that a member is linked to, because deleting the user would remove the member. A linked user
-	// can lack an external ID after a restore of an older backup.
+	// Keep any user that a member is linked to, because deleting the user would remove the member. After a restore of
+	// an older backup, a linked user can lack an external ID, and so look like a placeholder.
 	memberIDs := map[string]bool{}
 	for login := range f.Members {
 		memberIDs[f.Links[login].ID] = true
@@ -631,9 +644,9 @@ type Mirror struct {
 	Dialect Dialect
 	App     App
 	Timeout time.Duration // The timeout for each request, 10 s by default.
-	Budget  time.Duration // After this time, 30 s by default, a run only removes members.
-	Domains bool          // Customers verify their domains, and Create and Changed can call Owns.
-	Report  bool          // Each run tells Rollcall whether leavers lost access. Set it in only one application.
+	Budget  time.Duration // How long a run may add and update members, 30 s by default. Removals have no limit.
+	Domains bool          // If true, customers verify their domains, and Create and Changed can call Owns.
+	Report  bool          // If true, runs tell Rollcall whether leavers lost access. Set it in one application only.
 }
 
 const defaultTimeout = 10 * time.Second
@@ -659,8 +672,8 @@ var (
 	errOvertaken = errors.New("rollcall: another job has changed the links")
 )
 
-// Connect creates the customer's directory, and returns a secret set-up link. The directory begins in a rehearsal,
-// in which runs remove leavers but add nobody. The call can be repeated, and changes no member.
+// Connect creates the customer's directory, and returns a secret set-up link. Until the customer goes live, the
+// mirror removes leavers but adds no new members. The call can be repeated, and changes no member.
 func (m Mirror) Connect(ctx context.Context, org string, options Options) (string, error) {
 	if err := m.createDirectory(ctx, org, options); err != nil {
 		return "", err
@@ -674,8 +687,9 @@ func (m Mirror) Connect(ctx context.Context, org string, options Options) (strin
 	return m.createSetupLink(ctx, org, options)
 }
 
-// Rule 1: adoptDirectory records which directory the customer uses. It refuses an unknown directory that has been
-// live or has leavers, because a run would remove the members who have those leavers' emails.
+// Rule 1: adoptDirectory records which directory the customer uses. A directory other than the recorded one must be
+// fresh: never live, and without leavers. Otherwise the next run could remove members because of unrelated leavers
+// who have the same emails.
 func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -768,7 +782,8 @@ func (r *run) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Rule 16: read the report first, so that the run confirms only events that it has seen.
+	// Rule 16: read the report first, because it has the sequence number that the run will report as handled. If it
+	// were read later, that number could cover a leaver whom the run has not seen.
 	r.lastReport = r.impatient().requestReport(ctx, "GET", r.org, nil)
 	if r.Links, err = r.readLinks(ctx, r.org); err != nil {
 		return err
@@ -855,7 +870,7 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 			r.noteUnfinished(next)
 		}
 	}
-	// Rule 15: only log a failure to delete the outdated users, because the next run tries again.
+	// Rule 15: delete the outdated placeholder users. Only log a failure, because the next run tries again.
 	if err := r.withdrawAll(ctx, outdated(r.facts, p)); err != nil {
 		log.Print(err)
 	}
@@ -872,7 +887,7 @@ func (p plan) needsDomains() bool {
 }
 
 // Rule 16: confirm tells Rollcall whether leavers lost access. It sends nothing if the report is unchanged, or if
-// another job has written meanwhile.
+// another run has changed this customer's links meanwhile.
 func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 	newest := r.lastReport.Newest
 	if newest == nil || r.lastReport == (report{true, *newest, remaining, unmanaged, newest}) {
@@ -884,16 +899,16 @@ func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 	}
 	body := map[string]any{"connected": true, "sequence": *newest, "remaining": remaining, "unmanaged": unmanaged}
 	r.impatient().requestReport(ctx, "PUT", r.org, body)
-	// If the customer was disconnected meanwhile, report the disconnection again, because the request above may
-	// have overwritten it.
+	// If the customer was disconnected meanwhile, report the disconnection again, because the request above may have
+	// marked the customer as connected.
 	if known, err = r.readCustomer(ctx, r.org); err == nil && known.directory == "" {
 		r.reportDisconnection(ctx, r.org)
 	}
 	return err
 }
 
-// Rule 15: withdrawAll deletes the given users, but only those that this token has announced (added for the set-up
-// page's list).
+// Rule 15: withdrawAll deletes outdated placeholder users, which the mirror added so that the set-up page could list
+// who would lose access. It skips any user that was not added with this API token.
 func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 	if len(ids) == 0 || r.isOvertaken || r.isLate() {
 		return nil
@@ -913,8 +928,8 @@ func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// Rule 9: announceAll adds a user for each of these members, so that the set-up page lists them as losing access.
-// If the directory is frozen or full, a later run adds the rest.
+// Rule 9: announceAll adds a placeholder user to Rollcall for each of these members, so that the set-up page lists
+// them as losing access. If the directory is frozen (read-only) or full, a later run adds the rest.
 func (r *run) announceAll(ctx context.Context, logins []string) error {
 	for _, login := range logins {
 		if r.isOvertaken || r.isLate() {
@@ -973,8 +988,8 @@ func (r *run) remove(ctx context.Context, login string, mark link) bool {
 func (r *run) isLate() bool { return time.Now().After(r.deadline) }
 
 // Rule 12: confirmRemoval looks the leaver up in Rollcall before the removal, because the list of people may be
-// incomplete. If it finds an active user who was not listed, the run fails, since the whole plan relies on that
-// list.
+// incomplete. If the lookup finds an active user who was not listed, the run fails, since the whole plan relies on
+// that list.
 func (r *run) confirmRemoval(ctx context.Context, s step) error {
 	lookups := map[string]string{"id": s.link.ID, "externalId": s.link.Key}
 	if s.link.Key == "" {
@@ -1053,8 +1068,8 @@ func (r *run) commit(ctx context.Context, s step) error {
 	return nil
 }
 
-// Rule 8: newLogin calls Create, and rejects a login that is or was a member, because that login belongs to another
-// person.
+// Rule 8: newLogin calls Create, and returns the new member's login. It rejects the login of a current or former
+// member of this customer, because that login belongs to another person.
 func (r *run) newLogin(ctx context.Context, tx *sql.Tx, person Person) (string, error) {
 	login, err := r.App.Create(ctx, tx, r.org, person)
 	if err != nil {
@@ -1129,8 +1144,9 @@ func (m Mirror) readCustomer(ctx context.Context, org string) (customer, error) 
 	return known, nil
 }
 
-// follow stores the creation time of the customer's directory, or an empty string to disconnect. It empties the
-// links instead of deleting them, so that rule 8 never gives a former member's login to a new person.
+// follow stores the creation time of the customer's directory, or an empty string to disconnect. It also empties the
+// customer's links, but keeps their rows. The rows record which logins have been used, so that rule 8 never gives a
+// former member's login to a new person.
 func (m Mirror) follow(ctx context.Context, org, created string) error {
 	onConflict := "ON CONFLICT (customer) DO UPDATE SET"
 	if m.Dialect == MariaDB || m.Dialect == MySQL {
@@ -1285,8 +1301,8 @@ func (m Mirror) createSetupLink(ctx context.Context, org string, options Options
 	return token.URL, err
 }
 
-// announce adds a user for the member, so that the set-up page lists the member as losing access. If Rollcall
-// rejects the email as taken or invalid, the member is not listed.
+// announce adds a placeholder user to Rollcall for the member, so that the set-up page lists the member as losing
+// access. If Rollcall rejects the email as taken or invalid, the member is not listed.
 func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 	body := map[string]any{"name": member.Name, "email": member.Email}
 	if strings.TrimSpace(member.Name) == "" {
@@ -1296,8 +1312,8 @@ func (m Mirror) announce(ctx context.Context, org string, member Member) error {
 		http.StatusConflict, http.StatusUnprocessableEntity)
 }
 
-// readAnnouncedIDs returns the ids of the users that announce has added, or none if the cluster is older than
-// 0.11.0.
+// readAnnouncedIDs returns the ids of the placeholder users that the method announce has added, or none if the
+// cluster is older than 0.11.0.
 func (m Mirror) readAnnouncedIDs(ctx context.Context, org string) (map[string]bool, error) {
 	var answer json.RawMessage
 	err := m.request(ctx, "GET", pathOf(org)+"/announcements", nil, &answer, http.StatusNotFound)
@@ -1320,8 +1336,8 @@ func isNotFound(answer json.RawMessage) bool {
 	return json.Unmarshal(answer, &problem) == nil && problem.Status == http.StatusNotFound
 }
 
-// withdraw deletes a user that announce has added. It ignores a 404, because the provider may have assigned the
-// user, the directory may have gone live, or another run may have deleted the user.
+// withdraw deletes a placeholder user that the method announce has added. It ignores a 404, which means that the user
+// is already deleted or is no longer a placeholder. For example, the provider may have assigned the user meanwhile.
 func (m Mirror) withdraw(ctx context.Context, org, id string) error {
 	return m.request(ctx, "DELETE", pathOf(org)+"/announcements/"+id, nil, new(any), http.StatusNotFound)
 }
@@ -1334,16 +1350,16 @@ type report struct {
 	Newest    *int64 // The sequence number of the directory's newest event, or nil if it is unknown.
 }
 
-// impatient returns a copy with a fifth of the timeout. A run uses it for /report, because removals wait for those
-// requests.
+// impatient returns a copy with a fifth of the timeout. A run uses the copy for requests to /report, so that a slow
+// answer does not delay the removal of leavers for long.
 func (m Mirror) impatient() Mirror {
 	m.Timeout = orDefault(m.Timeout, defaultTimeout) / 5
 	return m
 }
 
-// Rule 16: requestReport reads or writes the report of removals, if the option Report is set. It ignores 403 and
-// 404, which an older cluster answers, and 409, which means that another run has sent a newer report. Other
-// failures are only logged.
+// Rule 16: requestReport reads or writes the report of removals, if the option Report is set. It ignores 403 and 404,
+// which come from a cluster that is too old for reports. It also ignores 409, which means that another run has sent a
+// newer report. Other failures are only logged.
 func (m Mirror) requestReport(ctx context.Context, method, org string, body map[string]any) report {
 	if !m.Report {
 		return report{}
@@ -1437,8 +1453,8 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	}
 	var leavers []leaver
 	for _, one := range events {
-		// Skip users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also skip the
-		// notice that older events have expired, which has no user.
+		// Skip placeholder users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also
+		// skip the notice that older events have expired, which has no user.
 		if deleted := one.Data.User; deleted != nil && !one.Data.Withdrawn {
 			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID, false})
 		}
@@ -1497,7 +1513,8 @@ func (m Mirror) findActive(ctx context.Context, org, field, value string) (*user
 	}
 }
 
-// readPages reads a whole list. A page may be short or empty, so only "more": false ends a list.
+// readPages reads a whole list. Even a short or empty page may be followed by more, so only "more": false ends a
+// list.
 func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, error) {
 	var all []T
 	for since := ""; ; {

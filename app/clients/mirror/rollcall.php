@@ -36,7 +36,8 @@ const NO_DOMAINS = 'Rollcall: this cluster does not verify domains; '
     . 'finish its upgrade to 0.11.0 or later, or drop the option `domains`';
 
 /**
- * The callbacks that the application implements. An org is a customer's id, and a login is an account's id.
+ * The callbacks that the application implements. The argument "org" is a customer's id, and "login" is the id of an
+ * account in the application.
  *
  * With the option `domains`, `create` and `changed` get a further argument. Declare it as
  * `?Closure $owns = null`. `$owns($email)` is true if the customer has verified the email's domain.
@@ -46,21 +47,24 @@ interface App
     /** @return array<Member> all of the customer's members, by login */
     public function list(PDO $db, string $org): array;
 
-    /** Finds or adds a login for the person, and returns its id. It returns null to decline the person. */
+    /**
+     * Finds or adds the person's account in the application, and returns the account's id. It returns null to decline
+     * the person.
+     */
     public function create(PDO $db, string $org, Person $person): ?string;
 
     /** Writes the membership, or deletes it if the person is null. The membership may already be gone. */
     public function changed(PDO $db, string $org, string $login, ?Person $person): void;
 }
 
-/** A login that belongs to the customer. */
+/** An account of the application that belongs to the customer. */
 final class Member
 {
     public readonly string $email;
 
     /**
      * @param ?string $email the verified email, or null if it is not verified
-     * @param bool $keep the member stays when the directory goes live, even if unassigned
+     * @param bool $keep if true, going live keeps the member, even if the provider has not assigned them
      */
     public function __construct(?string $email, public readonly string $name = '', public readonly bool $keep = false)
     {
@@ -79,7 +83,8 @@ final class Person
      *
      * @param string $key the provider's externalId, which is case-sensitive
      * @param ?list<string> $roles if null, keep the member's roles; if empty, remove them all
-     * @param bool $confirmed false after a restore, until the provider writes the user
+     * @param bool $confirmed false if Rollcall was restored from a backup, and the provider has not sent this user
+     *     again since
      * @param string $version a hash of the name, email, userName and roles
      */
     public function __construct(
@@ -110,14 +115,14 @@ final class Person
     }
 }
 
-/** The result of a run. */
+/** The result of reconciling one customer's members with its directory. */
 final class Status
 {
     /** @var 'off'|'rehearsal'|'live' */
     public string $state = 'off';
     /** @var list<string> messages for the customer's administrator */
     public array $warnings = [];
-    /** @var list<Person> assigned people who need an invitation */
+    /** @var list<Person> people whom the provider has assigned, but who need an invitation to join */
     public array $waiting = [];
     /** @var list<Person> people whom the next run tries to add */
     public array $pending = [];
@@ -125,13 +130,14 @@ final class Status
     public array $unmanaged = [];
     /** @var list<string> members whose removal or update is unfinished */
     public array $failing = [];
-    /** @var array<string> by login, the provider's email, if the login's email differs */
+    /** @var array<string> maps a member's login to the provider's email, if the member has another email */
     public array $differing = [];
 }
 
 /**
- * Records which user of the directory a login belongs to, and is kept after the membership ends. A link is "open"
- * until its person has left. It is then "closed", which means that its state is empty.
+ * Records which user of the directory a login (an account of the application) belongs to. The link is kept after the
+ * membership ends. It is called "open" while its state is not empty. Once the person has left, the mirror "closes"
+ * the link by emptying the state.
  */
 final class Link
 {
@@ -140,22 +146,23 @@ final class Link
     /** The state from the start of a removal until `list` no longer returns the member. */
     public const LEAVING = 'leaving';
     /**
-     * Marks a login whose email differs from its person's. The provider may give that email to somebody else.
-     * The mark is appended to the version in the link's state.
+     * Marks a login whose email is not the one that the provider has for the person. The provider may then give the
+     * login's email to somebody else. The mark is appended to the link's state.
      */
     public const CONTESTED = '!';
     /**
-     * Marks a change of email that `changed` may have skipped. The link's state gets one mark if the old email is
-     * outside the verified domains, and one if the new email is. See rule 14.
+     * Marks a change of email that `changed` may have skipped because a domain was not verified. A later run then
+     * knows when to try again (rule 14). The old and the new email each add one mark to the link's state if their
+     * domain is not verified.
      */
     public const DOUBT = '?';
     /**
-     * The number of '?' marks that a link gets if `changed` ran while the verified domains could not be read.
-     * `changed` is then called again once they can be read.
+     * The number of '?' marks that a link gets if `changed` ran while the verified domains could not be read. A later
+     * run that can read the domains sees these marks, and calls `changed` again.
      */
     public const MAX_DOUBTS = 3;
 
-    /** @param string $state the person's version that was last applied, or OUT or LEAVING, or '' if closed */
+    /** @param string $state the `version` of the Person last passed to `changed`; or OUT, LEAVING or '' (closed) */
     public function __construct(
         public readonly string $id = '',
         public readonly string $key = '',
@@ -281,8 +288,8 @@ final class Facts
     }
 
     /**
-     * Rule 14: counts how many of two emails, the login's and the person's, are outside the verified domains.
-     * `changed` may skip the rename while the count is above zero.
+     * Rule 14: looks at a member's old and new email, and counts how many of them are outside the verified domains.
+     * If the count is above zero, the callback `changed` may decline to change the email.
      */
     public function doubts(string $email, Person $person): int
     {
@@ -323,7 +330,7 @@ final class Plan
     public array $steps = [];
     /** @var list<Person> */
     public array $waiting = [];
-    /** @var list<string> the logins that the set-up page should list as unassigned */
+    /** @var list<string> the members whom the set-up page should list as losing access */
     public array $announce = [];
     /** @var list<string> */
     public array $unmanaged = [];
@@ -331,14 +338,18 @@ final class Plan
     public array $differing = [];
 }
 
-/** Plans the steps of a run, by rules 3 to 9 and 14. It is a pure function. */
+/**
+ * Plans which members to remove, update and add, by rules 3 to 9 and 14 of the mirror's README. It is a pure
+ * function.
+ */
 function decide(Facts $facts): Plan
 {
     return (new Decision($facts))->plan();
 }
 
 /**
- * Rule 15: finds the unassigned users whom the set-up page should no longer list as losing access.
+ * Rule 15: finds the placeholder users to delete. The mirror adds one for each member who would lose access at going
+ * live. A placeholder is outdated once its member is gone or would keep access.
  *
  * @return list<string> their ids
  */
@@ -352,13 +363,13 @@ function outdated(Facts $facts, Plan $plan): array
     $losing = array_diff_key(array_column($removable, null, 'email'), $facts->assignedByAddress());
     $isOutdated = fn (Person $person): bool => !$person->isAssigned() && !isset($losing[$person->email]);
     $others = array_filter($facts->people, $isOutdated);
-    // Keep any user that a member is linked to, because deleting the user would remove the member. A linked user
-    // can lack an external ID after a restore of an older backup.
+    // Keep any user that a member is linked to, because deleting the user would remove the member. After a restore of
+    // an older backup, a linked user can lack an external ID, and so look like a placeholder.
     $memberIds = array_column(array_intersect_key($facts->links, $facts->members), 'id');
     return array_values(array_diff(array_column($others, 'id'), $memberIds));
 }
 
-/** @internal Finds each login's person. */
+/** @internal Finds the active user of the directory that each of the application's accounts belongs to. */
 final class Matching
 {
     /** @var array<Person> by login */
@@ -387,8 +398,8 @@ final class Matching
     }
 
     /**
-     * Rule 3: returns a login's link. After a change of provider, a user may leave before any run has stored the
-     * new external ID in the link. In that case, the ID is taken from the leaver.
+     * Rule 3: returns a login's link, and fills in a missing external ID from the list of leavers. The ID is missing
+     * if the customer changed providers, and the user left before a run could store the new ID.
      */
     public function linkOf(string $login): Link
     {
@@ -414,8 +425,9 @@ final class Matching
     }
 
     /**
-     * Rule 4: matches the remaining assigned people to members by email, because an invited or older account has no
-     * link to its person yet. It runs twice: first with each person's email, and then with the userName.
+     * Rule 4: matches people to members by email, where no stored link connects them. A member has no link at first
+     * if they were invited, or joined before directory sync. The first call compares members' emails with each
+     * person's email, and the second call compares them with each userName.
      *
      * @param callable(Person): string $addressOf
      */
@@ -446,8 +458,8 @@ final class Matching
     }
 
     /**
-     * Checks whether the login may be matched by email. If its link is still open but matches no active user, the
-     * login belongs to a leaver. A new person with the same email must not get that login.
+     * Checks whether the login may be matched to a person by email. A login that is still linked to a deactivated or
+     * deleted user normally may not, because a new person with the same email would get the leaver's account.
      */
     private function isFree(string $login): bool
     {
@@ -460,9 +472,9 @@ final class Matching
     }
 
     /**
-     * Checks whether a new provider has replaced the link's user. If the new provider knows the person by a
-     * different email, it creates a second user, and going live deactivates the first user. The login may then be
-     * matched by email again.
+     * Checks whether the linked user was only replaced when the customer changed providers. A new provider that knows
+     * the person by a different email creates a second user, and going live deactivates the first user. The person
+     * has not left, so the login may be matched to the second user by email.
      */
     private function isSuperseded(Link $link, string $email): bool
     {
@@ -520,8 +532,8 @@ final class Decision
                 $removals[] = $step;
                 continue;
             }
-            // Skip steps that leave the stored link unchanged. A member without a link does get an empty link
-            // stored, so that rule 8 never gives that login to a new person.
+            // Skip steps that leave the stored link unchanged. If a member has no link yet, store even an empty one.
+            // It records that the login has been used, so that rule 8 never gives the login to a new person.
             if (!$step->link->equals($this->facts->links[$login] ?? null)) {
                 $changes[] = $step;
             }
@@ -553,7 +565,8 @@ final class Decision
         if ($this->facts->restored && !$link->hasLeft() && !isset($this->leaverById[$link->id])) {
             return new Step(Action::Link, $login, $link);
         }
-        // Rule 5: remove a leaver, even one who has `keep`, was invited again, or is missing from `list`.
+        // Rule 5: the link has an external ID, but no active user has that ID, so the person has left. Remove the
+        // membership even if `keep` is set, the leaver was invited again, or `list` omits the leaver.
         if ($link->key !== '') {
             return self::removeIf($member !== null || $link->isOpen(), $login, $link->closed());
         }
@@ -564,37 +577,39 @@ final class Decision
     }
 
     /**
-     * Rule 6: handles an open link that has no external ID and matches no active user. Either an earlier removal is
-     * unfinished, or the customer's new provider has not assigned the person.
+     * Rule 6: handles a login that is still linked to a user who is no longer active and has no external ID. There
+     * are two possible causes. Either an earlier removal is unfinished, or the customer's new provider has not
+     * assigned the person.
      */
     private function stepWithoutKey(string $login, Link $link, ?Member $member): Step
     {
         if ($link->isLeaving() || !$member?->keep) {
             return self::removeIf($member !== null, $login, $link->closed());
         }
-        // Leave the link open if the login's email may be somebody else's ("contested"). Otherwise rule 4 would
-        // match the login to that other person.
+        // This member stays because of `keep`. Closing the link lets rule 4 match the login by email again. So do not
+        // close it if the provider may have given that email to somebody else ("contested").
         return new Step(Action::Link, $login, $link->isContested() ? $link : $link->closed());
     }
 
     /**
-     * Rule 6: remove a member who has a leaver's email. This is how going live removes unassigned members: it
-     * deactivates the users that rule 9 added for them. Store the leaver's id in the link, so that the member is
-     * not removed again after a new invitation.
+     * Rule 6: remove a member who has a leaver's email. This also removes the members whom the provider never
+     * assigned. Rule 9 added a placeholder user for each of them, and going live deactivates those users. Store the
+     * leaver's id in the link, so that a later run does not repeat the removal if the application invites the member
+     * back.
      */
     private function stepByEmail(string $login, Link $link, ?Member $member): Step
     {
         if ($member !== null && $this->isUnlisted($member)) {
-            // If several leavers have the email, remove the member even after a new invitation, because the login
-            // could belong to any of them.
+            // A member who was removed and then invited back normally stays. But if several leavers have the email,
+            // remove the member again, because the login could belong to any of them.
             if (($this->leaverCountByEmail[$member->email] ?? 0) > 1) {
                 return self::removeIf(!$member->keep, $login, new Link('-'));
             }
             $leaver = $this->leaverByEmail[$member->email] ?? null;
             if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
-                // The login may not be this leaver's if the leaver has another login, or if the link names another
-                // user. Prefix the id with "-" in that case, so that the leaver does not get this login on
-                // returning.
+                // A leaver who returns gets back the login whose link has their id. But this login might be somebody
+                // else's, if the leaver or the login is already linked elsewhere. In that case, prefix the id with
+                // "-", so that it matches no user.
                 $isDoubtful = isset($this->linkById[$leaver->id]) || $link->id !== '';
                 $id = $isDoubtful ? "-{$leaver->id}" : $leaver->id;
                 return self::removeIf(!$member->keep, $login, new Link($id));
@@ -620,17 +635,18 @@ final class Decision
     private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
     {
         $this->served[$person->key] = $person;
-        // Rule 7: finish the removal, because it was a restore that reactivated this leaver, not the provider.
+        // Rule 7: finish a removal that an earlier run began. The leaver is active again only because Rollcall was
+        // restored from a backup.
         if (!$person->confirmed && $link->isLeaving()) {
             return new Step(Action::Remove, $login, $person->link()->withState(Link::OUT));
         }
-        // Rule 7: after a restore, postpone changes until the provider has written the user again, because the
-        // backup may have outdated roles.
+        // Rule 7: if Rollcall was restored from a backup, the user's roles may be outdated. So leave the member
+        // unchanged until the provider sends the user again.
         if (!$person->confirmed && $link->isOpen() && $link->state !== Link::OUT) {
             return new Step(Action::Link, $login, new Link($person->id, $person->key, $link->state));
         }
-        // If the member signs in with the userName, pass that to `changed` as the email, because a rename would
-        // lock the member out.
+        // If the member's email in the application is the person's userName, pass the userName to `changed` as the
+        // email. Otherwise `changed` would replace the address that the member signs in with.
         if ($member->email !== '' && $member->email === $person->userName) {
             $person = $person->withEmail($member->email);
         }
@@ -649,8 +665,8 @@ final class Decision
     }
 
     /**
-     * Rule 14: checks whether `changed` must be called. It must if the person has changed, or if `owns` now accepts
-     * an email that it rejected at the last call.
+     * Rule 14: checks whether `changed` must be called. The call is due if the person has changed. It is also due if
+     * a newly verified domain may allow a change of email that the last call skipped.
      */
     private function isDue(Link $link, string $email, Person $person): bool
     {
@@ -671,8 +687,9 @@ final class Decision
     }
 
     /**
-     * Rule 4: checks whether the provider may have given the login's email to another person. The result is stored
-     * in the link, because after a change of provider that person would look like the login's owner.
+     * Rule 4: checks whether the provider may have given the login's email to another person. The link stores the
+     * result. A later change of provider can make the mirror match logins by email again, and the other person must
+     * not get this login then.
      */
     private function isContested(Link $link, string $email, Person $person): bool
     {
@@ -690,12 +707,12 @@ final class Decision
             return new Step(Action::Link, $login, new Link());
         }
         $this->served[$person->key] = $person;
-        // Rule 7: a leaver who is assigned again returns to the old login.
+        // Rule 7: if the provider assigns a leaver again, restore the membership of their old login.
         if ($link->hasLeft() && $person->confirmed) {
             return new Step(Action::Change, $login, $this->nextLink($link, '', $person), $person);
         }
-        // Rule 7: do not add this person without an invitation. Either the application has removed the member, or a
-        // restore has reactivated a leaver.
+        // Rule 7: do not add this person without an invitation. Either the application has removed the member, or the
+        // person is a leaver who is active again only because Rollcall was restored from a backup.
         if ($this->facts->live && $person->isAssigned()) {
             $this->plan->waiting[] = $person;
         }
@@ -703,9 +720,9 @@ final class Decision
     }
 
     /**
-     * Rule 8: plans a login for each assigned person who has none, and skips duplicates in the list. After a
-     * restore, a person waits until the provider writes the user again, because the backup may show a leaver as
-     * active.
+     * Rule 8: plans one new login for each person whom the provider has assigned and who has none. If Rollcall was
+     * restored from a backup, a leaver may appear active. So after a restore, a person gets no login until the
+     * provider sends the user again.
      */
     private function addJoiners(): void
     {
@@ -723,9 +740,9 @@ final class Decision
     }
 
     /**
-     * Rule 9: records a member whom the provider has not assigned. The member stays, so that invitations keep
-     * working. Until the directory first goes live, the member is also announced (added to Rollcall as a user), so
-     * that the set-up page can show who would lose access.
+     * Rule 9: records a member whom the provider has not assigned. The member stays, because the application may have
+     * invited them. Until the directory first goes live, the run also adds a placeholder user for the member to
+     * Rollcall, so that the set-up page can show who would lose access.
      */
     private function noteUnmanaged(string $login): void
     {
@@ -755,12 +772,13 @@ class Mirror
      * @param string $token an API token with the role `support`
      * @param PDO|Closure(): PDO $db the database that has the memberships; in Laravel, `DB::getPdo(...)`
      * @param float $timeout the timeout for each request, in seconds
-     * @param float $budget after this many seconds, a run only removes members
+     * @param float $budget the seconds after which a run stops adding and updating members; removals continue
      * @param ?Closure(Closure): mixed $transaction runs its argument in a transaction on $db, and throws
      *     unless that commits; Laravel needs `DB::transaction(...)`, because it counts transactions itself
      * @param ?Closure(Throwable): mixed $onError gets the errors of individual steps, instead of error_log
-     * @param bool $domains customers verify their domains, and the callbacks get `$owns`; see App
-     * @param bool $report each run tells Rollcall whether leavers lost access; set it in only one application
+     * @param bool $domains if true, customers verify their domains, and the callbacks get `$owns`; see App
+     * @param bool $report if true, each run tells Rollcall whether leavers lost access. If several applications share
+     *     a directory, set this in only one of them.
      */
     public function __construct(
         string $url,
@@ -780,8 +798,8 @@ class Mirror
     }
 
     /**
-     * Creates the customer's directory, and returns a secret set-up link. The directory begins in a rehearsal, in
-     * which runs remove leavers but add nobody. The call can be repeated, and changes no member.
+     * Creates the customer's directory, and returns a secret set-up link. Until the customer goes live, the mirror
+     * removes leavers but adds no new members. The call can be repeated, and changes no member.
      *
      * @param string $provider for example 'okta', 'entra', 'google' or 'other'
      * @param array<string, mixed> $settings further fields of a new directory, such as `default_role`
@@ -834,8 +852,9 @@ class Mirror
     }
 
     /**
-     * Rule 1: records which directory the customer uses. It refuses an unknown directory that has been live or has
-     * leavers, because a run would remove the members who have those leavers' emails.
+     * Rule 1: records which directory the customer uses. A directory other than the recorded one must be fresh: never
+     * live, and without leavers. Otherwise the next run could remove members because of unrelated leavers who have
+     * the same emails.
      */
     private static function adopt(Directory $directory, Store $store): void
     {
@@ -860,12 +879,12 @@ final class Overtaken extends RuntimeException
 {
 }
 
-/** @internal Thrown if the directory is frozen or full, or has had too many requests. */
+/** @internal Thrown if the directory is frozen (read-only) or full, or has had too many requests. */
 final class Limited extends RuntimeException
 {
 }
 
-/** @internal Logs the errors after which the mirror carries on. */
+/** @internal Logs the errors that do not stop a run. */
 final class Log
 {
     public function __construct(private readonly Closure $onError)
@@ -886,8 +905,8 @@ final class Log
 final class Report
 {
     /**
-     * The fraction of `timeout` that a run allows for a request to /report. It is small, because removals wait for
-     * those requests.
+     * The fraction of `timeout` that a run allows for a request to /report. It is small, so that a slow answer does
+     * not delay the removal of leavers for long.
      */
     private const PATIENCE = 0.2;
 
@@ -918,7 +937,7 @@ final class Report
         }
         $this->request('PUT', $result);
         // If the customer was disconnected meanwhile, report the disconnection again, because the request above may
-        // have overwritten it.
+        // have marked the customer as connected.
         if ($store->isDisconnected()) {
             $this->disconnect();
         }
@@ -964,7 +983,7 @@ final class Run
     public function call(float $budget): Status
     {
         $found = $this->ownDirectory();
-        $this->report?->read(); // Rule 16: read this first, so that the run confirms only events that it has seen.
+        $this->report?->read(); // Rule 16: read this first, so that the run never reports unseen events as handled.
         $this->facts = $this->readFacts($found);
         $plan = decide($this->facts);
 
@@ -1082,8 +1101,9 @@ final class Run
     }
 
     /**
-     * Rule 15: deletes the given users, but only those that this token has announced (added for the set-up page's
-     * list). After a failure, the next run tries again.
+     * Rule 15: deletes outdated placeholder users, which the mirror added so that the set-up page could list who
+     * would lose access. It skips any user that was not added with this API token. After a failure, the next run
+     * tries again.
      *
      * @param list<string> $ids
      */
@@ -1105,8 +1125,8 @@ final class Run
     }
 
     /**
-     * Rule 9: adds a user for each of these members, so that the set-up page lists them as losing access. If the
-     * directory is frozen or full, a later run adds the rest.
+     * Rule 9: adds a placeholder user to Rollcall for each of these members, so that the set-up page lists them as
+     * losing access. If the directory is frozen (read-only) or full, a later run adds the rest.
      *
      * @param list<string> $logins
      */
@@ -1163,7 +1183,7 @@ final class Run
 
     /**
      * Rule 12: looks the leaver up in Rollcall before the removal, because the list of people may be incomplete. If
-     * it finds an active user who was not listed, the run fails, since the whole plan relies on that list.
+     * the lookup finds an active user who was not listed, the run fails, since the whole plan relies on that list.
      */
     private function confirmRemoval(Step $step): void
     {
@@ -1233,8 +1253,8 @@ final class Run
     }
 
     /**
-     * Rule 8: calls `create`, and rejects a login that is or was a member, because that login belongs to another
-     * person.
+     * Rule 8: calls `create`, and returns the new member's login. It rejects the login of a current or former member
+     * of this customer, because that login belongs to another person.
      */
     private function newLogin(Person $person): string
     {
@@ -1317,8 +1337,9 @@ final class Store
     }
 
     /**
-     * Stores the creation time of the customer's directory, or an empty string to disconnect. It empties the links
-     * instead of deleting them, so that rule 8 never gives a former member's login to a new person.
+     * Stores the creation time of the customer's directory, or an empty string to disconnect. It also empties the
+     * customer's links, but keeps their rows. The rows record which logins have been used, so that rule 8 never gives
+     * a former member's login to a new person.
      */
     public function follow(string $created): void
     {
@@ -1361,8 +1382,9 @@ final class Store
     }
 
     /**
-     * Reads the rows to learn whether the transaction committed, because a framework also throws if a hook fails
-     * after the commit. The revision alone is not enough, because another job may have raised it.
+     * Checks whether a transaction committed although it threw an error. That happens if a framework's hook fails
+     * after the commit. Compare the stored links as well as the revision, because another run may have raised the
+     * revision.
      */
     private function hasCommitted(string $login, Link $link): bool
     {
@@ -1464,8 +1486,9 @@ final class Database
         try {
             ($this->framework)($checkedWork);
         } catch (PDOException $error) {
-            // A PDO that lost its connection during a transaction reports this misleading error. Run a query to
-            // throw the real error, because Laravel's queue worker restarts only when it sees a lost connection.
+            // A PDO that lost its connection during a transaction reports the misleading error below. Run a query,
+            // which throws the real error, because Laravel's queue worker restarts only when it sees a lost
+            // connection.
             if ($error->getMessage() === 'There is already an active transaction') {
                 $this->query('SELECT 1');
             }
@@ -1545,8 +1568,8 @@ final class Directory
     }
 
     /**
-     * Adds a user for the member, so that the set-up page lists the member as losing access. If Rollcall rejects
-     * the email as taken or invalid, the member is not listed.
+     * Adds a placeholder user to Rollcall for the member, so that the set-up page lists the member as losing access.
+     * If Rollcall rejects the email as taken or invalid, the member is not listed.
      */
     public function announce(Member $member): void
     {
@@ -1554,7 +1577,7 @@ final class Directory
         $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422]);
     }
 
-    /** @return list<string> the ids of the users that `announce` has added; none if the cluster is older than 0.11.0 */
+    /** @return list<string> the ids of the mirror's placeholder users; none if the cluster is older than 0.11.0 */
     public function announcedIds(): array
     {
         $users = $this->http->request('GET', "{$this->path}/announcements", tolerated: [404]);
@@ -1566,8 +1589,8 @@ final class Directory
     }
 
     /**
-     * Deletes a user that `announce` has added. It ignores a 404, because the provider may have assigned the user,
-     * the directory may have gone live, or another run may have deleted the user.
+     * Deletes a placeholder user that `announce` has added. It ignores a 404, which means that the user is already
+     * deleted or is no longer a placeholder. For example, the provider may have assigned the user meanwhile.
      */
     public function withdraw(string $id): void
     {
@@ -1575,8 +1598,8 @@ final class Directory
     }
 
     /**
-     * Reads or writes the report of removals. It ignores 403 and 404, which an older cluster answers, and 409,
-     * which means that another run has sent a newer report.
+     * Reads or writes the report of removals. It ignores 403 and 404, which come from a cluster that is too old for
+     * reports. It also ignores 409, which means that another run has sent a newer report.
      *
      * @param array<string, bool|int> $body
      * @return array<mixed>
@@ -1617,8 +1640,8 @@ final class Directory
     /** @return list<Leaver> */
     public function leavers(): array
     {
-        // Skip users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also skip the
-        // notice that older events have expired, which has no user.
+        // Skip placeholder users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also
+        // skip the notice that older events have expired, which has no user.
         $userOf = fn (array $event): ?array =>
             empty($event['data']['withdrawn']) ? $event['data']['user'] ?? null : null;
         $deleted = array_filter($this->readPages("{$this->path}/events?type=user.deleted", 'events', $userOf));
@@ -1681,10 +1704,10 @@ final class Directory
     }
 
     /**
-     * Reads a whole list. A page may be short or empty, so only `"more": false` ends a list.
+     * Reads a whole list. Even a short or empty page may be followed by more, so only `"more": false` ends a list.
      *
      * @template T
-     * @param callable(array<string, mixed>): T $convert runs page by page, which saves memory
+     * @param callable(array<string, mixed>): T $convert converts the items as each page arrives, to save memory
      * @return list<T>
      */
     private function readPages(string $path, string $field, callable $convert): array
@@ -1727,8 +1750,8 @@ final class Http
             CURLOPT_RETURNTRANSFER => true,
             CURLOPT_USERAGENT => 'rollcall-mirror-php/' . VERSION,
         ]);
-        // Pass on OpenSSL's variables for a private certificate authority, because libcurl ignores them.
-        // php.ini takes precedence.
+        // libcurl ignores the environment variables that point OpenSSL to a private certificate authority, so pass
+        // their values as options. A setting in php.ini takes precedence.
         if (is_file((string) getenv('SSL_CERT_FILE')) && !ini_get('curl.cainfo') && !ini_get('openssl.cafile')) {
             curl_setopt($this->curl, CURLOPT_CAINFO, getenv('SSL_CERT_FILE'));
         }
@@ -1738,8 +1761,8 @@ final class Http
     }
 
     /**
-     * Gives the clone its own curl handle. Each call of Mirror uses a new clone, because libcurl reconnects a
-     * handle only five times.
+     * Gives the clone its own curl handle. libcurl reconnects a handle only five times, so a long-lived handle would
+     * eventually fail. Mirror therefore makes a new clone each time the application calls it.
      */
     public function __clone()
     {

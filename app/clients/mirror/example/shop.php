@@ -74,7 +74,10 @@ final class Shop implements App
         self::rename($db, $org, $login, $person->email, $owns);
     }
 
-    /** Changes the login's email, if both emails are in verified domains and no other customer shares the login. */
+    /**
+     * Changes the login's email, if the old and the new email are in verified domains, and no other customer shares
+     * the login.
+     */
     private static function rename(PDO $db, string $org, string $login, string $email, Closure $owns): void
     {
         $old = value($db, 'SELECT email FROM logins WHERE id = ?', $login);

@@ -30,8 +30,8 @@ return new class extends Migration {
     }
 
     /**
-     * Keeps the tables, because they may be older than this migration, and their rows keep a new person from
-     * getting a leaver's login.
+     * Does not drop the tables, because they may have existed before this migration. Also, their rows record who has
+     * had each account, which prevents a new person from getting a leaver's account.
      */
     public function down(): void
     {

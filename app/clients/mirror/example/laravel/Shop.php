@@ -62,7 +62,10 @@ class Shop implements App
         $this->rename($account, $person->email, $owns);
     }
 
-    /** Changes the login's email, if both emails are in verified domains and no other customer shares the login. */
+    /**
+     * Changes the login's email, if the old and the new email are in verified domains, and no other customer shares
+     * the login.
+     */
     private function rename(object $account, string $email, Closure $owns): void
     {
         if ($account->email === $email || DB::table('logins')->where('email', $email)->exists()) {

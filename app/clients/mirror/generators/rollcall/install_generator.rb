@@ -4,7 +4,7 @@ require 'rails/generators'
 require 'rails/generators/active_record'
 
 module Rollcall
-  # Rails finds this class by its path, as `bin/rails generate rollcall:install`.
+  # Implements `bin/rails generate rollcall:install`. Rails finds the generator by this file's path.
   class InstallGenerator < Rails::Generators::Base
     include ActiveRecord::Generators::Migration
 

@@ -9,7 +9,8 @@ class CreateRollcallTables < ActiveRecord::Migration[6.1]
     compare_exactly if mysql?
   end
 
-  # Drops the tables only if they are unused, because their rows keep a new person from getting a leaver's login.
+  # Drops the tables only if they are unused. Their rows record who has had each account, which prevents a new person
+  # from getting a leaver's account.
   def down
     return say('The tables stay, because they have rows.') if select_value('SELECT 1 FROM rollcall_directories')
 
