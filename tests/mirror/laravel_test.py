@@ -129,7 +129,7 @@ def test_the_migration_keeps_existing_links(c: Customer) -> None:
 
 
 def test_phpunit_passes_in_a_transaction(c: Customer) -> None:
-    assert "OK (3 tests" in in_laravel(
+    assert "OK (4 tests" in in_laravel(
         "APP_ENV=testing phpunit --bootstrap bootstrap/autoload.php tests/Feature")
     same(c.shop.sql("SELECT * FROM rollcall_directories WHERE customer = 'tested'"), [])
 

@@ -38,6 +38,21 @@ class ShopTest extends TestCase
         \DB::table('rollcall_directories')->insert(['customer' => 'tested', 'directory' => '']);
         $mirror = $this->instance(Mirror::class, $this->createMock(Mirror::class));
         $mirror->expects($this->atLeastOnce())->method('catchUp')->willReturn(new Status());
-        $this->artisan('rollcall:catch-up');
+        $this->assertSame(0, app(Kernel::class)->call('rollcall:catch-up'));
+    }
+
+    public function test_the_job_fails_after_it_has_served_every_customer(): void
+    {
+        foreach (['first', 'second'] as $org) {
+            \DB::table('rollcall_directories')->insert(['customer' => $org, 'directory' => '']);
+        }
+        $status = new Status();
+        $status->failing = ['7'];
+        $mirror = $this->instance(Mirror::class, $this->createMock(Mirror::class));
+        $mirror->method('catchUp')->willReturn($status);
+        $this->assertSame(1, app(Kernel::class)->call('rollcall:catch-up'));
+        $output = app(Kernel::class)->output();
+        $this->assertStringContainsString('first has failing members', $output);
+        $this->assertStringContainsString('second has failing members', $output);
     }
 }
