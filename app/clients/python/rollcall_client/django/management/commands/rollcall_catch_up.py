@@ -17,7 +17,7 @@ from ...setting import load_members
 
 
 class Command(BaseCommand):
-    help = "Runs the timer of ROLLCALL_MEMBERS. It is silent unless something fails."
+    help = "Runs the reconciliation job of ROLLCALL_MEMBERS. It is silent unless something fails."
     # Skip the system checks, because cron would mail their warnings every minute.
     requires_system_checks: list[str] = []
 
