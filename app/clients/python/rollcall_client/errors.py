@@ -23,7 +23,7 @@ class Refused(Exception):
     Attributes:
         reason: The cause, as a code for programs.
         detail: Why a sign-in found no account, or None. It is "newcomer" if the person is new, or
-            "untrusted_address" if the email is missing or unverified.
+            "untrusted_address" if the email is missing or cannot be trusted.
     """
 
     def __init__(self, reason: str, detail: str | None = None) -> None:

@@ -70,7 +70,7 @@ export type PolisOptions = {
  *
  * A broker has one issuer for all customers. To tell them apart, the returned issuer has the form
  * `iss#connection`. Pass that issuer to `connect` too. The returned subject is the external ID,
- * because the broker may derive its own subject from an email, which can change.
+ * because the broker may derive its own subject from an email, which can change or be reused.
  *
  * @param claims The broker's verified claims, with `iss` and `email`.
  * @param connection The name of the customer's SSO connection, as the broker has verified it.

@@ -14,10 +14,10 @@ import { Enrolment } from './enrolment.js';
 
 /** How a customer's people sign in. */
 export type SignIn = {
-  /** The `iss` claim of the customer's ID tokens. Pass a list if the tenant has several issuers. */
+  /** The `iss` claim of the customer's sign-ins. Pass a list if the tenant has several issuers. */
   issuer: string | readonly string[];
   provider: Provider;
-  /** The ID token's claim that holds the user's `externalId`. Most providers have a default. */
+  /** The sign-in's claim that holds the user's `externalId`. Most providers have a default. */
   claim?: string;
 };
 

@@ -58,8 +58,8 @@ export type MembersStatus = {
    */
   differing?: Record<string, string | null>;
   /**
-   * False if the directory could not be read. The other fields are then based on the webhooks
-   * received so far.
+   * False if the directory could not be read, or has the warning `restored`. The other fields
+   * are then based on the webhooks received so far.
    */
   checked?: boolean;
 };

@@ -37,13 +37,13 @@ export type Member = {
    */
   ticket?: string;
   /**
-   * The sorted ids of the person's groups, including their parent groups. This field needs one of
-   * the options `provision`, `group` or `profile`.
+   * The sorted ids of the person's groups, including their parent groups. This field needs
+   * `Members`, or one of the options `provision`, `group` or `profile`.
    */
   groups?: string[];
   /**
-   * The user's attributes, such as the job title. This field needs one of the options `provision`,
-   * `group` or `profile`. It is empty if the account is deactivated or has no user.
+   * The user's attributes, such as the job title. This field needs `Members`, or one of the options
+   * `provision`, `group` or `profile`. It is empty if the account is deactivated or has no user.
    */
   profile?: Profile | null;
   /** True if the account was created when the person was provisioned, rather than at a sign-in. */

@@ -7,7 +7,7 @@ import type { Store } from './store.js';
 
 /** A member, as the application's table has it. */
 export type Row = {
-  /** The application's own id of this person's account. It must never be reused. */
+  /** The person's id in your table of users, as `create` returns it. It must never be reused. */
   id: Id;
   /**
    * A verified email, or null. If the identity provider provisions a person with this email, the
