@@ -56,7 +56,7 @@ type Person struct {
 	Email     string   `json:"email"`
 	UserName  string   `json:"user_name"`
 	Roles     []string `json:"roles"`     // If nil, keep the member's roles. If empty, remove them all.
-	Confirmed bool     `json:"confirmed"` // False from a restore of a backup until the provider sends the user again.
+	Confirmed bool     `json:"confirmed"` // After a backup is restored, false until the provider resends the user.
 	Version   string   `json:"version"`   // A hash of the name, email, userName and roles.
 }
 
@@ -132,12 +132,12 @@ const (
 	stateOut = "out"
 	// stateLeaving is a link's state from the start of a removal until List no longer returns the member.
 	stateLeaving = "leaving"
-	// contestedSuffix marks a login whose email is not the one that the provider has for the person. The provider may
-	// then give the login's email to somebody else. The mark is appended to the link's state.
+	// contestedSuffix marks a login whose email the provider may give to somebody else, because the provider has a
+	// different email for the login's owner. The mark is appended to the link's state.
 	contestedSuffix = "!"
-	// doubt marks a change of email that Changed may have skipped because a domain was not verified. A later run then
-	// knows when to try again (rule 14). The old and the new email each add one mark to the link's state if their
-	// domain is not verified.
+	// doubt marks a change of email that Changed may have skipped because a domain was not verified. The link's state
+	// gets one mark if the old email's domain is unverified, and one if the new email's domain is. A later run uses
+	// the number of marks to decide when to try again (rule 14).
 	doubt = "?"
 	// maxDoubts is the number of "?" marks that a link gets if Changed ran while the verified domains could not be
 	// read. A later run that can read the domains sees these marks, and calls Changed again.
@@ -243,14 +243,14 @@ type plan struct {
 	differing map[string]string
 }
 
-// A decision is the working state of decide.
+// A decision holds the intermediate results of the function decide.
 type decision struct {
 	facts
 	plan
 	logins            []string           // The keys of Links and Members, sorted as text: "10" precedes "9".
 	personOf          map[string]*Person // Keyed by the login's id.
 	memberKeys        map[string]bool    // The external IDs of the people who are members.
-	servedKeys        map[string]bool    // The external IDs of the people who need no new login.
+	servedKeys        map[string]bool    // The external IDs of people who have a login, or whom addJoiners has seen.
 	activeEmails      map[string]bool
 	assignedAddresses map[string]bool
 	linkedIDs         map[string]bool
@@ -274,8 +274,8 @@ func decide(f facts) plan {
 			d.steps = append(d.steps, next)
 			continue
 		}
-		// Skip steps that leave the stored link unchanged. If a member has no link yet, store even an empty one. It
-		// records that the login has been used, so that rule 8 never gives the login to a new person.
+		// Skip steps that leave the stored link unchanged. Always store a member's first link, even if its fields are
+		// empty. The row records that the login has been used, so that rule 8 never gives the login to a new person.
 		if stored, exists := d.Links[login]; !exists || stored != next.link {
 			changes = append(changes, next)
 		}
@@ -360,9 +360,9 @@ func (d *decision) matchByLink() {
 	}
 }
 
-// Rule 4: matchByAddress matches people to members by email, where no stored link connects them. A member has no link
-// at first if they were invited, or joined before directory sync. The first call compares members' emails with each
-// person's email, and the second call compares them with each userName.
+// Rule 4: matchByAddress matches people to members by email, if no stored link connects them. Members start without a
+// link if they were invited, or joined before directory sync. This method is called twice: first to compare members'
+// emails with each person's email, and then with each person's userName.
 func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	free := map[string]string{}
 	for _, login := range d.logins {
@@ -384,8 +384,9 @@ func (d *decision) matchByAddress(addressOf func(*Person) string) {
 	}
 }
 
-// isFree checks whether the login may be matched to a person by email. A login that is still linked to a deactivated
-// or deleted user normally may not, because a new person with the same email would get the leaver's account.
+// isFree checks whether the login may be matched to a person by email. It normally returns false if the login is
+// still linked to a deactivated or deleted user, because a new person with the same email would get the leaver's
+// account.
 func (d *decision) isFree(login string) bool {
 	email := d.Members[login].Email
 	if email == "" || d.personOf[login] != nil {
@@ -395,9 +396,9 @@ func (d *decision) isFree(login string) bool {
 	return !stored.isOpen() || d.isSuperseded(stored, email)
 }
 
-// isSuperseded checks whether the linked user was only replaced when the customer changed providers. A new provider
-// that knows the person by a different email creates a second user, and going live deactivates the first user. The
-// person has not left, so the login may be matched to the second user by email.
+// isSuperseded checks whether another user replaced the linked user when the customer changed providers. A new
+// provider that knows the person by a different email creates a second user, and going live deactivates the first
+// user. The person has not left, so the login may be matched to the second user by email.
 func (d *decision) isSuperseded(stored link, email string) bool {
 	if stored.Key != "" || stored.isLeaving() || stored.isContested() {
 		return false
@@ -436,10 +437,9 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	if stored.isOpen() {
 		return d.stepWithoutKey(login, stored)
 	}
-	// Rule 6: remove a member who has a leaver's email. This also removes the members whom the provider never
-	// assigned. Rule 9 added a placeholder user for each of them, and going live deactivates those users. Store the
-	// leaver's id in the link, so that a later run does not repeat the removal if the application invites the member
-	// back.
+	// Rule 6: remove a member who has a leaver's email. This includes the members whom the provider never assigned,
+	// because going live deactivates the placeholder users that rule 9 added with their emails. Store the leaver's id
+	// in the link, so that a later run does not repeat the removal if the application invites the member back.
 	if ids := d.leaversWith[member.Email]; len(ids) > 0 && isMember && d.isUnlisted(member) {
 		// A member who was removed and then invited back normally stays. But if several leavers have the email,
 		// remove the member again, because the login could belong to any of them.
@@ -447,9 +447,9 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 			return removeIf(isRemovable, login, link{ID: "-"})
 		}
 		if id := ids[0]; id != strings.TrimPrefix(stored.ID, "-") {
-			// A leaver who returns gets back the login whose link has their id. But this login might be somebody
-			// else's, if the leaver or the login is already linked elsewhere. In that case, prefix the id with "-",
-			// so that it matches no user.
+			// A leaver who returns gets back the login whose link has their id. If the leaver already has another
+			// link, or this login's link names another user, the login might not be the leaver's. In that case,
+			// prefix the id with "-", so that it matches no user.
 			if d.linkedIDs[id] || stored.ID != "" {
 				id = "-" + id
 			}
@@ -459,16 +459,15 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	return step{actionLink, login, stored, nil}
 }
 
-// Rule 6: stepWithoutKey handles a login that is still linked to a user who is no longer active and has no external
-// ID. There are two possible causes. Either an earlier removal is unfinished, or the customer's new provider has not
-// assigned the person.
+// Rule 6: stepWithoutKey handles a login whose linked user is no longer active and has no external ID. This happens
+// if an earlier removal is unfinished, or if the customer's new provider has not assigned the person.
 func (d *decision) stepWithoutKey(login string, stored link) step {
 	member, isMember := d.Members[login]
 	if stored.isLeaving() || !member.Keep {
 		return removeIf(isMember, login, stored.closed())
 	}
-	// This member stays because of Keep. Closing the link lets rule 4 match the login by email again. So do not close
-	// it if the provider may have given that email to somebody else ("contested").
+	// This member stays because of Keep. Close the link (clear its state), so that rule 4 can match the login by
+	// email again. But leave the link open if the provider may have given the login's email to somebody else.
 	if stored.isContested() {
 		return step{actionLink, login, stored, nil}
 	}
@@ -487,8 +486,8 @@ func (d *decision) isUnlisted(member Member) bool {
 	return member.Email != "" && !d.activeEmails[member.Email]
 }
 
-// Rule 7: stepForMember plans a call of Changed if the person's name, email, userName or roles have changed. Other
-// runs leave the member alone, so a role that was set by hand lasts until the next change.
+// Rule 7: stepForMember plans a call of Changed if the person's name, email, userName or roles have changed. An
+// unchanged person's membership is left alone, so a role that was set by hand lasts until the next change.
 func (d *decision) stepForMember(login string, stored link, person Person) step {
 	d.servedKeys[person.Key] = true
 	// Rule 7: finish a removal that an earlier run began. The leaver is active again only because Rollcall was
@@ -541,9 +540,9 @@ func (d *decision) nextLink(stored link, email string, person Person) link {
 	return link{person.ID, person.Key, person.Version + strings.Repeat(doubt, doubts)}
 }
 
-// Rule 4: isContested checks whether the provider may have given the login's email to another person. The link stores
-// the result. A later change of provider can make the mirror match logins by email again, and the other person must
-// not get this login then.
+// Rule 4: isContested checks whether the provider may have given the login's email to another person. The result is
+// stored in the link, so that the other person does not get this login if a change of provider later makes the mirror
+// match logins by email again.
 func (d *decision) isContested(stored link, email string, person Person) bool {
 	if stored.isContested() {
 		return true
@@ -607,7 +606,7 @@ func (d *decision) noteUnmanaged(login string) {
 }
 
 // Rule 15: outdated finds the placeholder users to delete. The mirror adds one for each member who would lose access
-// at going live. A placeholder is outdated once its member is gone or would keep access.
+// when the directory goes live. A placeholder is outdated once that member is gone or would keep access.
 func outdated(f facts, p plan) []string {
 	if f.WasLive {
 		return nil
@@ -651,7 +650,7 @@ type Mirror struct {
 
 const defaultTimeout = 10 * time.Second
 
-// Options describes a customer to Connect. Only Provider is required.
+// Options holds the customer's details for the method Connect. Only Provider is required.
 type Options struct {
 	Provider  string         // For example "okta", "entra", "google" or "other".
 	Name      string         // The customer's name, for a new directory.
@@ -687,9 +686,9 @@ func (m Mirror) Connect(ctx context.Context, org string, options Options) (strin
 	return m.createSetupLink(ctx, org, options)
 }
 
-// Rule 1: adoptDirectory records which directory the customer uses. A directory other than the recorded one must be
-// fresh: never live, and without leavers. Otherwise the next run could remove members because of unrelated leavers
-// who have the same emails.
+// Rule 1: adoptDirectory records which directory the customer uses. It accepts a directory that is not yet recorded
+// only if the directory has never been live and has no leavers. With a used directory, the next run could remove
+// members who merely share an email with its leavers.
 func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -947,7 +946,7 @@ func (r *run) announceAll(ctx context.Context, logins []string) error {
 	return nil
 }
 
-// removeLeavers returns the number of leavers who are still members.
+// removeLeavers runs the removal steps, and returns the number of leavers who are still members.
 func (r *run) removeLeavers(ctx context.Context, steps []step) (remaining int, err error) {
 	var finished []step
 	for _, next := range steps {
@@ -1144,9 +1143,9 @@ func (m Mirror) readCustomer(ctx context.Context, org string) (customer, error) 
 	return known, nil
 }
 
-// follow stores the creation time of the customer's directory, or an empty string to disconnect. It also empties the
-// customer's links, but keeps their rows. The rows record which logins have been used, so that rule 8 never gives a
-// former member's login to a new person.
+// follow stores the creation time of the customer's directory, or an empty string to disconnect. It also clears the
+// user id, external ID and state in each of the customer's links, but keeps the rows. The rows record which logins
+// have been used, so that rule 8 never gives a former member's login to a new person.
 func (m Mirror) follow(ctx context.Context, org, created string) error {
 	onConflict := "ON CONFLICT (customer) DO UPDATE SET"
 	if m.Dialect == MariaDB || m.Dialect == MySQL {
@@ -1491,7 +1490,8 @@ func (r *run) addLeaversKeys(ctx context.Context) error {
 	return nil
 }
 
-// findActive returns nil if Rollcall says that the value does not identify exactly one active user.
+// findActive looks up an active user by a field's value. It returns nil if Rollcall says that the value does not
+// identify exactly one active user.
 func (m Mirror) findActive(ctx context.Context, org, field, value string) (*user, error) {
 	if value == "" {
 		return nil, nil

@@ -146,14 +146,14 @@ final class Link
     /** The state from the start of a removal until `list` no longer returns the member. */
     public const LEAVING = 'leaving';
     /**
-     * Marks a login whose email is not the one that the provider has for the person. The provider may then give the
-     * login's email to somebody else. The mark is appended to the link's state.
+     * Marks a login whose email the provider may give to somebody else, because the provider has a different email
+     * for the login's owner. The mark is appended to the link's state.
      */
     public const CONTESTED = '!';
     /**
-     * Marks a change of email that `changed` may have skipped because a domain was not verified. A later run then
-     * knows when to try again (rule 14). The old and the new email each add one mark to the link's state if their
-     * domain is not verified.
+     * Marks a change of email that `changed` may have skipped because a domain was not verified. The link's state
+     * gets one mark if the old email's domain is unverified, and one if the new email's domain is. A later run uses
+     * the number of marks to decide when to try again (rule 14).
      */
     public const DOUBT = '?';
     /**
@@ -348,8 +348,8 @@ function decide(Facts $facts): Plan
 }
 
 /**
- * Rule 15: finds the placeholder users to delete. The mirror adds one for each member who would lose access at going
- * live. A placeholder is outdated once its member is gone or would keep access.
+ * Rule 15: finds the placeholder users to delete. The mirror adds one for each member who would lose access when the
+ * directory goes live. A placeholder is outdated once that member is gone or would keep access.
  *
  * @return list<string> their ids
  */
@@ -425,9 +425,9 @@ final class Matching
     }
 
     /**
-     * Rule 4: matches people to members by email, where no stored link connects them. A member has no link at first
-     * if they were invited, or joined before directory sync. The first call compares members' emails with each
-     * person's email, and the second call compares them with each userName.
+     * Rule 4: matches people to members by email, if no stored link connects them. Members start without a link if
+     * they were invited, or joined before directory sync. This method is called twice: first to compare members'
+     * emails with each person's email, and then with each person's userName.
      *
      * @param callable(Person): string $addressOf
      */
@@ -458,8 +458,9 @@ final class Matching
     }
 
     /**
-     * Checks whether the login may be matched to a person by email. A login that is still linked to a deactivated or
-     * deleted user normally may not, because a new person with the same email would get the leaver's account.
+     * Checks whether the login may be matched to a person by email. It normally returns false if the login is still
+     * linked to a deactivated or deleted user, because a new person with the same email would get the leaver's
+     * account.
      */
     private function isFree(string $login): bool
     {
@@ -472,9 +473,9 @@ final class Matching
     }
 
     /**
-     * Checks whether the linked user was only replaced when the customer changed providers. A new provider that knows
-     * the person by a different email creates a second user, and going live deactivates the first user. The person
-     * has not left, so the login may be matched to the second user by email.
+     * Checks whether another user replaced the linked user when the customer changed providers. A new provider that
+     * knows the person by a different email creates a second user, and going live deactivates the first user. The
+     * person has not left, so the login may be matched to the second user by email.
      */
     private function isSuperseded(Link $link, string $email): bool
     {
@@ -485,7 +486,7 @@ final class Matching
     }
 }
 
-/** @internal The working state of decide. */
+/** @internal Holds the intermediate results of `decide`. */
 final class Decision
 {
     private readonly Plan $plan;
@@ -504,7 +505,7 @@ final class Decision
     private readonly array $inactiveByEmail;
     /** @var array<int> */
     private readonly array $leaverCountByEmail;
-    /** @var array<Person> the people who need no new login, by external ID */
+    /** @var array<Person> the people who have a login, or whom `addJoiners` has seen, by external ID */
     private array $served = [];
 
     public function __construct(private readonly Facts $facts)
@@ -532,8 +533,9 @@ final class Decision
                 $removals[] = $step;
                 continue;
             }
-            // Skip steps that leave the stored link unchanged. If a member has no link yet, store even an empty one.
-            // It records that the login has been used, so that rule 8 never gives the login to a new person.
+            // Skip steps that leave the stored link unchanged. Always store a member's first link, even if its fields
+            // are empty. The row records that the login has been used, so that rule 8 never gives the login to a new
+            // person.
             if (!$step->link->equals($this->facts->links[$login] ?? null)) {
                 $changes[] = $step;
             }
@@ -577,25 +579,23 @@ final class Decision
     }
 
     /**
-     * Rule 6: handles a login that is still linked to a user who is no longer active and has no external ID. There
-     * are two possible causes. Either an earlier removal is unfinished, or the customer's new provider has not
-     * assigned the person.
+     * Rule 6: handles a login whose linked user is no longer active and has no external ID. This happens if an
+     * earlier removal is unfinished, or if the customer's new provider has not assigned the person.
      */
     private function stepWithoutKey(string $login, Link $link, ?Member $member): Step
     {
         if ($link->isLeaving() || !$member?->keep) {
             return self::removeIf($member !== null, $login, $link->closed());
         }
-        // This member stays because of `keep`. Closing the link lets rule 4 match the login by email again. So do not
-        // close it if the provider may have given that email to somebody else ("contested").
+        // This member stays because of `keep`. Close the link (clear its state), so that rule 4 can match the login
+        // by email again. But leave the link open if the provider may have given the login's email to somebody else.
         return new Step(Action::Link, $login, $link->isContested() ? $link : $link->closed());
     }
 
     /**
-     * Rule 6: remove a member who has a leaver's email. This also removes the members whom the provider never
-     * assigned. Rule 9 added a placeholder user for each of them, and going live deactivates those users. Store the
-     * leaver's id in the link, so that a later run does not repeat the removal if the application invites the member
-     * back.
+     * Rule 6: remove a member who has a leaver's email. This includes the members whom the provider never assigned,
+     * because going live deactivates the placeholder users that rule 9 added with their emails. Store the leaver's id
+     * in the link, so that a later run does not repeat the removal if the application invites the member back.
      */
     private function stepByEmail(string $login, Link $link, ?Member $member): Step
     {
@@ -607,9 +607,9 @@ final class Decision
             }
             $leaver = $this->leaverByEmail[$member->email] ?? null;
             if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
-                // A leaver who returns gets back the login whose link has their id. But this login might be somebody
-                // else's, if the leaver or the login is already linked elsewhere. In that case, prefix the id with
-                // "-", so that it matches no user.
+                // A leaver who returns gets back the login whose link has their id. If the leaver already has another
+                // link, or this login's link names another user, the login might not be the leaver's. In that case,
+                // prefix the id with "-", so that it matches no user.
                 $isDoubtful = isset($this->linkById[$leaver->id]) || $link->id !== '';
                 $id = $isDoubtful ? "-{$leaver->id}" : $leaver->id;
                 return self::removeIf(!$member->keep, $login, new Link($id));
@@ -629,8 +629,8 @@ final class Decision
     }
 
     /**
-     * Rule 7: plans a call of `changed` if the person's name, email, userName or roles have changed. Other runs
-     * leave the member alone, so a role that was set by hand lasts until the next change.
+     * Rule 7: plans a call of `changed` if the person's name, email, userName or roles have changed. An unchanged
+     * person's membership is left alone, so a role that was set by hand lasts until the next change.
      */
     private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
     {
@@ -687,9 +687,9 @@ final class Decision
     }
 
     /**
-     * Rule 4: checks whether the provider may have given the login's email to another person. The link stores the
-     * result. A later change of provider can make the mirror match logins by email again, and the other person must
-     * not get this login then.
+     * Rule 4: checks whether the provider may have given the login's email to another person. The result is stored in
+     * the link, so that the other person does not get this login if a change of provider later makes the mirror match
+     * logins by email again.
      */
     private function isContested(Link $link, string $email, Person $person): bool
     {
@@ -852,9 +852,9 @@ class Mirror
     }
 
     /**
-     * Rule 1: records which directory the customer uses. A directory other than the recorded one must be fresh: never
-     * live, and without leavers. Otherwise the next run could remove members because of unrelated leavers who have
-     * the same emails.
+     * Rule 1: records which directory the customer uses. It accepts a directory that is not yet recorded only if the
+     * directory has never been live and has no leavers. With a used directory, the next run could remove members who
+     * merely share an email with its leavers.
      */
     private static function adopt(Directory $directory, Store $store): void
     {
@@ -874,7 +874,7 @@ final class Declined extends RuntimeException
 {
 }
 
-/** @internal Thrown if another job has changed the links. */
+/** @internal Thrown if another run has changed the customer's links. */
 final class Overtaken extends RuntimeException
 {
 }
@@ -1337,9 +1337,9 @@ final class Store
     }
 
     /**
-     * Stores the creation time of the customer's directory, or an empty string to disconnect. It also empties the
-     * customer's links, but keeps their rows. The rows record which logins have been used, so that rule 8 never gives
-     * a former member's login to a new person.
+     * Stores the creation time of the customer's directory, or an empty string to disconnect. It also clears the user
+     * id, external ID and state in each of the customer's links, but keeps the rows. The rows record which logins
+     * have been used, so that rule 8 never gives a former member's login to a new person.
      */
     public function follow(string $created): void
     {
@@ -1486,9 +1486,8 @@ final class Database
         try {
             ($this->framework)($checkedWork);
         } catch (PDOException $error) {
-            // A PDO that lost its connection during a transaction reports the misleading error below. Run a query,
-            // which throws the real error, because Laravel's queue worker restarts only when it sees a lost
-            // connection.
+            // A PDO that lost its connection during a transaction reports the misleading error below. Laravel's queue
+            // worker restarts only when it sees a lost connection, so run a query to throw the real error.
             if ($error->getMessage() === 'There is already an active transaction') {
                 $this->query('SELECT 1');
             }
@@ -1659,7 +1658,7 @@ final class Directory
         );
     }
 
-    /** Returns '' if the user has no external ID or is deleted. */
+    /** Returns the user's external ID, or '' if the user has none or is deleted. */
     public function keyOf(string $id): string
     {
         $answer = $this->http->request('GET', "{$this->path}/access?id=" . rawurlencode($id), tolerated: [404]);
@@ -1667,7 +1666,7 @@ final class Directory
         return $answer['user']['externalId'] ?? '';
     }
 
-    /** Returns null if Rollcall says that the value does not identify exactly one active user. */
+    /** Looks up a user. Returns null if Rollcall says that the value does not identify exactly one active user. */
     public function findActive(string $field, string $value): ?Person
     {
         if ($value === '') {
@@ -1761,8 +1760,8 @@ final class Http
     }
 
     /**
-     * Gives the clone its own curl handle. libcurl reconnects a handle only five times, so a long-lived handle would
-     * eventually fail. Mirror therefore makes a new clone each time the application calls it.
+     * Gives the clone its own curl handle. `Mirror` makes a new clone for each call from the application, because a
+     * long-lived handle would eventually fail: libcurl reconnects at most five times per handle.
      */
     public function __clone()
     {

@@ -15,7 +15,7 @@ use Rollcall\Person;
 /** The callbacks of docs/guides/mirror.md in PHP. Require rollcall.php first, and adapt them to your own tables. */
 final class Shop implements App
 {
-    /** Returns the mirror on which the application calls connect, catchUp and disconnect. */
+    /** Returns the mirror on which the application calls `connect`, `catchUp` and `disconnect`. */
     public static function mirror(PDO $db): Mirror
     {
         return new Mirror(

@@ -1,5 +1,5 @@
-// Tests against the fake server how `Members` sends reports, and how it withdraws the users that it
-// created for existing members before going live.
+// Tests how `Members` sends reports and deletes placeholder users, against the fake server.
+// `Members` creates those users for existing members before the directory goes live.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import driver from 'node-sqlite3-wasm';

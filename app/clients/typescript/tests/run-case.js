@@ -1,6 +1,6 @@
 // Runs one case of cases.json. The README beside that file has the format.
 
-/** Freezes a value recursively, so that a rule that changes its arguments fails. */
+/** Freezes a value recursively, so that `decide` throws if it tries to modify its arguments. */
 function freeze(value) {
   if (!Object.isFrozen(value)) Object.values(Object.freeze(value)).forEach(freeze);
   return value;

@@ -16,7 +16,8 @@ class _Rows(models.QuerySet):
     def using(self, alias: str | None) -> Any:
         """Returns no rows from an unsupported database, such as MySQL.
 
-        The library creates no tables there, but `dumpdata` and the test runner still query them.
+        The library's tables do not exist there, but `dumpdata` and the test runner still query
+        the models.
         """
         rows = super().using(alias)
         return rows.none() if alias and connections[alias].vendor not in VENDORS else rows

@@ -41,7 +41,10 @@ def check_setting(**_: object) -> list[checks.CheckMessage]:
         return [checks.Warning("Rollcall needs PostgreSQL or SQLite.", id="rollcall_client.W003")]
     if missing:
         message = f"{settings.ROLLCALL_MEMBERS} lacks these arguments: {', '.join(missing)}."
-        hint = "Set their environment variables wherever the application or its timer runs."
+        hint = (
+            "Set their environment variables wherever the application or its reconciliation job "
+            "runs."
+        )
         return [checks.Warning(message, hint=hint, id="rollcall_client.W002")]
     return []
 
@@ -49,7 +52,7 @@ def check_setting(**_: object) -> list[checks.CheckMessage]:
 def check_tenants(**_: object) -> list[checks.CheckMessage]:
     """Warns if django-tenants gives each tenant its own copy of the library's tables.
 
-    The view and the command would not see the customers in those tables.
+    The webhook view and `rollcall_catch_up` would not see the customers stored in a tenant's copy.
     """
     if not _lists_app("SHARED_APPS") or not _lists_app("TENANT_APPS"):
         return []

@@ -25,7 +25,7 @@ def webhook_view(members: Members) -> Any:
             return HttpResponse(status=503)
         return HttpResponse(status=members.webhook(db, body, request.headers))
 
-    # Exempt the view from login and CSRF checks, because the signature authenticates it.
+    # Exempt the view from login and CSRF checks, because a signature authenticates each webhook.
     vars(view).update(csrf_exempt=True, login_required=False)
     # Turn off ATOMIC_REQUESTS, because the library commits by itself. Do so for every database,
     # since the library chooses its database at each request.

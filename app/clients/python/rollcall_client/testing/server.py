@@ -42,7 +42,8 @@ class FakeServer:
 
     Attributes:
         options: Keyword arguments for `Members`, `Rollcall`, or their asynchronous forms.
-        sign_in: Keyword arguments for `connect`. Their issuer matches each `FakePerson`'s `claims`.
+        sign_in: Keyword arguments for `connect`. Their `issuer` matches the `iss` claim of each
+            `FakePerson`.
         down: Set this to True to simulate an outage. Requests then fail immediately with
             `Unavailable`, and webhooks stay queued.
     """
@@ -64,7 +65,8 @@ class FakeServer:
 
         Args:
             name: The name of the customer's directory.
-            issuer: The `iss` of its people's claims, if it differs from the issuer in `sign_in`.
+            issuer: The `iss` claim of the customer's people. It defaults to the issuer in
+                `sign_in`.
         """
         name = name_of(name)
         if name not in self._directories:

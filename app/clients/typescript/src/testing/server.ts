@@ -38,14 +38,14 @@ export class FakeServer {
     },
   };
 
-  /** The options to pass to `connect`. Their issuer matches each `FakePerson`'s `claims`. */
+  /** The options for `connect`. Their `issuer` matches the `iss` claim of each `FakePerson`. */
   readonly signIn: SignIn = { issuer: ISSUER, provider: 'okta' };
 
   /**
    * Returns a customer that the application has connected.
    *
    * @param name The name of the customer's directory.
-   * @param options.issuer The `iss` of its people's claims, if it differs from the issuer in
+   * @param options.issuer The `iss` claim of the customer's people. It defaults to the issuer in
    *   `signIn`.
    */
   customer(name: Id, options: { issuer?: string } = {}): FakeCustomer {
