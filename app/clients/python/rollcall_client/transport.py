@@ -22,7 +22,7 @@ from urllib.parse import SplitResult, unquote, urlsplit
 # A connection is dropped after this idle time, because a firewall may have forgotten it, and a
 # request would then hang.
 MAX_IDLE_S = 30
-# The most idle connections that are kept for a server. Concurrent threads may slightly exceed it.
+# The maximum number of idle connections per server. Concurrent threads may slightly exceed it.
 MAX_IDLE_CONNECTIONS = 32
 
 # The status, the headers and the body.
@@ -200,7 +200,7 @@ def _take(idle: deque[_IdleConnection]) -> HTTPConnection | None:
             return None
         if newest.is_usable():
             return newest.connection
-        newest.connection.close()  # After a fork, the parent's copy of the socket stays open.
+        newest.connection.close()  # This is safe after a fork: the parent's socket stays open.
 
 
 def _keep(idle: deque[_IdleConnection], connection: HTTPConnection) -> None:

@@ -59,8 +59,8 @@ export type PolisOptions = {
    */
   product?: string;
   /**
-   * The `clientID`s of this tenant's SSO connections in Polis. Set this if a sign-in may select a
-   * connection by its id.
+   * The `clientID`s of this tenant's SSO connections in Polis. Set this if your sign-in requests
+   * may pass a connection's id in `client_id` or `idp_hint`.
    */
   connections?: readonly string[];
 };

@@ -72,8 +72,8 @@ export type Options<C> = ApiOptions & {
   /** The longest wait for a customer's lock in PostgreSQL. The default is half of `timeoutMs`. */
   lockTimeoutMs?: number;
   /**
-   * Makes `admit` and `check` return a secret, `ticket`. Keep it in the session, and pass it to
-   * `valid` at each request.
+   * Makes `admit` and `check` return a secret in the account's `ticket` field. Keep the ticket in
+   * the session, and pass it to `valid` at each request.
    */
   tickets?: boolean;
   /**

@@ -126,7 +126,7 @@ class Backlog:
         self._added[item_id] = None
 
     def add_named(self, item_id: str) -> None:
-        """Adds an id that does not count against `allowance`, the transaction's limit on updates.
+        """Queues an id without counting it against the transaction's update limit (`allowance`).
 
         Use this method if the webhook has an event about this id, or if the id has already been
         counted.

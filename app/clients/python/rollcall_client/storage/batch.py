@@ -54,8 +54,8 @@ class Batch(Store):
     def runs_on(self, sql: Sql) -> bool:
         """Returns True if the batch is still running on this connection.
 
-        The batch may have ended, because an asyncio task that a callback starts can still see the
-        batch afterwards.
+        It checks `_has_ended`, because a callback may start an asyncio task that outlives the batch
+        and can still see it.
         """
         return not self._has_ended and sql.driver is self._driver
 
@@ -77,8 +77,8 @@ class Batch(Store):
     def lock_customer(self, will_save: bool = False) -> Customer:
         """Always raises, to stop a callback from writing through the library during a batch.
 
-        The callback could roll that write back, and the cache would not notice. The batch's own
-        lock was taken before the batch began.
+        Such a write is unsafe, because the callback could roll it back without the cache noticing.
+        The batch itself does not need this method, because the customer is already locked.
         """
         self._has_nested_write = True
         raise RuntimeError(_NESTED_WRITE)

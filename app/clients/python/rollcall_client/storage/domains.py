@@ -11,8 +11,8 @@ from .store import Store
 class Domains:
     names: frozenset[str] = frozenset()
     #: The newly verified domains. While a domain was unverified, the application may have refused
-    #: to change members' emails to it. The domain stays in this list until the library has queued
-    #: the `changed` callback for those members.
+    #: to give members an email address in that domain. The domain stays in this list until the
+    #: library has queued the `changed` callback for those members.
     added: frozenset[str] = frozenset()
 
     def owns(self, email: str | None) -> bool:

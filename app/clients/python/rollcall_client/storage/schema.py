@@ -83,7 +83,7 @@ COPY = [
     ),
 ]
 
-#: The statements that create the two tables, for an application that runs its own migrations.
+#: The statements that create the customer and account tables, if you run your own migrations.
 SCHEMA = [part.create for part in TABLES + INDEXES]
 
 #: Further statements for PostgreSQL. They create an index, without which erasing a user scans all

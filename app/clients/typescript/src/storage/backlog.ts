@@ -125,7 +125,7 @@ export class Backlog<C> {
   }
 
   /**
-   * Adds an id that does not count against `allowance`, the transaction's limit on updates. Use
+   * Queues an id without counting it against the transaction's update limit (`allowance`). Use
    * this method if the webhook has an event about this id, or if the id has already been counted.
    */
   addNamed(id: string): void {

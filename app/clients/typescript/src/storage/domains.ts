@@ -11,8 +11,8 @@ export type Domains = {
   names: string[];
   /**
    * The newly verified domains. While a domain was unverified, the application may have refused to
-   * change members' emails to it. The domain stays in this list until the library has queued the
-   * `changed` callback for those members.
+   * give members an email address in that domain. The domain stays in this list until the library
+   * has queued the `changed` callback for those members.
    */
   added: string[];
 };

@@ -15,7 +15,7 @@ export type Gaps = {
   noted: Gap[];
   /**
    * The library has caught up on all missed events up to this sequence number. The field is null if
-   * an older release connected the customer.
+   * the customer was set up with an older release of the library.
    */
   mended: number | null;
 };

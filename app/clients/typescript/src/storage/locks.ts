@@ -22,8 +22,8 @@ export class LockTimeout extends Error {}
 /**
  * Locks the customer until the transaction ends, and returns its `data`.
  *
- * @param willSave True if the caller will update the row anyway. This function then skips its
- *   UPDATE.
+ * @param willSave True if the caller will update the row anyway. This function then skips the no-op
+ *   UPDATE that it runs after locking the row.
  */
 export async function lockCustomer<C>(
   sql: Sql<C>,
@@ -39,9 +39,9 @@ export async function lockCustomer<C>(
   const [free] = await sql.rows(`${LOCK} SKIP LOCKED`, name);
   const row = free ?? (await waitForCustomer(sql, name));
   // Update the row without changing it, so that any REPEATABLE READ transaction that waits for the
-  // lock fails with a serialization error. With its old snapshot, it could miss a leaver's new
-  // session. Update only once per transaction, because each new row version slows down later
-  // queries.
+  // lock fails with a serialization error. If that transaction continued with its old snapshot, it
+  // could miss a leaver's new session. Update only once per transaction, because each new row
+  // version slows down later queries.
   if (!willSave && row.written !== name) await sql.run(WRITE, name);
   return row.data;
 }
@@ -50,8 +50,8 @@ async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<str
   try {
     return await withLockTimeout(sql, async () => {
       for (;;) {
-        // Try to lock the row before inserting it. A blocked INSERT does not join the queue for the
-        // row lock, so other transactions could overtake it.
+        // Wait for the row lock first, and INSERT only if the row is missing. A blocked INSERT does
+        // not join the queue for the row lock, so other transactions could overtake it.
         const [row] = await sql.rows(LOCK, name);
         if (row) return row;
         await sql.run(INSERT, name);

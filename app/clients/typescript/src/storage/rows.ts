@@ -23,8 +23,8 @@ export type Row = {
 };
 
 /**
- * Returns the customer's current members. If `ids` is null, return all of them. Otherwise return at
- * least the members with these ids.
+ * Your callback that lists the customer's current members. If `ids` is null, it must return all of
+ * them. Otherwise it must return at least the members with these ids.
  */
 export type List<C> = (
   connection: C,

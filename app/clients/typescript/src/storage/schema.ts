@@ -84,7 +84,7 @@ export const COPY = [
   ),
 ];
 
-/** The statements that create the two tables, for an application that runs its own migrations. */
+/** The statements that create the customer and account tables, if you run your own migrations. */
 export const SCHEMA = [...TABLES, ...INDEXES].map((part) => part.create);
 
 /**

@@ -20,8 +20,8 @@ const INDEXED_BYTES_MAX = 2600;
 
 const IDS_PER_STATEMENT = 100;
 /**
- * The most lookups in one UNION. PostgreSQL plans each of them, so beyond this number one statement
- * for each column is faster.
+ * The maximum number of lookups in one UNION. PostgreSQL plans each lookup separately, so with more
+ * lookups it is faster to run one query per column.
  */
 const UNITED_LOOKUPS_MAX = 24;
 

@@ -3,8 +3,8 @@
 import { LockTimeout } from './locks.js';
 
 /**
- * The most calls of one customer that may have a connection at once. One call holds the lock. The
- * other waits for it in the database, where the lock timeout applies.
+ * The maximum number of calls per customer that may hold a database connection at once. One call
+ * holds the lock. The other waits for it in the database, where the lock timeout applies.
  */
 const RUNNING_MAX = 2;
 

@@ -82,7 +82,8 @@ function transactionThrough<Transaction, T>(
   client: object,
   work: (connection: Transaction) => Promise<T>,
 ): Promise<T> {
-  const primary = Object(db).$primary ?? db; // The result of `withReplicas` only forwards calls.
+  // If `db` comes from Drizzle's `withReplicas`, use its primary, because `db` only forwards calls.
+  const primary = Object(db).$primary ?? db;
   const { session } = primary;
   const standIn = Object.create(session, { client: { value: client } });
   const view = Object.create(primary, { session: { value: standIn } });

@@ -18,7 +18,8 @@ interface KnexDatabase {
 /**
  * Returns the `database` for an application on Knex and PostgreSQL.
  *
- * @param db A Knex with the client `pg`. Its `postProcessResponse` must leave raw results alone.
+ * @param db A Knex instance that uses the `pg` client. Its `postProcessResponse` hook must not
+ *   change the results of raw queries.
  */
 export function knex<Db extends KnexDatabase>(db: Db): Database<Db> {
   async function transaction<T>(work: (connection: Db) => Promise<T>): Promise<T> {

@@ -1,4 +1,4 @@
-// Keeps a lost connection of `pg` from ending the process, or from shrinking its pool.
+// Prevents a lost `pg` connection from crashing the process or shrinking the connection pool.
 import { EventEmitter } from 'node:events';
 
 export interface ErrorSource {

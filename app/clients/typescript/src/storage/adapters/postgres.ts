@@ -61,8 +61,8 @@ interface PreparingClient {
 export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C>): Database<C> {
   guard(pool);
   /**
-   * The connections that `borrow` is using. Only these try the prepared statement, because they
-   * have no transaction that its failure could abort.
+   * The connections that `borrow` is using. The prepared statement is tried only on these
+   * connections. They are outside a transaction, so a failed attempt aborts nothing.
    */
   const borrowed = new WeakSet<C>();
   let prepares = true;

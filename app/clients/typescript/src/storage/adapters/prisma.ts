@@ -25,8 +25,9 @@ const LIMITS = { maxWait: 30_000, timeout: 120_000 };
  * Lists the schemas that contain `rollcall_accounts`. It returns no rows if the application has
  * chosen its own `search_path`.
  *
- * A path that resolves to `public` may be just the preset of a host such as Supabase. The query
- * assumes a preset, unless the connection has set the path or the path is exactly `public`.
+ * A `search_path` that resolves to `public` may be just the default of a hosting service such as
+ * Supabase. Such a path counts as the application's choice only if it was set on the connection, or
+ * is exactly `public`.
  */
 const PLACES = `
   SELECT CAST(schemaname AS TEXT) AS schema, schemaname = current_schema() AS "isCurrent",
