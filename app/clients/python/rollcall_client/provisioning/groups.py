@@ -30,9 +30,9 @@ class CopiedGroup:
     #: The state that the `group` callback last accepted, or None if no call has succeeded yet.
     told: Group | None
     sequence: int
-    #: True if the `group` callback has run for this group, and has missed no change since. `told`
-    #: cannot show this, because the library sets `told` even if the application has no `group`
-    #: callback. Releases up to 0.10.0 did not store this field.
+    #: True if the `group` callback has run for this group, and has missed no change since. The
+    #: field `told` is no proof of a call, because the library sets it even if the application has
+    #: no `group` callback. Releases up to 0.10.0 did not store this field.
     heard: bool = False
 
     @property
@@ -60,7 +60,7 @@ def copied_groups(store: Store, kind: str = "group") -> Items[CopiedGroup]:
 class Groups:
     """Stores the directory's groups, and calls the `group` callback when they change.
 
-    `touch` queues the accounts in a group for an update.
+    The argument `touch` is a function that queues a group's accounts for an update.
     """
 
     def __init__(
@@ -74,9 +74,8 @@ class Groups:
         self.keys = GroupKeys(store, self.items)
         #: Deleted groups that accounts may still list in `groups`.
         self.closing = Backlog(store, "closing", CLOSED_PER_TRANSACTION)
-        #: The groups whose teams this transaction has created late, after the groups were already
-        #: in `account.groups`. The `changed` callback must run again, to add the members to the
-        #: teams.
+        #: The groups that were already in `account.groups` when this transaction created their
+        #: teams. The `changed` callback must run again, to add the members to the teams.
         self.introduced: set[str] = set()
         #: The groups whose members changed in this transaction while no `group` callback was
         #: configured.

@@ -52,8 +52,8 @@ def add(draft: Draft, step: Add) -> Verdict:
 def _add_key(draft: Draft, account: Account, step: Add) -> None:
     """Stores the external ID that the application has passed to `add`.
 
-    A new app registration or a sign-in broker may change the person's `sub` claim, and the external
-    ID then still finds the account.
+    With this ID, a sign-in finds the account even if a new app registration or a sign-in broker has
+    changed the person's `sub` claim.
     """
     customer = draft.customer
     key = lasting_key(step.key, account.email)
@@ -69,7 +69,7 @@ def _add_key(draft: Draft, account: Account, step: Add) -> None:
 
 
 def _invites_member(draft: Draft, step: Add) -> bool:
-    """Returns True if this call to `add` invites an email that an active member already has.
+    """Returns True if this call to `add` invites somebody with an active member's email.
 
     `add` refuses the call, because the member would never use the invitation, and the next person
     with that email would get the invited account.

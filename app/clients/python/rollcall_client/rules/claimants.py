@@ -1,9 +1,9 @@
 """Keeps a login that may be a leaver's from being matched to another person.
 
 A login is a person's credentials in the application. While a customer is disconnected, the class
-`Members` cannot tell when a login was invited. If a leaver had the login's email during that time,
-the login may be the leaver's. So the library stores the people who had the email in `claimants`,
-and matches nobody else to the login.
+`Members` cannot tell when the holder of a login was invited. If a leaver had the login's email
+during that time, the login may be the leaver's. So the library stores the people who had the email
+in `claimants`, and matches nobody else to the login.
 """
 from .binding import has_name_of
 from .draft import Draft
@@ -27,7 +27,7 @@ def close_reserved(draft: Draft, user: User) -> None:
     """Deactivates unlinked accounts that belong either to this leaver or to an earlier one.
 
     These accounts have this leaver's email, and their `claimants` show that an earlier leaver had
-    that email too. In both cases the account's holder has left.
+    that email too. Whichever of the two holds such an account, that person has left.
 
     `user` is the user as it was before the deactivation.
     """

@@ -67,8 +67,8 @@ def _keep_added_keys(draft: Draft, step: Connect) -> None:
 def _mark_subjects_as_former(draft: Draft, step: Connect) -> None:
     """Marks the accounts' stored `sub` claims as coming from a former provider.
 
-    A sign-in broker keeps its issuer when the customer changes providers, but it may give the same
-    people new subjects.
+    The mark is needed because a sign-in broker keeps its issuer when the customer changes
+    providers, but may give the same people new `sub` claims.
     """
     for account in draft.accounts:
         if uses_issuer(step, account.issuer):
@@ -111,8 +111,8 @@ def settle(draft: Draft, status: Status) -> None:
 def disconnect(draft: Draft, forgets_roles: bool) -> None:
     """Disconnects the customer, and unlinks its accounts from their users.
 
-    With `forgets_roles`, the stored roles are cleared too. Otherwise reconnecting would overwrite
-    the roles that were assigned by hand in the meantime.
+    If `forgets_roles` is set, the stored roles are cleared too, so that reconnecting does not
+    overwrite the roles that were assigned by hand in the meantime.
     """
     resume_unassigned(draft)
     draft.customer.connected = False
@@ -136,7 +136,7 @@ def delete_directory(draft: Draft) -> None:
         if not draft.customer.connected or account.guest:
             continue
         if not account.open and awaits_user(account):
-            continue  # Skip the account, so that it can still get a user later.
+            continue  # Skip the account, so that it can still be linked to a user later.
         if account.user_id:
             # Preserve the flag `withheld`, which `close` clears. The flag keeps the library from
             # recreating a member whom the application has removed, and is needed again if the
@@ -169,7 +169,7 @@ def _forget_directory(draft: Draft) -> None:
         account.namesake = None
         account.former_ids = []
         if not draft.customer.connected:
-            # For a disconnected customer, forget to whom the account may belong (`claimants`). The
-            # customer will review all its members before a new directory goes live.
+            # Clear the list of people to whom the account may belong (`claimants`), because a
+            # disconnected customer will review all its members before a new directory goes live.
             account.claimants = None
         account.stamp = 0

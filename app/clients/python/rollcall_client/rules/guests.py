@@ -24,9 +24,10 @@ def exempt(account: Account) -> Account:
 
 
 def watch_guests(draft: Draft, user: User, sequence: int, owner: Account | None) -> None:
-    """Tracks a user who has a guest's email, and deactivates the guest when that user leaves.
+    """Tracks a user with a guest account's email, and deactivates that account if they leave.
 
-    The guest's account is not linked to the user, because the two may be different people.
+    A guest account, such as a contractor's, needs no directory user. It is not linked to the
+    tracked user, who may be a different person.
 
     `owner` is the user's own account, if there is one.
     """

@@ -47,13 +47,13 @@ class Identity:
     address: str | None
     #: The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID.
     hint: str | None
-    #: For a Google sign-in, True if a private Google account uses an email outside Gmail, such as a
-    #: company email.
+    #: True if the person uses a private Google account with a non-Gmail address, such as a company
+    #: email. This field is meaningful only for Google sign-ins.
     lacks_domain: bool
 
 
 def text(claim: object) -> str | None:
-    """Returns a claim as a string. SAML wraps values in a list, and some ids are numbers."""
+    """Returns a claim as a string. It may arrive as a number, or in a list (from SAML)."""
     value = claim[0] if isinstance(claim, list) and len(claim) == 1 else claim
     if isinstance(value, (str, int)) and not isinstance(value, bool):
         return str(value) or None
@@ -77,7 +77,8 @@ def lasting_subject(subject: str | None) -> str | None:
 def lasting_key(key: str | None, *names: str | None) -> str | None:
     """Returns the external ID, or None if it merely repeats one of these userNames or emails.
 
-    Those can be reassigned to another person, so such an ID is not a stable identifier.
+    A userName or email can be reassigned to another person, so such an ID is not a stable
+    identifier.
     """
     if not key:
         return None
@@ -92,7 +93,7 @@ def lasting_key(key: str | None, *names: str | None) -> str | None:
 def spell(provider: str | None, key: str) -> str:
     """Converts an external ID that is a GUID to the format that the directory stores.
 
-    In Active Directory's base64 form, the first three fields are little-endian.
+    In Active Directory's base64 form, the GUID's first three fields are little-endian.
     """
     if provider == "active-directory" and _GUID_IN_BASE64.fullmatch(key):
         return str(uuid.UUID(bytes_le=base64.b64decode(key)))

@@ -11,8 +11,8 @@ from .steps import Connect
 GOOGLE = "https://accounts.google.com"
 
 #: The library adds this prefix to an account's issuer when the customer changes providers. A
-#: sign-in with the stored `sub` claim still finds the account. But a different `sub` no longer
-#: rules the account out, because the new provider may have changed it.
+#: sign-in with the stored `sub` claim still finds the account. But a sign-in with a different `sub`
+#: may now match too, because the new provider may have changed the person's `sub`.
 FORMER = "former:"
 
 #: A customer, or the settings with which it is about to be connected.
@@ -34,7 +34,7 @@ def same_issuer(one: str | None, other: str | None) -> bool:
 
 
 def _normalise(issuer: str) -> str:
-    """Drops a trailing slash, and unifies Google's two spellings.
+    """Drops a trailing slash, and unifies the two spellings of Google's issuer.
 
     Nothing else is changed, because issuers that look alike may belong to different tenants.
     """

@@ -34,15 +34,15 @@ def rebind_lost_user(draft: Draft, person: Found) -> None:
     if not account or draft.find(lambda one: one is not account and _has_taken_over(one, user)):
         return
     if account.user_id != user.id:
-        # Drop the account's present ids, because they belong to a directory that the restore has
-        # replaced.
+        # Drop the user ids that the account has stored, because they belong to a directory that the
+        # restore has replaced.
         account.user_id = None
         account.former_ids = [user.id]
         attach(draft, account, user)
     account.lost_id = None
-    # If the account is an erased one, only the user id has matched, so the user may be another
-    # person. Mark the account as removed, so that nobody gets it. The user stays locked out until
-    # the provider next updates that user, and then gets a new account.
+    # An erased account is matched by the user id alone, so it may be another person's. Mark such an
+    # account as removed, so that nobody gets it. The user stays locked out until the provider next
+    # updates that user, and then gets a new account.
     account.removed |= not known
 
 

@@ -14,8 +14,8 @@ def is_due_an_account(customer: Customer, person: Found) -> bool:
     """Returns True if the person should get an account now.
 
     The directory must be live, because until then the provider may send wrong external IDs, which
-    would create duplicate accounts. The user's data must not come from a restored backup
-    (`confirmed` is False), because a backup may show a leaver as active.
+    would create duplicate accounts. The flag `confirmed` must be set too. Without it, the user's
+    data comes from a restored backup, which may show a leaver as active.
     """
     has_key = bool(person.user.external_id) and person.sequence > customer.released
     return customer.live and person.user.active and person.confirmed and has_key
@@ -24,7 +24,7 @@ def is_due_an_account(customer: Customer, person: Found) -> bool:
 def provide(draft: Draft, person: Found) -> None:
     """Creates an account for the person, unless an existing account is or may be theirs."""
     # Clear any warning that the callback `create` has declined this user. If `create` declines
-    # again, this change is discarded, so the warning stays.
+    # again, the warning stays, because its removal is then not saved.
     end_declined_warning(draft, person.user.id)
     known = find_account(draft, person.user)
     is_followed = draft.features.members and draft.customer.connected and person.user.active
@@ -58,7 +58,7 @@ def _provide_again(draft: Draft, removed: Account, person: Found) -> None:
 def _may_have_account(draft: Draft, user: User) -> bool:
     """Returns True if an unlinked account, such as a guest's, may belong to this user.
 
-    Only a sign-in can show whether the two are the same person.
+    Only a sign-in can show whether the account really is this user's.
     """
     unbound = [account for account in draft.accounts if awaits_user(account)]
     return any(has_name_of(account, user) or account.namesake == user.id for account in unbound)

@@ -14,8 +14,8 @@ def find_account_of_user(
     """Finds the account for a sign-in whose user was found in the directory.
 
     The search tries the identifiers from earlier sign-ins, then the account that is linked to the
-    user, and last the email. The link ranks second, because a provider may reuse a leaver's user
-    for a new person with the same email.
+    user, and last the email. Earlier sign-ins take precedence over the link, because a provider may
+    reuse a leaver's user for a new person with the same email.
 
     `key` is the sign-in's external ID, or None if that ID merely repeats a userName or email.
     """
@@ -68,8 +68,8 @@ def is_private_google_account(customer: Customer, who: Identity) -> bool:
 def _has_another_proven_key(account: Account, key: str | None) -> bool:
     """Returns True if the account has a verified external ID other than `key`.
 
-    An ID is verified if both the last sign-in and the linked user have it. A sign-in alone is not
-    enough, because its claim may have been misconfigured.
+    An ID is verified if both the last sign-in and the linked user have it. A sign-in alone does not
+    verify the ID, because the claim that carries it may have been misconfigured.
 
     Callers use this to tell a leaver from a new person with the same email. The `sub` claim may be
     the same for both, because some sign-in brokers derive it from the email.

@@ -48,10 +48,10 @@ def admit(draft: Draft, claims: Claims, local: bool) -> Verdict:
 
 
 def _is_proven_by(account: Account, key: str | None) -> bool:
-    """Returns True if both the account's last sign-in and its user have this external ID.
+    """Returns True if `key` is the external ID of both the last sign-in and the linked user.
 
-    A sign-in alone is not enough, because unassigned people can sign in before the directory is
-    live.
+    An earlier sign-in alone does not prove that the provider has assigned the person, because
+    unassigned people can sign in before the directory is live.
     """
     is_bound = account.user_id is not None and not account.removed
     return is_bound and account.entered_key == key and account.user_key == key
@@ -136,9 +136,9 @@ def _admit_without_user(draft: Draft, who: Identity, key: str | None, reason: Re
     if find_account_without_user(draft, who, key) is not account:
         return Refusal(reason)
 
-    # If this sign-in has no external ID, keep the stored ID. The exception is a sign-in from a new
-    # issuer before the customer's first `connect`. Drop the ID then, because it would seem to come
-    # from that new issuer.
+    # If this sign-in has no external ID, keep the stored ID. But drop the stored ID if the issuer
+    # has changed and the customer has never been connected, because the ID would seem to come from
+    # the new issuer.
     keeps_key = draft.customer.issuer is not None or same_issuer(account.issuer, who.issuer)
     _remember_sign_in(account, who, key or (account.entered_key if keeps_key else None))
     account.unproven = True

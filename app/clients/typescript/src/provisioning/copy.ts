@@ -56,7 +56,8 @@ export class Copy<C> {
   readonly stale: Backlog<C>;
   /**
    * Users for whom the `changed` callback must run again. Either the application has just created a
-   * team for one of their groups, or a newly verified domain may allow their email to change.
+   * team for one of their groups, or a newly verified domain may now allow the application to
+   * update their email.
    */
   readonly untold: Backlog<C>;
   /** Users who may need an account. */
@@ -126,9 +127,9 @@ export class Copy<C> {
     const user = await this.users.get(userId);
     account.profile = user?.profile ?? null;
     account.groups = await this.groups.filterOpen(await this.#memberships.groupsAbove([userId]));
-    // If the account has no roles yet, use the roles of the stored user. Roles are missing if the
-    // user was just linked to an invited member because the user's email changed. The event for an
-    // email change carries no roles.
+    // If the account has no roles yet, use the roles of the stored user. This happens when a user's
+    // email changes to that of an invited member. The event for that change links the user to the
+    // member's account, but carries no roles.
     if (this.callbacks.app.listMembers) account.roles ??= user?.roles ?? null;
   }
 
@@ -140,7 +141,8 @@ export class Copy<C> {
   /**
    * Records which directory is being copied, and returns true if the copy was emptied. The copy is
    * emptied if `isOutdated` is set, or if it came from an earlier directory with the same name.
-   * Otherwise the library would create accounts for people who are no longer in the directory.
+   * With such a copy, the library would create accounts for people who are no longer in the
+   * directory.
    */
   async connect(created: string, isOutdated: boolean): Promise<boolean> {
     const mustClear = isOutdated || !(await isCopyOf(this.store, created));
@@ -166,7 +168,7 @@ export class Copy<C> {
     await this.groups.deleteOlder(Infinity);
   }
 
-  /** Deletes the whole copy, and deactivates the teams without removing their members. */
+  /** Deletes the local copy. The application's teams are deactivated, but not emptied. */
   async forget(): Promise<void> {
     await this.groups.retireAll();
     await this.groups.closeFormer();

@@ -26,9 +26,9 @@ export type CopiedGroup = {
   told: Group | null;
   sequence: number;
   /**
-   * True if the `group` callback has run for this group, and has missed no change since. `told`
-   * cannot show this, because the library sets `told` even if the application has no `group`
-   * callback. Releases up to 0.10.0 did not store this field.
+   * True if the `group` callback has run for this group, and has missed no change since. The field
+   * `told` is no proof of a call, because the library sets it even if the application has no
+   * `group` callback. Releases up to 0.10.0 did not store this field.
    */
   heard?: boolean;
 };
@@ -43,8 +43,8 @@ export class Groups<C> {
   /** Deleted groups that accounts may still list in `groups`. */
   readonly closing: Backlog<C>;
   /**
-   * The groups whose teams this transaction has created late, after the groups were already in
-   * `account.groups`. The `changed` callback must run again, to add the members to the teams.
+   * The groups that were already in `account.groups` when this transaction created their teams. The
+   * `changed` callback must run again, to add the members to the teams.
    */
   readonly introduced = new Set<string>();
   /**

@@ -44,9 +44,9 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
 }
 
 /**
- * Stores the external ID that the application has passed to `add`. A new app registration or a
- * sign-in broker may change the person's `sub` claim, and the external ID then still finds the
- * account.
+ * Stores the external ID that the application has passed to `add`. With this ID, a sign-in finds
+ * the account even if a new app registration or a sign-in broker has changed the person's `sub`
+ * claim.
  */
 function addKey(draft: Draft, account: Account, details: Details): void {
   const { customer } = draft;
@@ -61,9 +61,9 @@ function addKey(draft: Draft, account: Account, details: Details): void {
 }
 
 /**
- * Returns true if this call to `add` invites an email that an active member already has. `add`
- * refuses the call, because the member would never use the invitation, and the next person with
- * that email would get the invited account.
+ * Returns true if this call to `add` invites somebody with an active member's email. `add` refuses
+ * the call, because the member would never use the invitation, and the next person with that email
+ * would get the invited account.
  */
 function invitesMember(draft: Draft, id: string, details: Details): boolean {
   // With the class `Members`, allow a second account with a member's email. `Members` deactivates

@@ -61,8 +61,9 @@ function keepAddedKeys({ accounts }: Draft, step: Connect): void {
 }
 
 /**
- * Marks the accounts' stored `sub` claims as coming from a former provider. A sign-in broker keeps
- * its issuer when the customer changes providers, but it may give the same people new subjects.
+ * Marks the accounts' stored `sub` claims as coming from a former provider. The mark is needed
+ * because a sign-in broker keeps its issuer when the customer changes providers, but may give the
+ * same people new `sub` claims.
  */
 function markSubjectsAsFormer({ accounts }: Draft, step: Connect): void {
   for (const account of accounts) {
@@ -109,9 +110,9 @@ export function settle(draft: Draft, { live, warnings }: Status): void {
 }
 
 /**
- * Disconnects the customer, and unlinks its accounts from their users. With `forgetsRoles`, the
- * stored roles are cleared too. Otherwise reconnecting would overwrite the roles that were assigned
- * by hand in the meantime.
+ * Disconnects the customer, and unlinks its accounts from their users. If `forgetsRoles` is set,
+ * the stored roles are cleared too, so that reconnecting does not overwrite the roles that were
+ * assigned by hand in the meantime.
  */
 export function disconnect(draft: Draft, forgetsRoles = false): void {
   const { customer, accounts } = draft;
@@ -135,7 +136,7 @@ export function disconnect(draft: Draft, forgetsRoles = false): void {
 export function deleteDirectory(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!draft.customer.connected || account.guest) continue;
-    if (!account.open && awaitsUser(account)) continue; // Let the account still get a user later.
+    if (!account.open && awaitsUser(account)) continue; // It may be linked to a user later.
     // Preserve the flag `withheld`, which `close` clears. The flag keeps the library from
     // recreating a member whom the application has removed, and is needed again if the directory is
     // restored from a backup.
@@ -170,7 +171,7 @@ function forgetDirectory(draft: Draft): void {
     account.user_id = null;
     account.namesake = null;
     account.former_ids = [];
-    // For a disconnected customer, forget to whom the account may belong (`claimants`). The
+    // Clear the list of people to whom the account may belong (`claimants`), because a disconnected
     // customer will review all its members before a new directory goes live.
     if (!customer.connected) delete account.claimants;
     account.stamp = 0;

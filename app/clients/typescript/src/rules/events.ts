@@ -37,7 +37,7 @@ export function receive(draft: Draft, message: Message): void {
   if (isOutdated(customer, message)) return;
   if (message.type === 'sync.page' && message.sequence > customer.sequence) {
     // The sync's higher sequence number shows that events were missed. Drop the warning `restored`,
-    // because one of those events may have ended it.
+    // because one of those events may have reported that the warning is over.
     delete customer.warnings.restored;
   }
   advance(draft, message);
@@ -56,8 +56,8 @@ export function receive(draft: Draft, message: Message): void {
 /**
  * Advances the customer's sequence number to that of the message. Warnings are an exception,
  * because they may use a separate webhook endpoint and overtake earlier messages. A warning
- * advances the number only if it is the very next message. Otherwise the overtaken messages would
- * be dropped as outdated.
+ * advances the number only if it is the very next message, so that overtaken messages are not
+ * dropped as outdated.
  */
 function advance({ customer, features }: Draft, { type, sequence }: Message): void {
   if (type === 'directory.warning' || type === 'directory.warning_ended') {
@@ -153,8 +153,8 @@ function unbindAnnounced(account?: Account): void {
 /**
  * Lets a removed member get an account again, now that the provider has created a new user. The
  * flag `withheld` blocks a new account for a member whom the application has removed. The flag
- * survives the deletion of a directory, in case a backup brings the old user back. It should not
- * block a newly created user.
+ * survives the deletion of a directory, in case a backup brings the old user back. But the flag
+ * should not block a newly created user.
  */
 function endWithholding(draft: Draft, user: User): void {
   const account = findAccount(draft, user);
@@ -205,7 +205,7 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
  * sequence number, so that only later events can reactivate it.
  *
  * @param wasMissed True if the webhook may have been lost. The deactivation is then applied even if
- * the customer has already received newer messages.
+ * the library has already processed newer messages for this customer.
  */
 export function leave(draft: Draft, person: Found, wasMissed = false): void {
   const account = draft.boundTo(person.user);
@@ -222,7 +222,7 @@ export function leave(draft: Draft, person: Found, wasMissed = false): void {
  *
  * When a directory goes live, Rollcall deactivates the users that the provider has not provisioned.
  * The application sets `keep` on members who must stay active anyway. The reconciliation job
- * usually unlinks them beforehand, but it may not have run yet.
+ * usually unlinks these members from their users beforehand, but it may not have run yet.
  */
 function spareIfKept(account: Account, { user, sequence }: Found): boolean {
   const isUnassigned = user.userName && !user.externalId && !user.active;
@@ -248,8 +248,8 @@ function isInvitedAgain(draft: Draft, account: Account, user: User): boolean {
 }
 
 /**
- * Links a leaver's unused invitation to the leaver, so that both are deactivated. Otherwise the
- * next person with that email would get the invited account.
+ * Links a leaver to their invited but unused account, so that the account is deactivated. If the
+ * account stayed active, the next person with the leaver's email would get it.
  *
  * @param before The user as it was before the deactivation.
  */
@@ -297,9 +297,9 @@ export function needsUser(customer: Customer, account: Account): boolean {
 }
 
 /**
- * Tries to link an account to the user that `connect` has added or found for it. If that user
- * already has an external ID, it may be a different person's. In that case `findAccount` decides
- * which account the user gets, as it does for a webhook.
+ * Tries to link an account to the user that `connect` has added or found for it. A user that
+ * already has an external ID may be somebody other than the account's holder. In that case
+ * `findAccount` decides which account the user gets, as it does for a webhook.
  */
 export function offer(draft: Draft, account: Account, by: Parameter, value: string): Account {
   const answer = draft.ask(by, value);
@@ -323,8 +323,8 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
 
 /**
  * Returns true if the user that `offer` has looked up may be linked to the account. A lookup by id
- * finds the account's own user. A lookup by userName may find another person, so that user must be
- * active and have no external ID yet.
+ * finds the account's own user. A lookup by userName may find another person, so its result is
+ * accepted only if the user is active and has no external ID yet.
  *
  * The class `Members` never links a deactivated user without an external ID, because the link would
  * deactivate a member who is meant to stay.
@@ -341,7 +341,8 @@ function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Para
 function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   if (!draft.features.members || !wasFollowed(draft.customer, account)) return;
   // Check first whether the person has been provisioned again as a new user. Search by userName if
-  // no external ID is stored, which happens when the ID equals the userName or email.
+  // the account has no external ID. The library does not store an external ID that equals the
+  // userName or email.
   let answer: Answer = { reason: 'no_user' };
   if (account.user_key) answer = draft.ask('externalId', account.user_key);
   else if (account.email) answer = draft.ask('userName', account.email);
@@ -389,8 +390,8 @@ function eraseUser(draft: Draft, user: User, sequence: number): void {
 }
 
 /**
- * Returns true if the account is a guest's, or is active and linked to a user. Erasing a user to
- * which the account was linked earlier must then not erase the account.
+ * Returns true if the account is a guest's, or is active and linked to a user. Such an account must
+ * be kept when a user to which it was once linked is erased.
  */
 function isInUse(account: Account): boolean {
   return account.guest || (account.open && account.user_id !== null);

@@ -22,7 +22,7 @@ const SECOND_ACCOUNTS_KEPT = 100;
  * that may have a session are, so that new invitations stay active.
  */
 export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void {
-  if (draft.features.members) return; // `Members` leaves accounts without a user active.
+  if (draft.features.members) return; // In the class `Members`, these accounts stay active.
   for (const account of draft.accounts) {
     if (!account.open || account.user_id) continue;
     if (account.guest || account.removed) continue;
@@ -73,7 +73,7 @@ function isClosedAndKept(account: Account): boolean {
 }
 
 function mayOwn(account: Account, created: Account, user: User): boolean {
-  // Skip an account with another subject at the same issuer, because it is another person's.
+  // A different `sub` claim from the same issuer means a different person.
   if (account.subject && created.subject && sameIssuer(account.issuer, created.issuer))
     return false;
   return hasNameOf(account, user) && !enteredWithAnotherKey(account, user.externalId);

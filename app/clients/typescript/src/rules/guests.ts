@@ -22,8 +22,9 @@ export function exempt(account: Account): Account {
 }
 
 /**
- * Tracks a user who has a guest's email, and deactivates the guest when that user leaves. The
- * guest's account is not linked to the user, because the two may be different people.
+ * Tracks a user with a guest account's email, and deactivates that account if they leave. A guest
+ * account, such as a contractor's, needs no directory user. It is not linked to the tracked user,
+ * who may be a different person.
  *
  * @param owner The user's own account, if there is one.
  */

@@ -47,8 +47,8 @@ export type Identity = {
   /** The email, even if untrusted. Rollcall uses it to diagnose an unknown external ID. */
   hint: string | null;
   /**
-   * For a Google sign-in, true if a private Google account uses an email outside Gmail, such as a
-   * company email.
+   * True if the person uses a private Google account with a non-Gmail address, such as a company
+   * email. This field is meaningful only for Google sign-ins.
    */
   lacksDomain: boolean;
 };
@@ -60,7 +60,7 @@ const GUID_IN_BASE64 = /^[A-Za-z0-9+/]{22}==$/;
 const GMAIL = /@(gmail|googlemail)\.com$/i;
 const PROVIDERS_OF_GUIDS = new Set<Provider | null>(['entra', 'active-directory', 'openldap']);
 
-/** Returns a claim as a string. SAML wraps values in a list, and some ids are numbers. */
+/** Returns a claim as a string. It may arrive as a number, or in a list (from SAML). */
 export function text(claim: unknown): string | null {
   const value = Array.isArray(claim) && claim.length === 1 ? claim[0] : claim;
   if (Number.isSafeInteger(value)) return String(value);
@@ -82,8 +82,8 @@ export function lastingSubject(subject: Text): string | null {
 }
 
 /**
- * Returns the external ID, or null if it merely repeats one of these userNames or emails. Those can
- * be reassigned to another person, so such an ID is not a stable identifier.
+ * Returns the external ID, or null if it merely repeats one of these userNames or emails. A
+ * userName or email can be reassigned to another person, so such an ID is not a stable identifier.
  */
 export function lastingKey(key: Text, ...names: Text[]): string | null {
   if (!key) return null;
@@ -97,7 +97,7 @@ export function lastingKey(key: Text, ...names: Text[]): string | null {
 
 /**
  * Converts an external ID that is a GUID to the format that the directory stores. In Active
- * Directory's base64 form, the first three fields are little-endian.
+ * Directory's base64 form, the GUID's first three fields are little-endian.
  */
 export function spell(provider: Provider | null, key: string): string {
   if (provider === 'active-directory' && GUID_IN_BASE64.test(key)) {

@@ -7,8 +7,8 @@ export const GOOGLE = 'https://accounts.google.com';
 
 /**
  * The library adds this prefix to an account's issuer when the customer changes providers. A
- * sign-in with the stored `sub` claim still finds the account. But a different `sub` no longer
- * rules the account out, because the new provider may have changed it.
+ * sign-in with the stored `sub` claim still finds the account. But a sign-in with a different `sub`
+ * may now match too, because the new provider may have changed the person's `sub`.
  */
 export const FORMER = 'former:';
 
@@ -17,8 +17,8 @@ export function sameIssuer(one: string | null, other: string | null): boolean {
 }
 
 /**
- * Removes a trailing slash, and unifies Google's two spellings. Other differences stay, because
- * issuers that look alike may belong to different tenants.
+ * Removes a trailing slash, and unifies the two spellings of Google's issuer. Other differences
+ * stay, because issuers that look alike may belong to different tenants.
  */
 function normalise(issuer: string): string {
   const withoutSlash = issuer.replace(/\/(?=#|$)/, '');

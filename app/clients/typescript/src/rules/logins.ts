@@ -23,7 +23,8 @@ export function hasMoved(account: Account, email: string | null): boolean {
 /**
  * Returns true if the member counts as an owner of the customer's organisation. The application
  * sets the flag `keep` on owners, so that going live does not remove them. It may set the flag on
- * contractors too, so a member counts only if they were also provisioned.
+ * contractors too, so a member with the flag counts as an owner only if the provider has
+ * provisioned them.
  */
 export function isOwner(account: Account): boolean {
   return Boolean(account.keep && (account.user_id || account.user_key));
@@ -48,7 +49,7 @@ export function isKnownOnlyByEmail(account: Account): boolean {
 }
 
 /**
- * Records a person's additional logins: unlinked accounts with the user's email or userName. They
+ * Records a person's additional accounts: unlinked ones with the user's email or userName. They
  * must be deactivated when the person leaves. By then the user's email may have changed, so their
  * ids are stored now.
  */
@@ -67,16 +68,16 @@ export function secondLoginsOf(accounts: Account[]): Set<string> {
 }
 
 /**
- * Deactivates the additional logins (`second_logins`) of each person who has just left. A login
- * stays active if the application has protected it with the flag `keep`, or if its email now
- * belongs to another person.
+ * Deactivates the additional accounts (`second_logins`) of each person who has just left. Such an
+ * account stays active if the application has protected it with the flag `keep`, or if its email
+ * now belongs to another person.
  */
 export function closeSecondLogins(draft: Draft, before: Account[]): void {
   for (const [index, old] of before.entries()) {
     const own = draft.accounts[index];
-    // A person counts as leaving if this operation has deactivated their account. They also count
-    // when their webhook arrives after the reconciliation job has already deactivated it, because
-    // the library may have found another of their logins in the meantime.
+    // Handle a leaver if this operation has deactivated their account. If the reconciliation job
+    // deactivated the account first, handle the leaver again when the webhook arrives. The library
+    // may have found another account of theirs in the meantime.
     const isLeaving = own.leaver && (old.open || own.stamp === draft.customer.sequence);
     if (!isLeaving || !own.second_logins) continue;
     for (const login of own.second_logins.flatMap((id) => draft.withId(id) ?? [])) {
@@ -88,11 +89,11 @@ export function closeSecondLogins(draft: Draft, before: Account[]): void {
 }
 
 /**
- * Returns true if `login` belongs to the same person as the account `own`. Normally
- * `login.user_name_of` names the login's user, which must be a current or former user of `own`.
+ * Returns true if the accounts `login` and `own` belong to the same person. They do if `own` is or
+ * was linked to the user whose id is in `login.user_name_of`.
  *
- * A login that release 0.9.0 stored may lack that field. The result is then true unless an active
- * account that is linked to a user has the login's email.
+ * If release 0.9.0 stored `login`, that field may be missing. The result is then true unless an
+ * active, linked account has the same email as `login`.
  */
 function belongsTo({ accounts }: Draft, login: Account, own: Account): boolean {
   if (login.user_name_of) return [own.user_id, ...own.former_ids].includes(login.user_name_of);
@@ -100,8 +101,8 @@ function belongsTo({ accounts }: Draft, login: Account, own: Account): boolean {
 }
 
 /**
- * Deactivates a leaver's additional login, and clears its name and email. The login is not linked
- * to a user, so erasing the user later would not clear them.
+ * Deactivates a leaver's additional account, and clears its name and email. Erasing the leaver's
+ * user later would not clear those fields, because this account is not linked to the user.
  */
 export function closeSecondLogin(draft: Draft, account: Account): void {
   draft.close(account);

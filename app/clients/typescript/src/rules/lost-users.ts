@@ -28,16 +28,16 @@ export function rebindLostUser(draft: Draft, person: Found): void {
   const account = known ?? findErased(draft, person);
   if (!account || draft.find((one) => one !== account && hasTakenOver(one, user))) return;
   if (account.user_id !== user.id) {
-    // Drop the account's present user ids, because they belong to a directory that the restore has
-    // replaced.
+    // Drop the user ids that the account has stored, because they belong to a directory that the
+    // restore has replaced.
     account.user_id = null;
     account.former_ids = [user.id];
     attach(draft, account, user);
   }
   delete account.lost_id;
-  // If the account is an erased one, only the user id has matched, so the user may be another
-  // person. Mark the account as removed, so that nobody gets it. The user stays locked out until
-  // the provider next updates that user, and then gets a new account.
+  // An erased account is matched by the user id alone, so it may be another person's. Mark such an
+  // account as removed, so that nobody gets it. The user stays locked out until the provider next
+  // updates that user, and then gets a new account.
   if (!known) account.removed = true;
 }
 

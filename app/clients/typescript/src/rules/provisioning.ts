@@ -11,9 +11,9 @@ import { replaceRemoved, successorOf } from './removal.js';
 
 /**
  * Returns true if the person should get an account now. The directory must be live, because until
- * then the provider may send wrong external IDs, which would create duplicate accounts. The user's
- * data must not come from a restored backup (`confirmed` is false), because a backup may show a
- * leaver as active.
+ * then the provider may send wrong external IDs, which would create duplicate accounts. The flag
+ * `confirmed` must not be false. If it is, the user's data comes from a restored backup, which may
+ * show a leaver as active.
  */
 export function isDueAnAccount(customer: Customer, person: Found): boolean {
   const { user, sequence, confirmed = true } = person;
@@ -24,7 +24,7 @@ export function isDueAnAccount(customer: Customer, person: Found): boolean {
 /** Creates an account for the person, unless an existing account is or may be theirs. */
 export function provide(draft: Draft, person: Found): void {
   // Clear any warning that the callback `create` has declined this user. If `create` declines
-  // again, this change is discarded, so the warning stays.
+  // again, the warning stays, because its removal is then not saved.
   endDeclinedWarning(draft, person.user.id);
   const known = findAccount(draft, person.user);
   // Link the existing account to its user now. An event normally does this, but the library ignores
@@ -56,7 +56,7 @@ function provideAgain(draft: Draft, removed: Account, person: Found): void {
 
 /**
  * Returns true if an unlinked account, such as a guest's, may belong to this user. Only a sign-in
- * can show whether the two are the same person.
+ * can show whether the account really is this user's.
  */
 function mayHaveAccount(draft: Draft, user: User): boolean {
   const unbound = draft.accounts.filter(awaitsUser);

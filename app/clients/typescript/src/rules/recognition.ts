@@ -10,8 +10,8 @@ import { currentAccountOf } from './removal.js';
 /**
  * Finds the account for a sign-in whose user was found in the directory. The search tries the
  * identifiers from earlier sign-ins, then the account that is linked to the user, and last the
- * email. The link ranks second, because a provider may reuse a leaver's user for a new person with
- * the same email.
+ * email. Earlier sign-ins take precedence over the link, because a provider may reuse a leaver's
+ * user for a new person with the same email.
  *
  * @param key The sign-in's external ID, or null if that ID merely repeats a userName or email.
  */
@@ -73,8 +73,8 @@ export function isPrivateGoogleAccount(customer: Customer, who: Identity): boole
 
 /**
  * Returns true if the account has a verified external ID other than `key`. An ID is verified if
- * both the last sign-in and the linked user have it. A sign-in alone is not enough, because its
- * claim may have been misconfigured.
+ * both the last sign-in and the linked user have it. A sign-in alone does not verify the ID,
+ * because the claim that carries it may have been misconfigured.
  *
  * Callers use this to tell a leaver from a new person with the same email. The `sub` claim may be
  * the same for both, because some sign-in brokers derive it from the email.

@@ -37,13 +37,14 @@ export type Member = {
    */
   ticket?: string;
   /**
-   * The sorted ids of the person's groups, including their parent groups. This field needs
-   * `Members`, or one of the options `provision`, `group` or `profile`.
+   * The sorted ids of the person's groups, including their parent groups. This field is filled only
+   * if you use the class `Members`, or one of the options `provision`, `group` or `profile`.
    */
   groups?: string[];
   /**
-   * The user's attributes, such as the job title. This field needs `Members`, or one of the options
-   * `provision`, `group` or `profile`. It is empty if the account is deactivated or has no user.
+   * The user's attributes, such as the job title. This field is filled only if you use the class
+   * `Members`, or one of the options `provision`, `group` or `profile`. It is empty if the account
+   * is deactivated or has no user.
    */
   profile?: Profile | null;
   /** True if the account was created when the person was provisioned, rather than at a sign-in. */
@@ -79,11 +80,11 @@ type History = {
    */
   unproven: boolean;
   /**
-   * `left` once the user is deactivated. It becomes `restored` if a restore of Rollcall from a
-   * backup shows the user as active again.
+   * Set to `left` when the user is deactivated. The value changes to `restored` if Rollcall is
+   * later restored from a backup that shows the user as active.
    */
   leaver: 'left' | 'restored' | null;
-  /** The id of the user that was provisioned with this guest's email. */
+  /** On a guest account, the id of the directory user that was provisioned with the same email. */
   namesake: string | null;
   /** True if the application has deleted the account. No more callbacks run for it. */
   removed?: boolean;
@@ -97,38 +98,39 @@ type History = {
   /** True if `endSessions` must still be called, because it was postponed. */
   owed_ending?: boolean;
   /**
-   * With `Members`, a hash of the member's last known email in the application. The hash is kept
-   * even after the account is removed or erased.
+   * A hash of the member's last known email in the application. The hash is kept even after the
+   * account is removed or erased. Only the class `Members` uses this field.
    */
   login_hash?: string;
   /**
-   * With `Members`, the last known value of the flag `keep` in the application's row. The flag
-   * protects a member from being removed when the directory goes live.
+   * The last known value of the flag `keep` in the application's table of members. The flag
+   * protects a member from being removed when the directory goes live. Only the class `Members`
+   * uses this field.
    */
   keep?: boolean;
   /**
-   * With `Members`, true if the member's email in the application matched the directory user's
-   * userName rather than that user's email.
+   * True if the member's email in the application matched the directory user's userName rather than
+   * that user's email. Only the class `Members` uses this field.
    */
   by_user_name?: boolean;
   /**
-   * With `Members`, if this account is a person's additional login, the id of that person's user.
-   * This is the last active user whose email or userName matched this account's email.
+   * The id of the last active user whose email or userName matched this account's email. The class
+   * `Members` sets this field on a person's additional accounts (see `second_logins`).
    */
   user_name_of?: string;
   /**
-   * With `Members`, the ids of this person's additional logins: other members whose email has
-   * matched the user's email or userName.
+   * The ids of this person's additional accounts: those whose email has matched the directory
+   * user's email or userName. Only the class `Members` uses this field.
    */
   second_logins?: string[];
   /**
-   * With `Members`, the hashed external IDs of the people to whom this account may belong. They had
-   * the account's email while the customer was disconnected.
+   * The hashed external IDs of the people who had this account's email while the customer was
+   * disconnected. The account may belong to any of them. Only the class `Members` uses this field.
    */
   claimants?: string[];
   /**
    * The id that the account's user had in a directory that was deleted or lost. If a backup brings
-   * the directory back, the library uses this id to link the two again.
+   * the directory back, the library uses this id to link the account to that user again.
    */
   lost_id?: string;
 };
@@ -152,13 +154,15 @@ export type Customer = {
   claim: string | null;
   /** The sequence number of the last message that was applied. */
   sequence: number;
-  /** Messages up to this sequence number have the external IDs of a former provider. */
+  /**
+   * In messages up to this sequence number, external IDs come from the customer's former provider.
+   */
   released: number;
   /** The message of each active warning, by its kind. */
   warnings: Record<string, string>;
   /**
-   * The most recently deleted users that never signed in. A guest who signs in with one of their
-   * external IDs is deactivated.
+   * The most recently deleted users that never signed in. If somebody signs in to a guest account
+   * with the external ID of one of these users, that account is deactivated.
    */
   deleted: { id: string; key: string }[];
   /** True if the directory is live. It is stored only with the option `provision`. */
@@ -167,8 +171,8 @@ export type Customer = {
   trailing_warnings?: { first: number; last: number };
   survey?: Survey;
   /**
-   * With `Members`, true if the customer has ever had an owner, meaning a provisioned member whom
-   * the application has marked with `keep`.
+   * True if the customer has ever had an owner, meaning a provisioned member whom the application
+   * has marked with `keep`. Only the class `Members` uses this field.
    */
   had_owner?: boolean;
 };
@@ -189,12 +193,12 @@ export type Survey = {
 };
 
 /**
- * The prefix of generated account ids. The library generates an id for a record that has no
- * corresponding account in the application.
+ * A record normally has the id of an account in the application. If the application has no
+ * corresponding account, the library generates an id with this prefix.
  */
 export const VACATED = 'removed:';
 
-/** Returns true if the record has a generated id, and so has no account in the application. */
+/** Returns true if the id's prefix marks this record as having no account in the application. */
 export function isVacated(account: Account): boolean {
   return account.id.startsWith(VACATED);
 }

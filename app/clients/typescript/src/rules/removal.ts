@@ -16,8 +16,7 @@ export function remove(draft: Draft, account: Account, withholds = true): Accoun
   draft.endSessions(account);
   account.removed = true;
   account.previous_id = account.id;
-  // Block provisioning with the flag `withheld`, because the user's next event would otherwise
-  // recreate the member.
+  // Set the flag `withheld`, so that the user's next event does not recreate the removed member.
   const isPaused = draft.features.members && account.former_ids.length > 0 && account.stamp;
   const hasUser = account.user_id || isPaused;
   if (withholds && account.open && hasUser) account.withheld = true;
@@ -30,8 +29,8 @@ export function remove(draft: Draft, account: Account, withholds = true): Accoun
 }
 
 /**
- * Returns the account that the user has now. Callers use it when an old external ID or subject has
- * matched a removed record, because the current account takes precedence.
+ * Returns the account that the user has now. A search by an old external ID or `sub` claim may find
+ * a removed account. Callers then prefer the account that this function returns.
  */
 export function currentAccountOf(draft: Draft, user: User): Account | undefined {
   const key = user.externalId;

@@ -1,7 +1,7 @@
 // Handles new rows in the application's table of members. The application adds a row without
-// telling the class `Members`, which may find it only minutes later. A row has the id of the
-// person's login (their credentials in the application). So a new row may have the same id as a
-// former member.
+// telling the class `Members`, which may find it only minutes later. A new row may have the same id
+// as a former member, because rows are identified by the person's login (their credentials in the
+// application).
 import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { follow } from './events.js';

@@ -45,8 +45,9 @@ export function admit(draft: Draft, claims: Claims, local?: boolean): Verdict {
 }
 
 /**
- * Returns true if both the account's last sign-in and its user have this external ID. A sign-in
- * alone is not enough, because unassigned people can sign in before the directory is live.
+ * Returns true if `key` is the external ID of both the last sign-in and the linked user. An earlier
+ * sign-in alone does not prove that the provider has assigned the person, because unassigned people
+ * can sign in before the directory is live.
  */
 function isProvenBy(account: Account, key: string | null): boolean {
   const isBound = account.user_id !== null && !account.removed;
@@ -131,9 +132,9 @@ function admitWithoutUser(
   // changed the account's email.
   if (findAccountWithoutUser(draft, who, key) !== account) return refused(reason);
 
-  // If this sign-in has no external ID, keep the stored ID. The exception is a sign-in from a new
-  // issuer before the customer's first `connect`. Drop the ID then, because it would seem to come
-  // from that new issuer.
+  // If this sign-in has no external ID, keep the stored ID. But drop the stored ID if the issuer
+  // has changed and the customer has never been connected, because the ID would seem to come from
+  // the new issuer.
   const keepsKey = draft.customer.issuer !== null || sameIssuer(account.issuer, who.issuer);
   rememberSignIn(account, who, key ?? (keepsKey ? account.entered_key : null));
   account.unproven = true;

@@ -76,8 +76,8 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'exempt'; account: string }
     | { do: 'erase'; account: string }
     /**
-     * If `withholds` is true, the library does not recreate the removed member. It is false if the
-     * member has merely disappeared from the application, and was not removed on purpose.
+     * If `withholds` is true, the library does not recreate the removed member. Callers pass false
+     * if the member has merely disappeared from the application, and was not removed on purpose.
      */
     | { do: 'remove'; account: string; withholds?: boolean }
     | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' } & Listed)
@@ -116,8 +116,8 @@ export type Reason =
 
 /**
  * Why an account was not created. `declined` means that your callback `create` returned null.
- * `exists` means that you invited an email that another account already has, and occurs only with
- * the option `provision`.
+ * `exists` means that you invited a person whose email another account already has. `exists` occurs
+ * only with the option `provision`.
  */
 export type MemberReason = 'declined' | 'exists';
 
