@@ -1,4 +1,4 @@
-"""Erases an account's users in Rollcall."""
+"""Erases from Rollcall the directory users that are or were linked to an account."""
 from ..engine.engine import Engine
 from ..http.api import path_of
 from ..rules import Account

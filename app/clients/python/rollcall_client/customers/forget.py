@@ -14,7 +14,7 @@ def forget(engine: Engine, transaction: Transaction) -> bool:
     """Deletes the customer's rows, and then its directory.
 
     The rows go first, because the webhook `directory.deleted` would otherwise deactivate the
-    accounts. Returns False if the token may not delete the directory.
+    accounts. Returns False if the token is not allowed to delete the directory.
     """
     path = f"{path_of(engine.customer)}?confirm={engine.customer}"
     with transaction(), engine.write() as writer:

@@ -23,7 +23,7 @@ _Subject = TypeVar("_Subject", Account, Group)
 def passing_owns(app: Options, store: Store) -> Options:
     """Returns options whose `create` and `changed` also get the argument `owns`.
 
-    That function checks an email against the customer's verified domains, which are read once per
+    `owns(email)` checks an email against the customer's verified domains, which are read once per
     transaction.
     """
     read = cache(partial(read_domains, store))
@@ -41,8 +41,8 @@ class Callbacks:
         #: The number of errors that have been passed to the application's `failed` callback.
         self.failures = 0
         self._sql = store.sql
-        #: The callback for errors, or None if they are raised. They are always raised while
-        #: accounts are written in bulk, so that the engine retries one account at a time.
+        #: The `failed` callback, or None if errors must be raised instead. A bulk write always
+        #: raises its errors, so that the engine retries one account at a time.
         self._failed = None if origin == "call" or store.is_batch else app.failed
 
     def attempt(

@@ -41,7 +41,7 @@ class _Arrears(NamedTuple):
 def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = True) -> None:
     """Does the work that webhooks have left for one customer.
 
-    With nothing to do, this takes no lock in PostgreSQL, and reads one row.
+    If there is no work, this function reads one row, and on PostgreSQL it takes no lock.
     """
     with transaction():
         expect_writes(engine.store.sql)
@@ -62,7 +62,7 @@ def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = Tru
 def catch_up_all(engines: list[Engine], transaction: Transaction) -> None:
     """Runs `catch_up` for each customer.
 
-    One customer's error must not hold up the others, so the first one is raised at the end.
+    One customer's error must not hold up the others, so the first error is raised at the end.
     """
     errors = []
     for engine in engines:
@@ -77,8 +77,8 @@ def catch_up_all(engines: list[Engine], transaction: Transaction) -> None:
 def finish_postponed(engine: Engine, transaction: Transaction) -> None:
     """Runs the customer's postponed callbacks.
 
-    `connect` calls this function before it creates a new directory, in which the old user and group
-    ids would refer to other records.
+    `connect` calls this function before it creates a new directory. Afterwards, the old user and
+    group ids would refer to other records.
     """
     with transaction():
         expect_writes(engine.store.sql)
@@ -90,9 +90,9 @@ def finish_postponed(engine: Engine, transaction: Transaction) -> None:
 def finish_removals(engine: Engine, transaction: Transaction) -> None:
     """Runs the postponed callbacks that remove members, for all customers.
 
-    After a directory is deleted, the application may stop calling `catch_up` for that customer. Its
-    remaining members would then keep their access. The option `tickets` makes this step
-    unnecessary, because it invalidates sessions without any callback.
+    After a directory is deleted, the application may stop calling `catch_up` for that customer.
+    Without this step, that customer's remaining members would keep their access. The option
+    `tickets` makes this step unnecessary, because it invalidates sessions without any callback.
     """
     if engine.options.features.tickets or not engine.options.features.provision:
         return
@@ -130,7 +130,7 @@ def _in_portions(
         nonlocal waited_s
         waited_s = time.monotonic() - began
         assert writer.copy
-        # Start the transaction's time limit from before the wait for the lock.
+        # The transaction's time limit includes the wait for the lock.
         writer.copy.allowance.began = began
         return work(writer, writer.copy)
 
@@ -155,7 +155,7 @@ def _survey(engine: Engine, transaction: Transaction) -> None:
     """
     with transaction():
         request = engine.write_batch(lambda writer: writer.survey.begin(writer.customer))
-    # Search without the lock in PostgreSQL, because this reads all of the customer's records.
+    # On PostgreSQL, do not lock the customer here, because the scan reads all of its records.
     with transaction():
         expect_writes(engine.store.sql)
         arrears = _find_arrears(engine.store, engine.options.keeps_copy)

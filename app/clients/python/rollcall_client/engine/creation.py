@@ -15,7 +15,7 @@ _IDS_PER_BLOCK = 32
 
 
 class Created(NamedTuple):
-    """The id from `create`, and whether a record has this id already."""
+    """The id that `create` returned, and whether a stored account already has that id."""
 
     id: str
     is_taken: bool
@@ -28,11 +28,12 @@ class _Declined(Exception):
 def create(callbacks: Callbacks, store: Store, account: Account) -> Created | None:
     """Calls the application's `create`.
 
-    Returns None if the callback has declined, or if its error was passed to `failed`.
+    Returns None if the callback has declined to create an account, or if its error was passed to
+    `failed`.
     """
-    # A savepoint undoes the writes of a `create` that declines the person. A bulk write needs none,
-    # because it is rolled back as a whole and retried. `Members` still uses a savepoint, because
-    # its `create` declines often, and the retries would cost more.
+    # If `create` declines the person, its writes must be undone, normally by a savepoint. A bulk
+    # write is instead rolled back as a whole and retried. The class `Members` always uses a
+    # savepoint, because its `create` declines often, and the retries would cost more.
     if store.is_batch and not callbacks.app.list_members:
         return _call_create(callbacks.app, store, account)
     try:
@@ -71,8 +72,8 @@ def _call_create(app: Options, store: Store, account: Account) -> Created:
 def _block_of(account_id: str) -> list[str]:
     """Returns the block of consecutive numeric ids that contains this id.
 
-    New logins usually get consecutive ids, so preloading the block saves a query for each of the
-    next accounts.
+    The application's new users usually get consecutive ids, so preloading the block saves a query
+    for each of the next accounts.
     """
     if not re.fullmatch("[1-9][0-9]{0,14}", account_id):
         return [account_id]
@@ -90,8 +91,8 @@ def vacate(store: Store, removed: Account) -> None:
     If the old record has a user id or an external ID, it is kept under a generated id.
     """
     store.delete(removed.id)
-    # Keep the record only if it has a user id or an external ID. Without one, a request to erase
-    # the person could never find the record.
+    # Keep the record only if it has a user id or an external ID. A request to erase the person can
+    # find the record only by those ids.
     clues = [removed.user_id, removed.user_key, removed.entered_key]
     if any(clues) or removed.former_ids:
         renamed = copy(removed)

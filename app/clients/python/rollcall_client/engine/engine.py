@@ -1,4 +1,4 @@
-"""Runs the library's operations (`Step`), and looks up the users that they need in Rollcall."""
+"""Runs the library's operations (`Step`), and fetches from Rollcall the users that they need."""
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace

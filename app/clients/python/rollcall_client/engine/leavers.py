@@ -80,7 +80,7 @@ def put_leavers_first(writer: Writer, messages: list[Message], ahead: list[Found
 def _needs_backlogs(message: Message) -> bool:
     """Returns True if applying the message adds work to the queues in the database.
 
-    The transaction must not skip the queues then, or the message would take effect only later.
+    The same transaction must then process the queues, or the message's effect would be delayed.
     """
     return isinstance(message, GroupDeleted) or concerns_everybody(message)
 

@@ -33,8 +33,9 @@ def look_up(api: Api, customer: Customer, step: Step, question: Question) -> Ans
 def _has_just_passed_on(api: Api, customer: Customer, email: str, holder: User) -> bool:
     """Returns True if the email belonged to a leaver whose webhook has not been applied yet.
 
-    Another person, `holder`, has the email now, but an account that was invited by this email may
-    be the leaver's. Linking that account to `holder` would keep the leaver's password working.
+    Another person, `holder`, has the address now, but an account that was invited under this
+    address may belong to the leaver. Linking that account to `holder` would keep the leaver's
+    password working.
     """
     for user in _leavers_ahead(api, customer):
         had_email = same_address(email, user.email) or same_address(email, user.user_name)

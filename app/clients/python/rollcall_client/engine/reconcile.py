@@ -14,8 +14,8 @@ from ..storage.rows import Pair, change_of, read_rows
 from ..storage.scope import matches_of
 from .writer import Writer
 
-#: With `Members`, a transaction stops creating accounts after this time. The remaining users stay
-#: queued for the next transaction.
+#: If the application uses `Members`, a transaction stops creating accounts after this time. The
+#: remaining users stay queued for the next transaction.
 _JOINING_S = 3
 
 
@@ -62,8 +62,9 @@ def _refresh_all(
 ) -> None:
     """Updates these accounts from the local copy of the directory.
 
-    If the application has removed a member, the removal is recorded instead. `untold` lists the ids
-    of users whose active accounts need a call of `changed` even if nothing has changed.
+    If the application has removed a member, that account is marked as removed instead of being
+    updated. `untold` lists the ids of users whose active accounts need a call of `changed` even if
+    nothing has changed.
     """
     if writer.copy:
         writer.copy.load([one.user_id for one in accounts if one.open and one.user_id])

@@ -26,8 +26,8 @@ def is_from_older_release(stored: Customer) -> bool:
 def survey_of(stored: Customer) -> Survey:
     """Returns the customer's counters of requested and finished full scans (`survey`).
 
-    If release 0.8.0 or older applied the last webhook, the result requests one more scan, to find
-    any work that the old release left undone.
+    If release 0.8.0 or older applied the last webhook, `requested` is increased by one. The extra
+    scan finds any work that the old release left undone.
     """
     survey = (stored.survey or Survey(sequence=0, requested=0, done=0, has_waiting=False)).copy()
     survey["sequence"] = stored.sequence
@@ -41,8 +41,8 @@ class SurveyNotes:
 
     def __init__(self) -> None:
         self.is_requested = False
-        #: Whether some user is waiting for an account, because an existing account may turn out to
-        #: be that person's. If this field is not set, the stored `has_waiting` stays as it is.
+        #: Whether some user's new account is on hold because an existing account may turn out to
+        #: belong to that person. If this field is not set, the stored `has_waiting` stays as it is.
         self.has_waiting: bool | None = None
         self._done = 0
         self._has_freed_user = False
@@ -61,7 +61,7 @@ class SurveyNotes:
         self._done = request
 
     def note_change(self, old: Account | None, account: Account) -> None:
-        """Records whether this change to an account may leave a user in need of a new account."""
+        """Records whether some directory user may need a new account after this change."""
         if not old or not old.user_id:
             self._may_end_wait |= old is not None or not account.user_id
             return

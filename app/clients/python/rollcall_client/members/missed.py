@@ -42,7 +42,7 @@ def mend_gaps(engine: Engine, newest: int) -> None:
     through = mended if mended is not None and mended <= newest else 0
     gaps = [gap for gap in noted if gap.last > through]
     # Also check whether the latest events are missing. A gap is normally noticed when the next
-    # webhook arrives, but a quiet directory may not send one.
+    # webhook arrives, but a quiet directory might send no further webhook.
     first = max(sequence, through) + 1
     if first <= newest and (is_delivered or _has_expired(engine, first)):
         gaps.append(Gap(first, newest))
@@ -54,8 +54,8 @@ def mend_gaps(engine: Engine, newest: int) -> None:
     if is_loss:
         _match_unmanaged(engine, gaps)
     had_leavers = may_have_leavers and _close_unlisted(engine, newest)
-    # Request a full sync if events were lost. Older versions of the library did not record lost
-    # events. So the first run after an upgrade also requests a sync if it has found a leaver.
+    # Request a full sync if events were lost. Also request one if the first run after an upgrade
+    # has found a leaver, because older versions of the library did not record lost events.
     if is_loss or (mended is None and had_leavers):
         request_sync(engine)
     if is_loss or noted or mended is None:
@@ -199,9 +199,9 @@ def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | N
 def _may_be_withdrawn(engine: Engine, account: Account, user_id: str) -> bool:
     """Returns True if the missing user may be a placeholder that the library itself deleted.
 
-    A placeholder stands for a member whom the provider has not assigned, and has no external ID.
-    Only the deletion event shows whether a user without that ID was a placeholder or a leaver. So
-    the case is in doubt if Rollcall may no longer have the event.
+    A placeholder stands for a member whom the provider has not assigned, and has no external ID. If
+    a deleted user had no external ID, only the deletion event tells a placeholder from a leaver. If
+    that event may have expired in Rollcall, the user could have been either.
     """
     if account.user_key:
         return False

@@ -17,7 +17,7 @@ export type SignIn = {
   /** The `iss` claim of the customer's sign-ins. Pass a list if the tenant has several issuers. */
   issuer: string | readonly string[];
   provider: Provider;
-  /** The sign-in's claim that holds the user's `externalId`. Most providers have a default. */
+  /** The claim that holds the user's `externalId` at sign-in. Most providers have a default. */
   claim?: string;
 };
 
@@ -62,8 +62,8 @@ export function validateSignIn(signIn: SignIn): Connect {
 
 /**
  * Connects the customer, and finds or adds a directory user for each unlinked account. If `select`
- * is given, only the account ids that it returns are handled. The result says why each remaining
- * account got no user, keyed by account id.
+ * is given, only the account ids that it returns are handled. The result maps the id of each
+ * account that got no user to the reason.
  */
 export async function connect<C>(
   engine: Engine<C>,
@@ -160,13 +160,13 @@ async function prepareDirectory<C>(
   }
 
   // Check whether Rollcall was restored from a backup. In that case its sequence number may be
-  // lower than the stored one. A concurrent webhook cannot have the same effect, because the stored
+  // lower than the stored one. A concurrent webhook cannot cause a false alarm, because the stored
   // number was read first.
   const sequence = newest && (await sequenceOf(api, customer));
   if (sequence !== undefined && sequence < newest) step.rewound = sequence;
 
-  // Clear the external IDs only after the check above. Clearing them raises Rollcall's sequence
-  // number, so the check could miss that Rollcall was restored from a backup.
+  // Clear the external IDs only after the check above. Clearing them first would raise Rollcall's
+  // sequence number, which could hide that Rollcall was restored from a backup.
   if (release && !step.created) {
     directory = await releaseKeys(api, known, directory);
     step.released = await sequenceOf(api, customer);
@@ -179,8 +179,8 @@ export function findDirectory(api: Api, customer: string): Promise<Directory | n
 }
 
 /**
- * Clears (releases) the external IDs of the directory's users. A `support` token may not do so once
- * the directory has been live. The error then says what the vendor's staff must do.
+ * Clears (releases) the external IDs of the directory's users. A `support` token is not allowed to
+ * do so once the directory has been live. The error then says what the vendor's staff must do.
  */
 async function releaseKeys(api: Api, known: Customer, directory: Directory): Promise<Directory> {
   const customer = known.name;
@@ -226,9 +226,9 @@ function askToRelease(customer: string): string {
  * provisioning, because it also revokes the provider's SCIM token.
  */
 export function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
-  // The issuer alone may not reveal a change of provider, because all providers behind a sign-in
-  // broker share one issuer. So for a new directory, compare the providers too. Clearing the
-  // external IDs revokes the SCIM token, but a new directory has none yet.
+  // For a new directory, compare the providers as well as the issuers, because all providers behind
+  // a sign-in broker share one issuer. Clearing the external IDs is safe here, because a new
+  // directory has no SCIM token to revoke.
   if (isNew && known.provider && known.provider !== step.provider) return true;
   if (!known.provider) return false;
   if (!isSameTenant(known, step)) return true;

@@ -1,4 +1,4 @@
-// Erases an account's users in Rollcall.
+// Erases from Rollcall the directory users that are or were linked to an account.
 import type { Engine } from '../engine/engine.js';
 import { pathOf, unlessMissing } from '../http/api.js';
 import type { Account } from '../records.js';

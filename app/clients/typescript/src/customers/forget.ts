@@ -12,8 +12,8 @@ export function isUnknown(customer: Customer): boolean {
 
 /**
  * Deletes the customer's rows, and then its directory. The rows go first, because the webhook
- * `directory.deleted` would otherwise deactivate the accounts. Returns false if the token may not
- * delete the directory.
+ * `directory.deleted` would otherwise deactivate the accounts. Returns false if the token is not
+ * allowed to delete the directory.
  */
 export async function forget<C>(engine: Engine<C>, customer: string): Promise<boolean> {
   const path = `${pathOf(customer)}?confirm=${customer}`;

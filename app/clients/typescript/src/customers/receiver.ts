@@ -100,10 +100,10 @@ async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Prom
 }
 
 /**
- * Deactivates the leavers that a full sync would overlook before the customer is live. Until then,
- * a person who is missing from a sync is deactivated only if the account has an external ID. But an
- * account does not store an external ID that equals the userName or email. This function finds
- * those people in the local copy of the directory instead.
+ * Deactivates the leavers that a full sync would overlook before the customer is live. Before going
+ * live, a sync deactivates a missing person only if the account stores an external ID. That
+ * overlooks people whose external ID equals their userName or email, because accounts do not store
+ * such an ID. This function finds them in the local copy of the directory.
  */
 async function closeUnsynced<C>(writer: Writer<C>, copy: Copy<C>, message: Message): Promise<void> {
   if (!writer.app.listMembers || message.type !== 'sync.finished' || message.data.live) return;

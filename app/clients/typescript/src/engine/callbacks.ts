@@ -78,7 +78,7 @@ export class Callbacks<C> {
     });
   }
 
-  /** Passes a callback's error to `failed` if errors are isolated, and otherwise throws it. */
+  /** Passes a callback's error to `failed` if `#isolates` is true, and otherwise throws it. */
   async report(error: unknown, subject: Account | Group): Promise<void> {
     if (!this.#isolates) throw error;
     this.failures += 1;

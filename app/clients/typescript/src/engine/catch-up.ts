@@ -62,7 +62,7 @@ export async function catchUpAll<C>(engine: Engine<C>): Promise<void> {
 
 /**
  * Runs the customer's postponed callbacks. `connect` calls this function before it creates a new
- * directory, in which the old user and group ids would refer to other records.
+ * directory. Afterwards, the old user and group ids would refer to other records.
  */
 export async function finishPostponed<C>(engine: Engine<C>, customer: string): Promise<void> {
   const pending = await engine.read(customer, (store) => pendingBacklogs(store, ['postponed']));
@@ -71,9 +71,9 @@ export async function finishPostponed<C>(engine: Engine<C>, customer: string): P
 
 /**
  * Runs the postponed callbacks that remove members, for all customers. After a directory is
- * deleted, the application may stop calling `catchUp` for that customer. Its remaining members
- * would then keep their access. The option `tickets` makes this step unnecessary, because it
- * invalidates sessions without any callback.
+ * deleted, the application may stop calling `catchUp` for that customer. Without this step, that
+ * customer's remaining members would keep their access. The option `tickets` makes this step
+ * unnecessary, because it invalidates sessions without any callback.
  */
 export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {
   if (engine.options.tickets || !engine.options.provision) return;

@@ -8,24 +8,24 @@ import type { Callbacks } from './callbacks.js';
 
 const IDS_PER_BLOCK = 32;
 
-/** The id from `create`, and whether a record has this id already. */
+/** The id that `create` returned, and whether a stored account already has that id. */
 type Created = { id: string; isTaken: boolean };
 
 /** Thrown when `create` returns null, to roll back whatever that callback has written. */
 class Declined {}
 
 /**
- * Calls the application's `create`. Returns null if the callback has declined, or if its error was
- * passed to `failed`.
+ * Calls the application's `create`. Returns null if the callback has declined to create an account,
+ * or if its error was passed to `failed`.
  */
 export async function create<C>(
   callbacks: Callbacks<C>,
   store: Store<C>,
   account: Account,
 ): Promise<Created | null> {
-  // A savepoint undoes the writes of a `create` that declines the person. A bulk write needs none,
-  // because it is rolled back as a whole and retried. `Members` still uses a savepoint, because its
-  // `create` declines often, and the retries would cost more.
+  // If `create` declines the person, its writes must be undone, normally by a savepoint. A bulk
+  // write is instead rolled back as a whole and retried. The class `Members` always uses a
+  // savepoint, because its `create` declines often, and the retries would cost more.
   if (store.isBatch && !callbacks.app.listMembers) return callCreate(callbacks, store, account);
   try {
     return await callbacks.savepoint(() => callCreate(callbacks, store, account));
@@ -61,8 +61,8 @@ async function callCreate<C>(
 }
 
 /**
- * Returns the block of consecutive numeric ids that contains this id. New logins usually get
- * consecutive ids, so preloading the block saves a query for each of the next accounts.
+ * Returns the block of consecutive numeric ids that contains this id. The application's new users
+ * usually get consecutive ids, so preloading the block saves a query for each of the next accounts.
  */
 function blockOf(id: string): string[] {
   if (!/^[1-9][0-9]{0,14}$/.test(id)) return [id];
@@ -80,8 +80,8 @@ export function vacatedId(): string {
  */
 export async function vacate<C>(store: Store<C>, removed: Account): Promise<void> {
   await store.delete(removed.id);
-  // Keep the record only if it has a user id or an external ID. Without one, a request to erase the
-  // person could never find the record.
+  // Keep the record only if it has a user id or an external ID. A request to erase the person can
+  // find the record only by those ids.
   const { user_id, user_key, entered_key, former_ids } = removed;
   const knowsPerson = [user_id, user_key, entered_key, ...former_ids].some(Boolean);
   if (knowsPerson) await store.save({ ...removed, id: vacatedId() });

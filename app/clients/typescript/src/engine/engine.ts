@@ -106,9 +106,9 @@ export class Engine<C> {
     const preview = await this.#answer(record, step, () => decide(record, accounts, step));
     if (preview.kind === 'failure') throw preview.error;
     if (preview.report && !isLocal(step)) await this.api.report(customer, preview.report);
-    // Every operation except `check` always locks the customer. `check` needs the lock if the
-    // application may store a session in this transaction. Without the lock, a concurrent
-    // `endSessions` could miss that session.
+    // Only the operation `check` can run without locking the customer. It still needs the lock if
+    // the application may store a session in this transaction, because a concurrent `endSessions`
+    // could miss that session.
     const needsLock = step.do !== 'check' || (this.options.endSessions && (enter || this.open));
     if (!needsLock && !this.#mustWrite(accounts, preview)) {
       const account = this.present(accountOf(preview));

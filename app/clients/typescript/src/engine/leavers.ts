@@ -66,8 +66,8 @@ export function putLeaversFirst<C>(
 }
 
 /**
- * Returns true if applying the message adds work to the queues in the database. The transaction
- * must not skip the queues then, or the message would take effect only later.
+ * Returns true if applying the message adds work to the queues in the database. The same
+ * transaction must then process the queues, or the message's effect would be delayed.
  */
 function needsBacklogs(message: Message): boolean {
   return message.type === 'group.deleted' || concernsEverybody(message);

@@ -36,8 +36,8 @@ export async function lookUp(
 
 /**
  * Returns true if the email belonged to a leaver whose webhook has not been applied yet. Another
- * person, `holder`, has the email now, but an account that was invited by this email may be the
- * leaver's. Linking that account to `holder` would keep the leaver's password working.
+ * person, `holder`, has the address now, but an account that was invited under this address may
+ * belong to the leaver. Linking that account to `holder` would keep the leaver's password working.
  */
 async function hasJustPassedOn(
   api: Api,

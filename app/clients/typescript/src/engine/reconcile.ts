@@ -9,8 +9,8 @@ import { matchesOf } from '../storage/scope.js';
 import type { Writer } from './writer.js';
 
 /**
- * With `Members`, a transaction stops creating accounts after this time. The remaining users stay
- * queued for the next transaction.
+ * If the application uses `Members`, a transaction stops creating accounts after this time. The
+ * remaining users stay queued for the next transaction.
  */
 const JOINING_MS = 3000;
 
@@ -50,8 +50,8 @@ export async function refreshByIds<C>(writer: Writer<C>, ids: string[]): Promise
 
 /**
  * Updates these accounts from the local copy of the directory. If the application has removed a
- * member, the removal is recorded instead. `untold` lists the ids of users whose active accounts
- * need a call of `changed` even if nothing has changed.
+ * member, that account is marked as removed instead of being updated. `untold` lists the ids of
+ * users whose active accounts need a call of `changed` even if nothing has changed.
  */
 async function refreshAll<C>(
   writer: Writer<C>,

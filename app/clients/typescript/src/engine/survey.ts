@@ -19,8 +19,8 @@ export function isFromOlderRelease({ survey, sequence, issuer }: Customer): bool
 
 /**
  * Returns the customer's counters of requested and finished full scans (`survey`). If release 0.8.0
- * or older applied the last webhook, the result requests one more scan, to find any work that the
- * old release left undone.
+ * or older applied the last webhook, `requested` is increased by one. The extra scan finds any work
+ * that the old release left undone.
  */
 export function surveyOf(stored: Customer): Survey {
   const { requested = 0, done = 0, has_waiting = false } = stored.survey ?? {};
@@ -33,8 +33,8 @@ export function surveyOf(stored: Customer): Survey {
 export class SurveyNotes {
   isRequested = false;
   /**
-   * Whether some user is waiting for an account, because an existing account may turn out to be
-   * that person's. If this field is not set, the stored `has_waiting` stays as it is.
+   * Whether some user's new account is on hold because an existing account may turn out to belong
+   * to that person. If this field is not set, the stored `has_waiting` stays as it is.
    */
   hasWaiting?: boolean;
   #done = 0;
@@ -55,7 +55,7 @@ export class SurveyNotes {
     this.#done = request;
   }
 
-  /** Records whether this change to an account may leave a user in need of a new account. */
+  /** Records whether some directory user may need a new account after this change. */
   noteChange(old: Account | undefined, account: Account): void {
     if (!old?.user_id) {
       this.#mayEndWait ||= old !== undefined || !account.user_id;

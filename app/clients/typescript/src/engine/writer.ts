@@ -26,8 +26,8 @@ export class Writer<C> {
   readonly copy?: Copy<C>;
   readonly survey = new SurveyNotes();
   /**
-   * With `Members`, the ids of accounts that were just deactivated or reactivated. `checkRows`
-   * verifies that the application's table reflects each change.
+   * The ids of accounts that were just deactivated or reactivated (only for the class `Members`).
+   * `checkRows` verifies that the application's table reflects each change.
    */
   readonly unchecked = new Set<string>();
   readonly #callbacks: Callbacks<C>;
@@ -96,9 +96,9 @@ export class Writer<C> {
     if (provision && step.do === 'message' && concernsEverybody(step)) {
       due = await this.#postponeExcess(before, outcome, await this.#writeUrgent(due, write));
     }
-    // A new account may replace a removed one, and take over its user. So write the removed
-    // accounts only after `create` has succeeded. If `create` declines, the removed account must
-    // stay linked to the user.
+    // Write the removed accounts only after `create` has succeeded. A new account may take over a
+    // removed account's directory user, but if `create` declines, the removed account must stay
+    // linked to that user.
     const present = due.filter((account) => account.id && !account.removed);
     const removed = due.filter((account) => account.removed);
     const added = outcome.accounts.find((account) => !account.id);
@@ -166,8 +166,8 @@ export class Writer<C> {
 
   /**
    * Saves accounts and runs their callbacks, until the webhook's time limit is reached. Returns the
-   * accounts that remain. With the option `tickets` it returns them all at once. The callbacks are
-   * not urgent then, because a leaver's sessions end without them.
+   * accounts that it has not saved. If the option `tickets` is set, it saves none, because a
+   * leaver's sessions then end without a callback, so the callbacks are not urgent.
    */
   async #writeUrgent(
     accounts: Account[],
@@ -187,9 +187,10 @@ export class Writer<C> {
   }
 
   /**
-   * Postpones the callbacks that exceed this transaction's limit. Returns the accounts within the
-   * limit, for the caller to write. It saves the other accounts, and queues their callbacks. With
-   * the option `tickets`, saving a deactivated account is enough to end its sessions.
+   * Postpones the callbacks that exceed the limit on work per transaction. Returns the accounts
+   * within the limit, for the caller to write. It saves the other accounts, and queues their
+   * callbacks. With the option `tickets`, saving a deactivated account is enough to end its
+   * sessions.
    */
   async #postponeExcess(
     before: Map<string, Account>,
@@ -254,8 +255,8 @@ export class Writer<C> {
     const runsOwed = repeatsOwed || isChanged;
     const tells = !account.removed && ((account.owed && runsOwed) || isNews(old, account));
     const endsOwed = account.owed_ending && runsOwed && this.app.endSessions;
-    // Clear `owed`, the flag for a pending call of `changed`, because the call follows below. A
-    // script may use the library without that callback. In that case keep the flag, so that the
+    // Clear `owed`, the flag for a pending call of `changed`, because the call follows below. But
+    // if a script is using the library without a `changed` callback, keep the flag, so that the
     // main application makes the call later.
     if (tells && (this.app.changed || this.origin !== 'call')) delete account.owed;
     if (endsOwed) delete account.owed_ending;
@@ -263,8 +264,8 @@ export class Writer<C> {
 
     const hasFailed = tells && !(await this.#callChanged(account));
     if (hasFailed) {
-      // `changed` has failed, so end the sessions. The application may otherwise still grant rights
-      // that the person has lost.
+      // End the person's sessions. Because `changed` has failed, the application may still grant
+      // rights that the person has lost.
       this.#failed.add(account.id);
       account.owed = true;
       delete account.ticket;
@@ -324,8 +325,8 @@ export class Writer<C> {
     if (!customer.connected && account.groups) {
       account.groups = kept;
     } else if (this.copy && !userId && step?.do === 'connect') {
-      // Keep the account's groups for now. `connect` links the account to a user only later, and
-      // the teams would be empty until then.
+      // Keep the account's groups, so that the application's teams are not emptied before `connect`
+      // has linked the account to a user.
       account.groups = await this.copy.groups.filterOpen(kept);
     }
   }
@@ -407,8 +408,8 @@ function isOwedCallback(account: Account): boolean {
 
 /**
  * Returns true if the account has changed in a way that requires a call of `changed`. A new account
- * needs the call only if it is linked to a directory user. Otherwise all of its data came from the
- * application itself.
+ * needs the call only if it is linked to a directory user. An unlinked account holds only data that
+ * came from the application itself.
  */
 function isNews(old: Account | undefined, account: Account): boolean {
   if (!old) return account.user_id !== null;

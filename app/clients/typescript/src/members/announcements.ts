@@ -185,9 +185,9 @@ async function retire<C>(writer: Writer<C>, portion: Outdated[]): Promise<string
 }
 
 /**
- * Reads the accounts, and their rows in the application's table of members. An account that exists
- * only in the library has a generated text id. Those ids are not passed to the `list` callback,
- * because it may cast each id to a number.
+ * Reads the accounts, and their rows in the application's table of members. The `list` callback is
+ * not asked about accounts that exist only in the library's tables. Their ids are generated
+ * strings, and the callback may cast each id to a number.
  */
 async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise<Pair[]> {
   const accounts = await store.accounts(ids.map((id) => ['id', id]));

@@ -1,6 +1,6 @@
-// Finds and records the members that the application itself has added or removed. This module
-// compares the application's table of members with the library's accounts, without a lock. It then
-// locks the customer, checks each difference again, and records it.
+// Finds and records the members that the application itself has added or removed. Without taking a
+// lock, this module first compares the application's table of members with the library's accounts.
+// It then locks the customer, checks each difference again, and records it.
 import { usersOf } from '../customers/receiver.js';
 import type { Engine } from '../engine/engine.js';
 import { knownUsers } from '../engine/reconcile.js';
@@ -52,9 +52,9 @@ export class Comparison<C> {
   }
 
   /**
-   * Records the application's changes to the members that these messages affect. The search may
-   * also find changes to other members. Only a limited number of those are recorded now, so that
-   * the webhook stays fast.
+   * Records the application's changes to the members that these messages affect. If this method
+   * also finds changes to other members, it records only a limited number of them, so that the
+   * webhook stays fast.
    */
   async compareFor(messages: Message[]): Promise<void> {
     if (!this.customer.connected) return;
@@ -62,8 +62,9 @@ export class Comparison<C> {
     const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
     const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
     for (const id of secondLoginsOf(accounts)) ids.add(id);
-    // Find the users who have a matching member. Leave out an account that the library deactivated
-    // before its webhook arrived, because the application may have removed that member unnoticed.
+    // Find the users who have a matching member. Skip an account that is already deactivated while
+    // its webhook is still to come. The application may have removed that member without the
+    // library noticing.
     const current = accounts.filter((one) => one.open || one.stamp <= this.customer.sequence);
     const served = new Set(current.filter((one) => !one.removed).map((one) => one.user_id));
     // If a user without a matching member is updated, deactivated or deleted, compare all members.
@@ -149,8 +150,8 @@ export class Comparison<C> {
 
     for (const [index, pair] of pairs.entries()) {
       const change = changeOf(customer, pair);
-      // Skip a member who has changed since the search, because the matching users may not be
-      // loaded. The next comparison handles that member.
+      // Skip a member who changed again before the lock was taken, because the matching users may
+      // not be loaded. The next comparison handles that member.
       if (change !== changeOf(this.customer, portion[index])) continue;
       const listed = await this.#listed(copy, pair);
       if (change === 'removed') await remove(writer, listed);

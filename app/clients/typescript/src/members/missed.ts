@@ -35,7 +35,7 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   const through = mended !== null && mended <= newest ? mended : 0;
   const gaps = noted.filter(({ last }) => last > through);
   // Also check whether the latest events are missing. A gap is normally noticed when the next
-  // webhook arrives, but a quiet directory may not send one.
+  // webhook arrives, but a quiet directory might send no further webhook.
   const first = Math.max(sequence, through) + 1;
   if (first <= newest && (isDelivered || (await hasExpired(api, name, first)))) {
     gaps.push({ first, last: newest });
@@ -46,8 +46,8 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   if (mayHaveLeavers) await unbindWithdrawn(engine, name);
   if (isLoss) await matchUnmanaged(engine, name, gaps);
   const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
-  // Request a full sync if events were lost. Older versions of the library did not record lost
-  // events. So the first run after an upgrade also requests a sync if it has found a leaver.
+  // Request a full sync if events were lost. Also request one if the first run after an upgrade has
+  // found a leaver, because older versions of the library did not record lost events.
   if (isLoss || (mended === null && hadLeavers)) await requestSync(api, name);
   if (!isLoss && noted.length === 0 && mended !== null) return;
   const reached = isLoss ? newest : Math.min(sequence, newest);
@@ -206,9 +206,9 @@ async function confirmLeaver<C>(
 
 /**
  * Returns true if the missing user may be a placeholder that the library itself deleted. A
- * placeholder stands for a member whom the provider has not assigned, and has no external ID. Only
- * the deletion event shows whether a user without that ID was a placeholder or a leaver. So the
- * case is in doubt if Rollcall may no longer have the event.
+ * placeholder stands for a member whom the provider has not assigned, and has no external ID. If a
+ * deleted user had no external ID, only the deletion event tells a placeholder from a leaver. If
+ * that event may have expired in Rollcall, the user could have been either.
  */
 async function mayBeWithdrawn<C>(
   engine: Engine<C>,

@@ -102,7 +102,7 @@ function pastHoldersIn({ type, data, sequence }: UserEvent): Found[] {
   return names.flatMap((email) => (email ? { user: { ...user, email }, sequence } : []));
 }
 
-/** Maps each email that a leaver has had to all people who have or had that email. */
+/** Maps each of the leavers' emails, past or present, to everyone who has used it. */
 function findHolders(known: Customer, people: Found[]): Holders {
   const keyed = people.filter(({ user, sequence }) => user.externalId && sequence > known.released);
   const present = new Set(
@@ -127,7 +127,8 @@ async function reserve<C>(writer: Writer<C>, ids: string[], holders: Holders): P
     if (!row || !people) continue;
     if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
     // Add the account without its email, so that `Comparison` later treats the member as newly
-    // added. It then checks who the member is, and removes the member if it is clearly a leaver.
+    // added. `Comparison` then identifies the person, and removes the member if that person has
+    // clearly left.
     await writer.take({ do: 'add', account: id });
     await writer.take({ do: 'reserve', account: id, email: row.email, keep: row.keep, people });
   }

@@ -16,11 +16,11 @@ import { isMember, type Pair } from '../storage/rows.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
 
-/** The time limit for all reports of one run, because a long run delays the next run's removals. */
+/** The time limit for sending one run's reports. A long run would delay the next run's removals. */
 const REPORTING_MS_PER_CALL = 60_000;
 /**
- * The limit on members that one run counts again for its reports. Beyond the limit, the run skips
- * the customers whose directories have not changed.
+ * Once a run has recounted this many members for its reports, it skips the customers whose
+ * directories have not changed.
  */
 const RECOUNTED_MEMBERS_PER_CALL = 5000;
 
@@ -42,8 +42,8 @@ type Tally = {
   remaining: number;
   withoutUser: number;
   /**
-   * The user ids of members whose accounts store no external ID. These members may still be
-   * provisioned, because an account omits an external ID that equals the userName or email.
+   * The user ids of members whose accounts store no external ID. The provider may have provisioned
+   * them anyway, because an account omits an external ID that equals the userName or email.
    */
   doubtful: string[];
 };

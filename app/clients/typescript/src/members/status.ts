@@ -29,7 +29,7 @@ export type Waiting = {
   removed: boolean;
 };
 
-/** The result of `Members.status`. Every field is always set, including the two optional ones. */
+/** The result of `Members.status`. It always has every field, even the two typed as optional. */
 export type MembersStatus = {
   state: 'off' | 'rehearsal' | 'live';
   provider: Provider | null;
@@ -48,8 +48,8 @@ export type MembersStatus = {
    */
   unmanaged: string[];
   /**
-   * The ids of members who are out of sync. Either the member should have been removed, or has
-   * outdated roles, or is waiting for a failed or postponed call of `changed`.
+   * The ids of members who are out of sync: those who should have been removed, have outdated
+   * roles, or are waiting for a failed or postponed call of `changed`.
    */
   failing: string[];
   /**

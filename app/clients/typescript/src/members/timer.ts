@@ -2,8 +2,8 @@
 //
 // The job does its local work before it contacts Rollcall, so that an outage does not delay the
 // callbacks. If webhooks are late, the job fetches their events, but applies only the
-// deactivations. It leaves all other changes to the webhooks, because the library ignores a webhook
-// that is older than the account's last update.
+// deactivations. Applying other changes early could make the library skip late webhooks, because it
+// ignores a webhook that is older than the account's last update.
 import { findDirectory, sequenceOf } from '../customers/connect.js';
 import { enrolNewMembers } from '../customers/enrolment.js';
 import { catchUp, finishRemovals } from '../engine/catch-up.js';
@@ -43,8 +43,8 @@ export class Timer<C> {
   /** The customers whose members could not be compared with their accounts in this run. */
   readonly #uncompared = new Set<string>();
   /**
-   * The verified domains from the database, for each customer that this run has looked up in
-   * Rollcall. The run fetches their current domains at its end.
+   * Maps each customer that this run has looked up in Rollcall to its stored list of verified
+   * domains. These lists are refreshed at the end of the run.
    */
   readonly #domains = new Map<string, Domains>();
   readonly #asked = new Set<string>();
@@ -59,8 +59,8 @@ export class Timer<C> {
   ) {}
 
   /**
-   * Reconciles all customers, or only the customer whose id is `number`. If no customer has a
-   * numeric id, `number` is ignored, because it is probably a counter that a scheduler passed.
+   * Reconciles all customers, or only one if the argument `number` gives its id. The argument is
+   * ignored if no customer has a numeric id, because it is then probably a scheduler's counter.
    */
   serveAll(number: string | null): Promise<void> {
     const { engine } = this;
@@ -183,8 +183,8 @@ export class Timer<C> {
     if (newest > sequence) await this.#closeLeaversAfter(name, sequence);
     if (lacksEvents && !isRestored(directory)) await mendGaps(engine, name, newest);
     if (directory.live || live) return;
-    // Check again which members need a placeholder user in the directory. Recovering the lost
-    // events may have shown that a member's placeholder was deleted.
+    // Check again which members need a placeholder user in the directory. One of the lost events
+    // may have been the deletion of a member's placeholder.
     if (lacksEvents && !this.#uncompared.has(name)) await this.#compare(name);
     if (!directory.was_live) {
       await this.#attempt(name, async () => {
