@@ -31,7 +31,7 @@ _PAUSE_S = 0.15
 
 
 class _Arrears(NamedTuple):
-    """The ids of groups and accounts whose callbacks failed, and of users without an account."""
+    """The ids of the groups and accounts to retry callbacks for, and of the users to provision."""
 
     groups: list[str]
     accounts: list[str]
@@ -184,7 +184,8 @@ def _find_arrears(store: Store, has_copy: bool) -> _Arrears:
     accounts = store.all_accounts()
     groups = copied_groups(store).all() if has_copy else []
     users = copied_users(store).all() if has_copy else []
-    users = [one for one in users if one.obstacle != "declined"]  # These have their own queue.
+    # Skip the users whom `create` has declined, because they are retried from the queue `declined`.
+    users = [one for one in users if one.obstacle != "declined"]
     # Skip postponed accounts, because `reconcile` runs their callbacks, and `failed` must not get
     # an error twice.
     postponed = set(waiting_ids(store, "postponed") if has_copy else [])

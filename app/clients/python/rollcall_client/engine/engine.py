@@ -46,7 +46,7 @@ class Engine:
         return write_batch(self.options, self.store, "catch_up", work)
 
     def take(self, step: Step) -> Outcome:
-        """Runs an operation that needs no lookup in Rollcall."""
+        """Locks the customer, and runs an operation that needs no request to Rollcall."""
         with self.write() as writer:
             return writer.take(step)
 

@@ -14,7 +14,7 @@ def is_due_an_account(customer: Customer, person: Found) -> bool:
     """Returns True if the person should get an account now.
 
     The directory must be live, because until then the provider may send wrong external IDs, which
-    would create duplicate accounts. The flag `confirmed` must be set too. Without it, the user's
+    would create duplicate accounts. The flag `confirmed` must not be False. If it is, the user's
     data comes from a restored backup, which may show a leaver as active.
     """
     has_key = bool(person.user.external_id) and person.sequence > customer.released

@@ -202,10 +202,10 @@ export async function isReleased(api: Api, customer: string, { live }: Status): 
 }
 
 /**
- * Returns the error text that advises deleting the directory. Starting the set-up again needs a new
- * directory, because a `support` token cannot add users to a directory that has been live. Use this
- * text only for a disconnected customer, because the deletion would remove a connected customer's
- * members.
+ * Returns the error text that advises deleting the directory. A new rehearsal adds a user for each
+ * existing member. A `support` token cannot do that in a directory that has been live, so the
+ * directory must be replaced. Never give this advice for a connected customer, whose members the
+ * deletion would remove.
  */
 export function askToDelete(customer: string): string {
   return (

@@ -29,8 +29,8 @@ export async function enrolNewMembers<C>(
 }
 
 /**
- * Finds or adds a user for each of a customer's accounts. This takes minutes for a large customer,
- * so the accounts and `isLive` may change meanwhile.
+ * Finds or adds a user for each of a customer's accounts. This takes minutes for a large customer.
+ * During that time, accounts may change and the directory may go live.
  */
 export class Enrolment<C> {
   /** True once Rollcall has forbidden this token to add a user. */
@@ -54,8 +54,9 @@ export class Enrolment<C> {
     if (!account.email) return 'it has no address';
     if (account.claimants) return "it may be a leaver's";
 
-    // Add a user for the account only if the directory is not live yet. In a live directory, the
-    // next person who is provisioned with this email would take over that user.
+    // Add a placeholder user for the account only before the directory goes live. In a live
+    // directory, Rollcall would match the placeholder to the next person who is provisioned with
+    // this email, and that person would get the account.
     let obstacle = 'the directory is live';
     try {
       if (!this.isLive) return await this.#addUser(account);

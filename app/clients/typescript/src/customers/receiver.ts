@@ -91,7 +91,7 @@ function isEvent({ type }: { type: string }): boolean {
   return !type.startsWith('sync.') && type !== 'events.lost';
 }
 
-/** Loads the records for all messages at once, which saves a query for each step. */
+/** Loads the records for all messages at once, instead of querying for each message. */
 async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Promise<void> {
   const users = messages.filter(({ type }) => !type.startsWith('group.')).flatMap(usersOf);
   await store.preload(users.flatMap(matchesOf));

@@ -27,7 +27,7 @@ const REPEATED_PER_TRANSACTION = 100;
 const LONG_TRANSACTION_MS = 1000;
 const PAUSE_MS = 150;
 
-/** The ids of groups and accounts whose callbacks have failed, and of users without an account. */
+/** The ids of the groups and accounts to retry callbacks for, and of the users to provision. */
 type Arrears = { groups: string[]; accounts: string[]; users: string[] };
 
 /** Does one customer's pending work. If there is none, it takes no lock, and reads one row. */

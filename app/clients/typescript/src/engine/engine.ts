@@ -80,7 +80,7 @@ export class Engine<C> {
     return this.open ? run() : this.#turns.take(customer, run, origin === 'webhook');
   }
 
-  /** Runs an operation that needs no lookup in Rollcall. */
+  /** Locks the customer, and runs an operation that needs no request to Rollcall. */
   take(customer: string, step: Step): Promise<Outcome> {
     return this.write(customer, (writer) => writer.take(step));
   }

@@ -149,8 +149,9 @@ export class Writer<C> {
     for (const { row, account } of pairs) {
       if (!account || account.removed || account.owed) continue;
       if (row && !isMember(account)) {
-        // The leaver is still in the application's table, so retry `changed` later. If the row
-        // stayed, the library could match it to the next person who gets that email.
+        // The `changed` callback has not removed the leaver from the application's table, so call
+        // it again later. Otherwise the library could match the leaver's row to the next person who
+        // gets the same email.
         await this.#oweChanged(account);
       } else if (!row && account.open && account.user_id) {
         await this.take({ do: 'remove', account: account.id, withholds: false });

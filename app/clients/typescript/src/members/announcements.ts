@@ -5,9 +5,10 @@
 // A placeholder has no external ID. The API calls it an announcement, and calls its deletion a
 // withdrawal.
 //
-// Version 0.10.0 of the library may share the tables. Its reconciliation job removes any member who
-// is linked to a deleted user. So before this module deletes a placeholder, it links the
-// placeholder to a dummy account. No job can then link a member to that placeholder.
+// Version 0.10.0 of the library may use the same tables during an upgrade. Its reconciliation job
+// removes any member who is linked to a deleted user. So before this module deletes a placeholder,
+// it links the placeholder to a dummy account. A user can have only one account, so no job can then
+// link a member to that placeholder.
 import { isUnknown } from '../customers/forget.js';
 import { vacatedId } from '../engine/creation.js';
 import type { Engine } from '../engine/engine.js';
@@ -198,7 +199,8 @@ async function readMembers<C>({ app, store }: Writer<C>, ids: string[]): Promise
 
 /**
  * Unlinks an account from its placeholder user. Returns false and changes nothing if the account is
- * deactivated, has an external ID, or exists only in the library.
+ * deactivated or has an external ID. The same holds for a record that has no corresponding account
+ * in the application.
  */
 async function unbind<C>(writer: Writer<C>, account: Account): Promise<boolean> {
   if (!mayBeAnnounced(account)) return false;

@@ -197,8 +197,9 @@ async function confirmLeaver<C>(
   const sequence = await sequenceOf(api, customer);
   const answer = await findPerson(api, customer, id, externalId);
   if (!sequence || !hasLeft(answer)) return null;
-  // Before going live, the library adds and deletes placeholder users for unassigned members. If
-  // the missing user may be one of those, keep the member. The full sync will remove the link.
+  // Before going live, the library adds and deletes placeholder users for unassigned members. A
+  // deleted placeholder is not a leaver, so keep the member if the missing user may have been a
+  // placeholder. The full sync will unlink the account from that user.
   if (!answer.user && !answer.live && (await mayBeWithdrawn(engine, account, id))) return null;
   const user = answer.user ?? { externalId, name, email };
   return { user: { ...user, id, active: false }, sequence };

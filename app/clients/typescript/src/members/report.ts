@@ -16,7 +16,7 @@ import { isMember, type Pair } from '../storage/rows.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
 
-/** The time limit for sending one run's reports. A long run would delay the next run's removals. */
+/** Limits a run's time for preparing and sending reports, so that the next run is not delayed. */
 const REPORTING_MS_PER_CALL = 60_000;
 /**
  * Once a run has recounted this many members for its reports, it skips the customers whose
@@ -158,8 +158,8 @@ export class Reports<C> {
   }
 
   /**
-   * Returns true if the directory can be trusted to show who has left. Returns false if the
-   * directory is unreachable, was recreated, or was restored from a backup.
+   * Returns true if Rollcall's list of this customer's users is reliable enough for a report.
+   * Returns false if the directory is unreachable, was recreated, or was restored from a backup.
    */
   async #isFollowed(name: string): Promise<boolean> {
     const directory = await this.engine.api.tryRequest<Directory>('GET', pathOf(name));

@@ -43,8 +43,8 @@ export type MembersStatus = {
    */
   pending: Waiting[];
   /**
-   * The ids of members whom the provider does not manage. If one person is a member under two ids,
-   * the list includes the id that is not linked to the person's directory user.
+   * The ids of members whom the provider does not manage. If a person has two memberships, only one
+   * is linked to their directory user. The other membership is listed here.
    */
   unmanaged: string[];
   /**

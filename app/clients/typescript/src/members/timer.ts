@@ -119,9 +119,9 @@ export class Timer<C> {
   }
 
   /**
-   * Checks the directories of customers that still have leavers among their members. Each run
-   * normally checks only some directories, and reports to Rollcall only on those. The leavers that
-   * this run has found must be reported now, because a later run may not notice them.
+   * Checks the directories of customers that still have leavers among their members. A run sends
+   * reports only for the directories that it checks, and it might skip some. This extra
+   * check gets the leavers reported now, because a later run may not notice them.
    */
   async #askOutOfTurn(): Promise<void> {
     let spent = 0;
@@ -145,8 +145,8 @@ export class Timer<C> {
       newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
     if (lacksEvents || !live) await this.#reconcile(customer, newest, lacksEvents);
     // Send no report if this run could not check the customer's members. Also send none if the
-    // stored sequence number is higher than the directory's, because the library then ignores new
-    // events as outdated.
+    // library's sequence number is ahead of Rollcall's. The library then ignores new events as
+    // outdated, so it may have missed a leaver.
     if (!stored || newest < sequence || this.#uncompared.has(name)) return;
     this.reports?.noteTurn({ name, stored, hasChanged: lacksEvents });
   }
@@ -162,8 +162,8 @@ export class Timer<C> {
     }
     this.#unansweredReports += 1;
     const newest = await sequenceOf(api.hasty(), name);
-    // Do not count a missing directory as an unanswered request, because other customers are
-    // unaffected.
+    // Undo the increment if the directory does not exist. Otherwise a few missing directories would
+    // stop this run from fetching the other customers' reports.
     if (newest === undefined) this.#unansweredReports -= 1;
     return { newest };
   }
