@@ -322,12 +322,14 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
 }
 
 /**
- * Returns true if the user that `offer` has looked up may be linked to the account. A lookup by id
- * finds the account's own user. A lookup by userName may find another person, so its result is
- * accepted only if the user is active and has no external ID yet.
+ * Returns true if the user that `offer` has looked up may be linked to the account.
  *
- * The class `Members` never links a deactivated user without an external ID, because the link would
- * deactivate a member who is meant to stay.
+ * A user found by userName may be another person, so it must be active and have no external ID yet.
+ * A user found by id is the account's own, and is accepted unless it has an external ID.
+ *
+ * The class `Members` has another rule for a user found by id. It refuses that user only if the
+ * user is deactivated and has no external ID, because the link would then deactivate a member who
+ * is meant to stay.
  */
 function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Parameter): boolean {
   if (features.members) return externalId ? by === 'id' : Boolean(active);
@@ -340,9 +342,9 @@ function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Para
  */
 function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
   if (!draft.features.members || !wasFollowed(draft.customer, account)) return;
-  // Check first whether the person has been provisioned again as a new user. Search by userName if
-  // the account has no external ID. The library does not store an external ID that equals the
-  // userName or email.
+  // Check first whether the person has been provisioned again as a new user. The account may lack
+  // an external ID, because the library does not store one that equals the userName or email. In
+  // that case, search for a user whose userName is the account's email.
   let answer: Answer = { reason: 'no_user' };
   if (account.user_key) answer = draft.ask('externalId', account.user_key);
   else if (account.email) answer = draft.ask('userName', account.email);
