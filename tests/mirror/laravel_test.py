@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import subprocess
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -12,7 +13,7 @@ from customer import Customer, Install
 from harness import STACK
 from job import JOBS, MIRROR, ROOT, Refused, guide_block, raises
 from life import *  # noqa: F401, F403
-from scim import FRONT, same
+from scim import FRONT, request, same
 from server import new_token, url_of
 from shop import DATABASES, Shop, pairs
 
@@ -112,11 +113,22 @@ def test_a_worker_keeps_its_mirror_when_laravel_reconnects(c: Customer) -> None:
 def test_a_connection_lost_in_a_step_is_reported_as_such(c: Customer) -> None:
     c.begin("ann")
     c.leave("ann")
-    c.run(watch=lambda callback, **_: callback == "changed" and end_other_connections(c.shop))
+    names_the_loss = partial(raises, Refused, "no connection to the server|server has gone away")
+
+    def cut_off(callback: str, **_: object) -> None:
+        if callback == "changed":
+            end_other_connections(c.shop)
+
+    c.run(watch=cut_off, without="report")
     if c.shop.database != "sqlite":
         c.reports(failing=["ann"])
-        with raises(Refused, "no connection to the server|server has gone away"):
+        with names_the_loss():
             c.run()
+        c.jobs[0].close()
+        # A run with `report` reads its tables once more, so it fails at once and confirms nothing.
+        with names_the_loss():
+            c.run(watch=cut_off)
+        assert request("GET", f"{c.root}/report").json["unconfirmed_since"]
     c.jobs[0].close()
     c.ends_with("owner")
 
