@@ -212,7 +212,15 @@ def test_a_restart_fails_only_the_calls_under_way(app, customer):
     rig.server.restart()
     if sign_in.exception(rig.PATIENCE_S):  # It may commit if the holder's backend ends first.
         sign_in.error()
+    else:
+        _drop_dead_connection(app)
     _sign_in(app, customer, "bob")
+
+
+def _drop_dead_connection(app):
+    """The pool of rig_host.py notices a dead idle connection only when a call fails on it."""
+    if rig.language == "python":
+        app.call("close")
 
 
 def test_a_killed_backend_fails_only_its_call(app, customer):
