@@ -1,7 +1,7 @@
 """`Members` while other work is unfinished: late webhooks, or an owed `changed`."""
 import pytest
 
-from company import Company, Gateway, sql
+from company import Company, Gateway, sql, undone
 from rig import failing
 from scim import same
 
@@ -56,6 +56,46 @@ def test_a_person_who_was_deleted_in_the_pause_stays_out_although_the_webhook_is
     company.delete(ann)
     company.connect()
     same(list(company.members()), ["bob", "kim"])
+
+
+@pytest.mark.parametrize("webhooks", ["late", "in the pause", "lost"])
+def test_a_person_who_was_assigned_and_deleted_unseen_returns_to_the_login(app, company, webhooks):
+    company.rehearse("ann", "bob", "kim")
+    login = company.login("ann")
+    company.assign("bob")
+    company.assign("kim")
+    company.deliver()
+    company.run_timer()
+    company.delete(company.assign("ann"))
+    if webhooks == "lost":
+        with undone():
+            company.deliver()
+        company.assign("lee")
+        company.deliver()
+    else:
+        company.call("disconnect")
+        if webhooks == "in the pause":
+            company.deliver()
+        company.connect()
+    same(company.run_timer(), ["bob", "kim"])
+    company.go_live_with("ann")
+    assert "ann" in company.run_timer()
+    same(company.login("ann"), login)
+
+
+def test_a_deleted_holder_of_a_former_email_gets_no_claim_to_the_login(app, company):
+    company.rehearse("ann", "bob", "kim")
+    login = company.login("ann")
+    company.assign("bob")
+    company.assign("kim")
+    company.deliver()
+    company.call("disconnect")
+    company.set_email(login, "anna")
+    company.delete(company.assign("ann"))
+    company.connect()
+    company.go_live_with("ann")
+    same(company.run_timer(), ["ann", "bob", "kim"])
+    assert company.login("ann") != login
 
 
 def test_a_new_link_does_not_go_live_ahead_of_the_webhooks(app, company):

@@ -20,7 +20,7 @@ from ..rules.logins import is_known_only_by_email
 from ..rules.messages import Found, Json, User, parse_user
 from ..rules.steps import Leave, Provide
 from ..storage.gaps import Gap, note_mended, read_gaps
-from .announcements import unbind_withdrawn
+from .announcements import review_deleted_users
 from .directory import find_person, has_left, list_people, read_events
 from .endpoints import endpoints_of, request_sync
 
@@ -50,7 +50,7 @@ def mend_gaps(engine: Engine, newest: int) -> None:
     is_loss = bool(gaps) and not _are_explained(engine, gaps, sequence)
     may_have_leavers = is_loss or mended is None or _contain_leavers(engine, gaps)
     if may_have_leavers:
-        unbind_withdrawn(engine)
+        review_deleted_users(engine)
     if is_loss:
         _match_unmanaged(engine, gaps)
     had_leavers = may_have_leavers and _close_unlisted(engine, newest)

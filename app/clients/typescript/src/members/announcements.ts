@@ -16,9 +16,9 @@ import { knownUsers } from '../engine/reconcile.js';
 import type { Writer } from '../engine/writer.js';
 import { ApiError } from '../errors.js';
 import { pathOf, unlessMissing, type Api } from '../http/api.js';
-import { mayBeAnnounced } from '../rules/binding.js';
-import { fold } from '../rules/identity.js';
-import type { Found, User } from '../rules/messages.js';
+import { keyOf, mayBeAnnounced } from '../rules/binding.js';
+import { fold, sameAddress } from '../rules/identity.js';
+import type { Found, User, UserEvent } from '../rules/messages.js';
 import { isVacated, newAccount, type Account } from '../rules/records.js';
 import { Items } from '../storage/items.js';
 import { readPairs, type Pair } from '../storage/rows.js';
@@ -71,26 +71,49 @@ export async function withdraw<C>(
 }
 
 /**
- * Unlinks members from placeholder users that the library has already deleted. Restoring the
- * application's database from a backup can bring these links back. Call this function before
- * treating a missing user as a leaver, or the linked members would lose access.
+ * Reads the events of deleted users that the library still takes for placeholders. Its tables miss
+ * such events while the customer is disconnected, or after they are restored from a backup. Call
+ * this function before treating a missing user as a leaver.
+ *
+ * If the library itself deleted the placeholder, the member is unlinked, and keeps access. If the
+ * provider assigned and then deleted the person, the account gets that person's external ID.
  */
-export async function unbindWithdrawn<C>(engine: Engine<C>, name: string): Promise<void> {
+export async function reviewDeletedUsers<C>(engine: Engine<C>, name: string): Promise<void> {
   const accounts = await engine.read(name, (store) => store.allAccounts());
   const announced = accounts.filter((account) => mayBeAnnounced(account) && account.stamp);
   if (announced.length === 0) return;
   const start = announced.reduce((least, { stamp }) => Math.min(least, stamp), Infinity);
-  const withdrawn = new Set<string | null>();
-  for await (const { data } of readEvents(engine.api, name, ['user.deleted'], start)) {
-    if (data.withdrawn) withdrawn.add(data.user.id);
+  const deletions = new Map<string | null, UserEvent>();
+  for await (const event of readEvents(engine.api, name, ['user.deleted'], start)) {
+    deletions.set(event.data.user.id, event);
   }
-  const isDue = (account: Account): boolean => withdrawn.has(lastUserOf(account));
+  const isDue = (account: Account): boolean => deletions.has(lastUserOf(account));
   for (const portion of chunks(announced.filter(isDue), USERS_PER_TRANSACTION)) {
     const work = async (writer: Writer<C>): Promise<void> => {
       const present = await writer.store.accounts(portion.map(({ id }) => ['id', id]));
-      for (const account of present.filter(isDue)) await unbind(writer, account);
+      for (const account of present) {
+        const event = deletions.get(lastUserOf(account));
+        if (event?.data.withdrawn) await unbind(writer, account);
+        else if (event) await storeKey(writer, account, event);
+      }
     };
     await engine.write(name, work, 'catch_up');
+  }
+}
+
+/**
+ * Stores a deleted user's external ID, so that the person gets this account again on returning. The
+ * member must still have the user's email. Otherwise the user may have been another person.
+ */
+async function storeKey<C>(writer: Writer<C>, account: Account, event: UserEvent): Promise<void> {
+  const { app, store, customer } = writer;
+  const { user } = event.data;
+  const key = keyOf(user);
+  if (!key || event.sequence <= customer.released || !mayBeAnnounced(account)) return;
+  if ((await store.accounts([['user_key', key]])).length > 0) return;
+  const [{ row }] = await readPairs(app, store, [account.id]);
+  if (sameAddress(row?.email, user.email) || sameAddress(row?.email, user.userName)) {
+    await store.save({ ...account, user_key: key });
   }
 }
 

@@ -14,7 +14,7 @@ import { isKnownOnlyByEmail } from '../rules/logins.js';
 import type { Found } from '../rules/messages.js';
 import { noteMended, readGaps, type Gap } from '../storage/gaps.js';
 import { Items } from '../storage/items.js';
-import { unbindWithdrawn } from './announcements.js';
+import { reviewDeletedUsers } from './announcements.js';
 import { findPerson, hasLeft, listPeople, readEvents, type EventPage } from './directory.js';
 import { endpointsOf, requestSync, type Endpoint } from './endpoints.js';
 
@@ -43,7 +43,7 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
 
   const isLoss = gaps.length > 0 && !(await areExplained(api, name, gaps, sequence));
   const mayHaveLeavers = isLoss || mended === null || (await containLeavers(api, name, gaps));
-  if (mayHaveLeavers) await unbindWithdrawn(engine, name);
+  if (mayHaveLeavers) await reviewDeletedUsers(engine, name);
   if (isLoss) await matchUnmanaged(engine, name, gaps);
   const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
   // Request a full sync if events were lost. Also request one if the first run after an upgrade has
