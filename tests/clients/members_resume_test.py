@@ -3,7 +3,7 @@ import pytest
 
 from company import Company, Gateway, sql, undone
 from rig import failing
-from scim import same
+from scim import Directory, same
 
 pytestmark = [
     pytest.mark.group("database/members_resume_in_{language}"),
@@ -96,6 +96,38 @@ def test_a_deleted_holder_of_a_former_email_gets_no_claim_to_the_login(app, comp
     company.go_live_with("ann")
     same(company.run_timer(), ["ann", "bob", "kim"])
     assert company.login("ann") != login
+
+
+def test_a_release_also_holds_for_a_directory_that_an_earlier_connect_recreated(app, company):
+    company.invite("ann", "owner")
+    company.begin("ann")
+    company.call("disconnect")
+    company.delete_directory()
+    Directory.__init__(company, company.name, match="externalId", live=False)
+    company.cursor, company.bearer = "", None
+    company.connect(release=True)
+    company.assign("eve", externalId="key-ann")
+    company.go_live_with()
+    same(company.run_timer(), ["ann", "eve"])
+
+
+@pytest.mark.parametrize("webhooks", ["delivered", "lost"])
+def test_an_unlinked_owner_who_is_assigned_and_deleted_leaves(app, company, webhooks):
+    company.rehearse("ann", "bob", "kim")
+    company.assign("bob")
+    company.assign("kim")
+    company.deliver()
+    company.run_timer()
+    company.call("disconnect")
+    company.set_role("ann", "owner")
+    company.connect()
+    company.delete(company.assign("ann"))
+    if webhooks == "lost":
+        with undone():
+            company.deliver()
+    company.go_live_with("lee")
+    company.run_timer()
+    same(company.run_timer(), ["bob", "kim", "lee"])
 
 
 def test_a_new_link_does_not_go_live_ahead_of_the_webhooks(app, company):

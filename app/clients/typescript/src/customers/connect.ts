@@ -147,7 +147,8 @@ async function prepareDirectory<C>(
   const newest = newestSequence(known, await engine.read(customer, (store) => store.allAccounts()));
 
   let directory = await findDirectory(api, customer);
-  const release = options.release ?? releasesByDefault(known, step, !directory);
+  const isNew = !directory;
+  const release = options.release ?? releasesByDefault(known, step, isNew);
   if (!directory) {
     directory = await createDirectory(api, customer, options);
     step.created = true;
@@ -167,7 +168,7 @@ async function prepareDirectory<C>(
 
   // Clear the external IDs only after the check above. Clearing them first would raise Rollcall's
   // sequence number, which could hide that Rollcall was restored from a backup.
-  if (release && !step.created) {
+  if (release && !isNew) {
     directory = await releaseKeys(api, known, directory);
     step.released = await sequenceOf(api, customer);
   }

@@ -110,6 +110,8 @@ async function storeKey<C>(writer: Writer<C>, account: Account, event: UserEvent
   const { user } = event.data;
   const key = keyOf(user);
   if (!key || event.sequence <= customer.released || !mayBeAnnounced(account)) return;
+  // Leave an unlinked member to `matchUnmanaged`, which skips accounts that have an external ID.
+  if (customer.connected && !account.user_id) return;
   if ((await store.accounts([['user_key', key]])).length > 0) return;
   const [{ row }] = await readPairs(app, store, [account.id]);
   if (sameAddress(row?.email, user.email) || sameAddress(row?.email, user.userName)) {
