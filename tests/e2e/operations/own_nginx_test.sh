@@ -101,7 +101,18 @@ END
     chmod +x lean/nginx
     PATH=$PWD/lean:$PATH /usr/local/share/rollcall/deploy/site lean /run/users-1.sock
     prints '' grep -wE 'ssi|sub_filter|brotli' lean/server.conf
-    prints 'gunzip off;' grep gunzip lean/server.conf
+    prints 'gunzip off;' grep -m 1 gunzip lean/server.conf
+}
+
+# nginx refuses a directive that stands twice in one block. The operator's block may have all of these.
+allows_directives_beside_the_include() {
+    sed -i '/include rollcall\/server.conf;/a\
+        charset koi8-r; index index.php; expires 1d; autoindex on; limit_rate 1m; gzip_vary on;\
+        fastcgi_buffering on; fastcgi_busy_buffers_size 64k; fastcgi_temp_file_write_size 8k;' \
+        /etc/nginx/sites-enabled/users
+    nginx -s reload
+    prints '' eval "curl -si $users/1 | grep -iE 'max-age|expires|koi8'"
+    prints 200 status localhost:8080/console/
 }
 
 has_snapshot() { redis-cli --scan | grep -o ^rollcall:single; }
@@ -129,6 +140,7 @@ curl -sS localhost:8080/console/ | cmp - "$ROOT/app/console/index.html"
 expect '200 ETag: "' curl -sI localhost:8080/console/ >/dev/null
 prints 405 status -X DELETE localhost:8080/console/index.html
 omits_what_nginx_lacks
+allows_directives_beside_the_include
 await 201 jq .status /var/log/nginx/users.log
 kill -USR1 "${nodes[1]}"
 await rollcall:single has_snapshot
