@@ -4,8 +4,6 @@
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 
-#include <string.h>
-
 /* --- values as text --------------------------------------------------------------------------- */
 
 /* Returns true for a JSON string, number or boolean. */
@@ -20,9 +18,7 @@ static void add_as_text(struct writer *out, const char *name, struct bytes json)
     if (!is_scalar(json)) {
         json_add_string_or_null(out, name, bytes_of_text(""));
     } else if (json.at[0] == '"') {
-        json_add_string(out, name, bytes_of_text(""));
-        out->at -= out->bad ? 0 : strlen("\"\""); /* The stored string has its escapes already. */
-        put_raw(out, json);
+        json_add_raw(out, name, json);
     } else {
         json_add_string(out, name, json);
     }
@@ -89,12 +85,11 @@ static enum value_kind kind_of(enum admin_manager_by by)
     UNREACHABLE();
 }
 
-/* Reads an active user. A user without a stored document gets one, until the next call. */
+/* Reads an active user. A user without a stored document gets one in `buffer`. */
 static bool get_active(const struct state_view *view, uint64_t directory, uint64_t id,
-                       struct row *row)
+                       uint8_t buffer[PERSON_PLAIN_BYTES_MAX], struct row *row)
 {
-    static uint8_t buffer[PERSON_PLAIN_BYTES_MAX];
-    struct writer scratch = writer_of(buffer, sizeof(buffer));
+    struct writer scratch = writer_of(buffer, PERSON_PLAIN_BYTES_MAX);
     *row = row_of_ref(directory, ref_of(ITEM_USER, id));
     if (!view_get(view, row) || (row->user.flags & PERSON_INACTIVE) != 0)
         return false;
@@ -102,14 +97,20 @@ static bool get_active(const struct state_view *view, uint64_t directory, uint64
     return true;
 }
 
-/* Returns the sent value in the form of the index. It is valid until the next call. */
-static struct bytes sought_value(const struct user_row *user, enum admin_manager_by by)
+struct sought_buffer {
+    uint8_t plain[RESOURCE_DOCUMENT_BYTES_MAX];
+    uint8_t folded[VALUE_FOLDED_BYTES_MAX];
+};
+
+/* Returns the sent value in the form of the index. It borrows from `user` or from `buffer`. */
+static struct bytes sought_value(const struct user_row *user, enum admin_manager_by by,
+                                 struct sought_buffer *buffer)
 {
-    static uint8_t plain[RESOURCE_DOCUMENT_BYTES_MAX], folded[VALUE_FOLDED_BYTES_MAX];
-    struct writer texts = writer_of(plain, sizeof(plain));
+    struct writer texts = writer_of(buffer->plain, sizeof(buffer->plain));
     struct bytes sent = sent_manager(user->document);
     struct bytes text = bytes_begin(sent, "\"") ? document_text(sent, &texts) : sent;
-    return by == MANAGER_BY_EXTERNAL_ID || by == MANAGER_BY_ID ? text : value_fold(folded, text);
+    bool is_exact = by == MANAGER_BY_EXTERNAL_ID || by == MANAGER_BY_ID;
+    return is_exact ? text : value_fold(buffer->folded, text);
 }
 
 static uint64_t next_candidate(const struct state_view *view, uint64_t directory,
@@ -145,14 +146,16 @@ static void add_manager(struct writer *out, const struct user_row *manager)
 bool profiles_finish(struct writer *out, const struct state_view *view, uint64_t directory,
                      struct profiles_search *search, uint64_t until)
 {
+    static uint8_t document[PERSON_PLAIN_BYTES_MAX];
+    static struct sought_buffer sought;
     struct row row;
-    bool exists = get_active(view, directory, search->user, &row);
+    bool exists = get_active(view, directory, search->user, document, &row);
     assert(exists);
-    struct bytes value = sought_value(&row.user, search->by);
+    struct bytes value = sought_value(&row.user, search->by, &sought);
     while (search->matches < 2 &&
            (search->candidate = next_candidate(view, directory, search, value)) != VALUES_NONE) {
         if (search->candidate != search->user &&
-            get_active(view, directory, search->candidate, &row) &&
+            get_active(view, directory, search->candidate, document, &row) &&
             has_value(&row, search->by, value)) {
             search->found = search->candidate;
             search->matches++;
@@ -160,7 +163,7 @@ bool profiles_finish(struct writer *out, const struct state_view *view, uint64_t
         if (work_meter >= until)
             return false;
     }
-    if (search->matches == 1 && get_active(view, directory, search->found, &row))
+    if (search->matches == 1 && get_active(view, directory, search->found, document, &row))
         add_manager(out, &row.user);
     else
         put_text(out, ",\"id\":null,\"externalId\":null,\"userName\":null,\"name\":null,"
