@@ -8,19 +8,14 @@ CFLAGS := -std=c17 -I. -D_GNU_SOURCE -O2 -g -Wall -Wextra -Wpedantic -Wswitch-en
           -Wshadow -Wvla -Wundef -Wformat=2 -Wmissing-prototypes -Wstrict-prototypes -Wcast-align \
           -Wwrite-strings $(if $(filter yes,$(WERROR)),-Werror)
 
-PROGRAMS := $(addprefix $(B)/,flush quorum_floor libraft_load noop_fastcgi node_load floor_node wal_flushes overload nuisance watch_load state_rows scim_rows event_rows)
+PROGRAMS := $(addprefix $(B)/,flush noop_fastcgi overload nuisance state_rows scim_rows event_rows)
 
 .PHONY: all
 all: $(PROGRAMS) $(B)/peer_load
 
-$(B)/quorum_floor: LIBS := -lpthread
-$(B)/libraft_load: LIBS := -lraft -luv
 $(B)/noop_fastcgi: LIBS := -lfcgi
-$(B)/node_load $(B)/floor_node: $(call objects,raft/base/*.c raft/directory/protocol/*.c raft/wire/call.c)
-$(B)/wal_flushes: $(call objects,raft/base/*.c raft/wire/record.c)
-$(B)/node_load: $(call objects,tests/bench/node_client.c)
 $(B)/state_rows $(B)/scim_rows $(B)/event_rows: $(call objects,raft/base/*.c raft/map/*.c raft/directory/*.c raft/directory/*/*.c)
-$(B)/node_load $(B)/floor_node $(B)/state_rows $(B)/scim_rows $(B)/event_rows: LIBS := -lutf8proc
+$(B)/state_rows $(B)/scim_rows $(B)/event_rows: LIBS := -lutf8proc
 
 $(PROGRAMS): $(B)/%: $(B)/obj/tests/bench/%.o $(call objects,tests/bench/samples.c)
 	@echo "  LD    $@"

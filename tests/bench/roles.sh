@@ -89,7 +89,11 @@ roles_front_requests() {
 # A front tries a slow write again, and that must not turn a long entry into a 504.
 roles_through_front() {
     local name
-    local_up roles || return
+    free_port
+    next_port=$((port + 110))
+    locals="$locals $TMP/roles"
+    deploy/local up --nodes 3 --port "$port" --dir "$TMP/roles" > "$TMP/up.out" 2>&1 ||
+        { fail "roles: $(tail -n 2 "$TMP/up.out")"; return 1; }
     url=http://127.0.0.1:$port
     for name in admin member; do
         curl -s -o /dev/null "$url/roles" -H 'Content-Type: application/json' -d "{\"name\":\"$name\"}"

@@ -1,5 +1,4 @@
--- GET, or with `-- post` POST with a new 20-byte name each time; of one user with `-- item`,
--- `-- item-stale` and `-- item-304` GET, with `-- replace` and `-- patch` a new name each time.
+-- GET, or with `-- post` POST with a new 20-byte name each time; with `-- item` GET of one user.
 -- Prints one line of key=value. wrk counts a status above 399 as an error.
 
 local chars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
@@ -19,18 +18,14 @@ end
 
 function init(args)
     math.randomseed(os.time() + (tonumber(args[2]) or 0))
-    if args[1] == "item" or args[1] == "item-stale" or args[1] == "item-304" then
-        wrk.path = args[1] == "item-stale" and "/users/7?consistency=stale" or "/users/7"
-        wrk.headers["If-None-Match"] = args[1] == "item-304" and "*" or nil
+    if args[1] == "item" then
+        wrk.path = "/users/7"
+    end
+    if args[1] ~= "post" then
         return
     end
-    if args[1] ~= "post" and args[1] ~= "replace" and args[1] ~= "patch" then
-        return
-    end
-    wrk.method = args[1] == "replace" and "PUT" or args[1] == "patch" and "PATCH" or "POST"
-    wrk.path = args[1] == "post" and wrk.path or "/users/7"
-    wrk.headers["Content-Type"] = args[1] == "patch" and "application/merge-patch+json" or
-        "application/json"
+    wrk.method = "POST"
+    wrk.headers["Content-Type"] = "application/json"
     local letters = {}
     for i = 1, 12 do
         local at = math.random(#chars)

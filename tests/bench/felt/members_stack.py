@@ -1,5 +1,4 @@
 """Starts applications with `Members`, on this tree's library or on the last release's."""
-import re
 import shutil
 import signal
 import subprocess
@@ -24,7 +23,6 @@ DJANGO_VIEWS = """
     ALTER TABLE shop_login ALTER password SET DEFAULT '';
     CREATE VIEW logins AS SELECT * FROM shop_login;
     CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership"""
-DJANGO_CREATE = r"(def create\(.*\n)"
 
 
 class Side(NamedTuple):
@@ -52,13 +50,12 @@ def prepare() -> None:
 
 
 class MembersStack(Stack):
-    """The application of `side` gets the webhooks. Django's `create` sleeps for `create_s`."""
+    """The application of `side` gets the webhooks."""
 
-    def __init__(self, cleanup: ExitStack, side: Side, create_s: float = 0) -> None:
+    def __init__(self, cleanup: ExitStack, side: Side) -> None:
         super().__init__(cleanup)
         del self.environment["PYTHONPATH"]
         self.side = side
-        self.create_s = create_s
         self._prepare_rollcall(["admin", "member"], batch=100)
         if side.kind != "django":
             self.query(files_of(side.tree, "express", "sql")["schema.sql"])
@@ -108,15 +105,10 @@ class MembersStack(Stack):
         return folder
 
     def _install_django(self, folder: Path, files: dict[str, str]) -> None:
-        callbacks = files["shop/members.py"]
-        if self.create_s:
-            before, head, after = re.split(DJANGO_CREATE, callbacks)
-            sleep = f"    time.sleep({self.create_s})\n"
-            callbacks = f"import time\n{before}{head}{sleep}{after}"
         (folder / "shop").mkdir()
         (folder / "shop/__init__.py").touch()
         (folder / "shop/models.py").write_text(DJANGO_IMPORTS + files["shop/models.py"])
-        (folder / "shop/members.py").write_text(callbacks)
+        (folder / "shop/members.py").write_text(files["shop/members.py"])
         for command in manage("migrate", "--run-syncdb", "-v0"), in_shell("migrate"):
             subprocess.run(command, cwd=folder, env=self.environment, check=True)
         self.query(DJANGO_VIEWS)
