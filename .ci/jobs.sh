@@ -9,7 +9,7 @@ BACKGROUND_JOBS='static simulations'
 # The groups of deploy/packages that are installed during the build, before any job starts.
 # A job may install more by itself, unless it runs in the background.
 declare -A PACKAGES=(
-    [static]='check lint docs demo'
+    [static]='check lint docs reference demo'
     [quick]='demo'
     [clients]='demo clients postgresql venv mirror installers rails'
     [browser]='browser docs reference'

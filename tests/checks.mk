@@ -81,7 +81,7 @@ check-workflows: ## actionlint on .github/workflows
 	@tests/lint/workflows
 
 check-gates: all ## each static check must reject a faulty input
-	@deploy/packages run check lint docs
+	@deploy/packages run check lint docs reference
 	@tests/lint/gates
 
 # A file is judged again when its object had to be made again.
@@ -100,20 +100,19 @@ compdb: ## compile_commands.json for editors
 # --- the manual ----------------------------------------------------------------------------------
 
 .PHONY: docs reference check-docs
-docs: ## the manual as a searchable site in build/docs; fails on a broken link
+docs: ## the manual and the SDK references as a searchable site in build/docs; fails on a broken link
 	@deploy/packages docs
+	@deploy/docs/setup && deploy/docs/libraries.py
 	@PYTHONDONTWRITEBYTECODE=1 mkdocs build -f deploy/docs/mkdocs.yml
 	@echo "Serve it with: python3 -m http.server -b 127.0.0.1 -d build/docs"
 
-reference: all ## write the pages of routes, settings, commands, alerts and libraries from their sources
+reference: all ## write the pages of routes, settings, commands and alerts from their sources
 	@deploy/packages examples
 	@deploy/docs/generate.py $(B)
-	@deploy/docs/setup && deploy/docs/libraries.py
 
 check-docs: all docs ## the site, stale generated pages, pages that the code names
 	@deploy/docs/generate.py --check $(B)
 	@tests/lint/manual.py
-	@deploy/docs/setup && deploy/docs/libraries.py --check
 	@echo "  OK    the manual: site, generated pages, pointers"
 	@if tests/console/setup --check; then CONSOLE_PICTURES=no node tests/console/site.js; \
 	  else echo "  SKIP  the site in a browser: run tests/console/setup"; fi

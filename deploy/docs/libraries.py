@@ -1,6 +1,8 @@
 #!/usr/bin/python3 -B
-"""Writes the reference of both libraries from their doc comments, with TypeDoc and Griffe."""
-import argparse
+"""Writes the reference of both libraries from their doc comments, with TypeDoc and Griffe.
+
+The pages go to build/reference, and render.py takes them into the site.
+"""
 import ast
 import re
 import shutil
@@ -12,27 +14,32 @@ from importlib import import_module
 from itertools import takewhile
 from typing import Any
 
-from generate import ROOT, update_page
+from generate import ROOT
 
 # Griffe is imported by name, because `make lint` checks this file without installing it.
 griffe = import_module("griffe")
 SECTION = re.compile(r"^(Args|Attributes|Raises|Returns):\n((?:    .*\n?)+)", re.M)
 LINE_LENGTH = 88
+BUILD = ROOT / "build/reference"
+INTRODUCTION = """# The {language} SDK
+
+This page lists the calls, options and types of the package `{package}`.
+Begin with [`Members`](#members), or with [`Rollcall`](#rollcall) if the library also checks your
+sign-ins. [Accounts](../../docs/reference/accounts.md) explains the rules."""
 
 
 def run_typedoc() -> str:
     """Runs TypeDoc on the declarations, because the source would add private fields' types."""
-    here, build = ROOT / "deploy/docs", ROOT / "build/reference"
-    shutil.rmtree(build, ignore_errors=True)
+    here = ROOT / "deploy/docs"
     subprocess.run(["node_modules/.bin/tsc", "--project", ROOT / "app/clients/typescript",
                     "--typeRoots", "node_modules/@types", "--emitDeclarationOnly", "--noCheck",
-                    "--stripInternal", "--outDir", build / "types"], cwd=here, check=True)
-    for path in build.rglob("*.d.ts"):
+                    "--stripInternal", "--outDir", BUILD / "types"], cwd=here, check=True)
+    for path in BUILD.rglob("*.d.ts"):
         # Move each error's type into the text, because TypeDoc drops it.
         text = re.sub(r"@throws {(\w+)}", r"@throws `\1`:", path.read_text("utf-8"))
         path.write_text(text, "utf-8")
     subprocess.run(["node_modules/.bin/typedoc"], cwd=here, check=True)
-    return (build / "page/README.md").read_text("utf-8")
+    return (BUILD / "page/README.md").read_text("utf-8")
 
 
 def tidy_entry(text: str) -> str:
@@ -58,6 +65,10 @@ def relink(text: str) -> str:
 
 
 def typescript() -> Iterator[str]:
+    yield INTRODUCTION.format(language="TypeScript", package="rollcall-client")
+    yield ("Import [`FakeServer`](#fakeserver) and its types from `rollcall-client/testing`. "
+           "The page also describes the types that signatures mention but the package does not "
+           "export, such as `ApiOptions`.")
     text = re.sub(r'<a id="[^"]*"></a> ?| +$', "", run_typedoc(), flags=re.M)
     yield relink("".join(map(tidy_entry, re.split(r"^(?=### )", text, flags=re.M))))
 
@@ -128,6 +139,8 @@ def python_class(item: Any) -> Iterator[str]:
 
 
 def python() -> Iterator[str]:
+    yield INTRODUCTION.format(language="Python", package="rollcall_client")
+    yield "The [guide for Django](../../docs/guides/django.md) covers `rollcall_client.django`."
     package = griffe.load("rollcall_client", search_paths=[ROOT / "app/clients/python"])
     for module in (package, package["testing"]):
         yield f"## `{module.path}`"
@@ -146,11 +159,11 @@ def python() -> Iterator[str]:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--check", action="store_true", help="only fail if a page is stale")
-    check = parser.parse_args().check
-    update_page("python", python(), check)
-    update_page("typescript", typescript(), check)
+    shutil.rmtree(BUILD, ignore_errors=True)
+    BUILD.mkdir(parents=True)
+    for name, blocks in [("python", python()), ("typescript", typescript())]:
+        text = "\n".join(f"{block.strip()}\n" for block in blocks if block.strip())
+        (BUILD / f"{name}.md").write_text(text, "utf-8")
 
 
 if __name__ == "__main__":

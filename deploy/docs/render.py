@@ -3,7 +3,8 @@
 MkDocs' own parser needs another indentation in lists than CommonMark. It therefore gets only the
 headings, for the table of contents, and markdown-it renders the page. Files outside docs/ that a
 page links to are copied into the site, under source/. The index of routes gains the details of
-each route and object from openapi.json. Pygments highlights the code.
+each route and object from openapi.json. The pages that libraries.py has written join those of
+docs/reference. Pygments highlights the code.
 """
 # Pygments comes without type hints.
 # mypy: disable-error-code="import"
@@ -32,6 +33,8 @@ INDEX = DOCS / "README.md"
 ROUTES = "docs/reference/routes.md"
 EXAMPLES = [ROOT / f"deploy/examples/{name}/README.md" for name in ("app", "authjs", "better-auth")]
 OTHER_PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "tests/README.md", *EXAMPLES]
+SDK_PAGES = {ROOT / "build/reference/typescript.md": "TypeScript SDK",
+             ROOT / "build/reference/python.md": "Python SDK"}
 ASSETS = [ROOT / "app/console/icon.svg", ROOT / "deploy/docs/site.css"]
 COMMANDS = """age age-keygen api apt cat cd certbot chmod cp curl docker echo export helm install jq
     kill kubectl make manage mkdir nft node npm okta pip printf python python3 redis-cli rollcallctl
@@ -80,6 +83,8 @@ def parse(page: Path) -> tuple[list[Token], dict[str, str]]:
 def site_path(path: Path) -> Path:
     if path.is_relative_to(DOCS) and path.is_file():
         name = path.relative_to(DOCS)
+    elif path in SDK_PAGES:
+        name = path.relative_to(ROOT / "build")
     elif path in OTHER_PAGES:
         name = "source" / path.relative_to(ROOT)
     else:
@@ -154,6 +159,8 @@ def on_config(config: Any) -> None:
     for section in INDEX.read_text("utf-8").split("\n## ")[1:]:
         rows = re.findall(r"^\| \[(.+?)\]\((.+?)\)", section, re.M)
         pages = [{title: link.replace("../", "source/")} for title, link in rows]
+        if section.startswith("SDK references\n"):  # The index cannot link to uncommitted pages.
+            pages += [{title: f"reference/{page.name}"} for page, title in SDK_PAGES.items()]
         if pages:
             config["nav"].append({section.splitlines()[0]: pages})
         unlisted -= {DOCS / link for _, link in rows}
@@ -163,6 +170,7 @@ def on_config(config: Any) -> None:
 
 def on_files(files: Any, config: Any) -> None:
     names = {page: f"source/{page.relative_to(ROOT)}" for page in OTHER_PAGES}
+    names |= {page: f"reference/{page.name}" for page in SDK_PAGES}
     names |= {asset: f"assets/{asset.name}" for asset in ASSETS}
     for path, name in names.items():
         file = File(name, str(DOCS), config["site_dir"], False)

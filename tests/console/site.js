@@ -66,6 +66,15 @@ async function searches(page) {
   await page.locator('.md-search-result a[href*="operate/backup.html"]').first().waitFor();
 }
 
+/** @param {string} base @param {string[]} urls The pages in the navigation. */
+async function hasSdkReferences(base, urls) {
+  const {docs} = await (await fetch(`${base}search/search_index.json`)).json();
+  for (const path of ['reference/typescript.html', 'reference/python.html']) {
+    assert.ok(urls.includes(base + path), `the navigation lacks ${path}`);
+    assert.ok(docs.some(entry => entry.location === `${path}#members`), `the search lacks ${path}`);
+  }
+}
+
 async function site() {
   const server = express().use(express.static(`${ROOT}build/docs`)).listen(0, '127.0.0.1').unref();
   await once(server, 'listening');
@@ -83,6 +92,7 @@ async function site() {
   await looksLikeTheConsole(page);
   const urls = await page.locator('.md-nav__link[href$=".html"]').evaluateAll(links => links.map(link => link.href));
   assert.ok(urls.length > AUDITED.length);
+  await hasSdkReferences(base, urls);
   await searches(page);
   // Each page would index the whole manual again, which takes longer than its checks.
   await page.route('**/workers/search.*', route => route.fulfill({contentType: 'text/javascript', body: ''}));
