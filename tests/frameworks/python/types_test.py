@@ -1,16 +1,16 @@
-"""Checks the examples' types against FastAPI and SQLAlchemy 2."""
+"""Checks the example's types against FastAPI and SQLAlchemy 2."""
 import os
 import subprocess
 import sys
 
 from places import EXAMPLES, LIBRARY, ROOT
 
-# Authlib, JupyterHub and OAuthenticator have no types.
-MYPY = [sys.executable, "-m", "mypy", "--strict", "--allow-subclassing-any",
+# Authlib has no types.
+MYPY = [sys.executable, "-m", "mypy", "--strict",
         "--ignore-missing-imports", "--follow-imports=silent",
         "--cache-dir", ROOT / "build/frameworks/mypy"]
 
 
 def test_the_types_fit() -> None:
-    subprocess.run([*MYPY, EXAMPLES / "fastapi", EXAMPLES / "jupyterhub"], check=True,
+    subprocess.run([*MYPY, EXAMPLES / "fastapi"], check=True,
                    env=os.environ | {"MYPYPATH": str(LIBRARY), "PYTHONPATH": ""})
