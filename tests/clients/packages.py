@@ -39,7 +39,7 @@ TYPESCRIPT = """
         } 9>"$dist.lock"
         cp -rT "$dist" node_modules/rollcall-client/dist
     fi
-    ln -s "$ROOT"/tests/console/node_modules/{express,pg} node_modules
+    ln -s "$ROOT"/tests/node_modules/{express,pg} node_modules
     test -e node_modules/rollcall-client/dist/index.d.ts"""
 
 

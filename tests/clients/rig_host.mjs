@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 
-const pg = createRequire(new URL('../console/', import.meta.url))('pg');
+const pg = createRequire(import.meta.url)('pg');
 const { Members, Rollcall, fromBroker, fromPolis, fromSaml, postgres } = await import(process.argv[2]);
 const settings = JSON.parse(process.argv[3]);
 const connections = new Map();

@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { stallCases } from './stalls.mjs';
 
-const pg = createRequire(new URL('../console/', import.meta.url))('pg');
+const pg = createRequire(import.meta.url)('pg');
 const { Rollcall, postgres } = await import(process.argv[2]);
 const { FakeServer } = await import(process.argv[2].replace(/index.js$/, 'testing/index.js'));
 

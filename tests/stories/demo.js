@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
-const { chromium } = createRequire(new URL('../console/', import.meta.url))('playwright-core');
+const { chromium } = createRequire(import.meta.url)('playwright-core');
 const [port, screenshots] = process.argv.slice(2);
 const shell = command => execFileSync('bash', ['-c', command], { encoding: 'utf8' }).trim();
 

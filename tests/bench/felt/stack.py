@@ -131,7 +131,7 @@ class Stack:
         shutil.unpack_archive(tarball, packages)
         (packages / "package").rename(packages / "rollcall-client")
         for name in ("express", "pg"):
-            (packages / name).symlink_to(ROOT / "tests/console/node_modules" / name)
+            (packages / name).symlink_to(ROOT / "tests/node_modules" / name)
         return folder
 
     def _folder(self) -> Path:
