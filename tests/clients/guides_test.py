@@ -273,6 +273,7 @@ def test_the_tarball_serves_four_processes_of_express() -> None:
 
 
 @pytest.mark.group("clients/the_released_{framework}_application_runs_unchanged")
+@pytest.mark.needs("0.7.0")
 @in_both_frameworks
 def test_the_application_of_0_7_0_runs_unchanged(framework: str) -> None:
     _follow_a_customer(framework, "upgraded", "0.7.0")
@@ -286,6 +287,7 @@ def test_the_guide_of_0_8_0_runs_unchanged(framework: str) -> None:
 
 
 @pytest.mark.group("clients/old_and_new_processes_of_{framework}_share_the_tables")
+@pytest.mark.needs("0.7.0")
 @in_both_frameworks
 def test_processes_share_the_tables_with_0_7_0(framework: str) -> None:
     _follow_a_customer(framework, "mixed", "0.7.0")

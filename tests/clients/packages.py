@@ -81,7 +81,7 @@ def install(language: str, library: str, release: str | None = None) -> Path | s
     script = PYTHON if language == "python" else TYPESCRIPT
     variables = os.environ | {"LIBRARY": library}
     if release:
-        old = RELEASED / release if release == "0.7.0" else tree_of(release) / "deploy/clients"
+        old = tree_of(release) / "deploy/clients"
         variables |= {"RELEASE": release, "RELEASED": str(old)}
     subprocess.check_output(["bash", "-ec", script], cwd=folder, env=variables)
     return folder / "venv/bin/python" if language == "python" else "node"

@@ -117,9 +117,10 @@ def pair(language, release, servers, tmp_path):
 
 def _for_pairs(languages=("python", "typescript"), releases=RELEASES):
     def marks(release):
-        if release == "0.7.0":  # The tree has a copy of this release's libraries.
-            return pytest.mark.group("clients/{language}_keeps_the_released_rows_and_exports")
-        return [pytest.mark.group("clients/{language}_keeps_the_rows_and_exports_of_{release}"),
+        kept = "rows_and_exports_of_{release}"
+        if release == "0.7.0":
+            kept = "released_rows_and_exports"
+        return [pytest.mark.group("clients/{language}_keeps_the_" + kept),
                 pytest.mark.needs(release)]
 
     return pytest.mark.parametrize("language, release", [

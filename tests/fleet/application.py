@@ -4,7 +4,6 @@ import os
 import socket
 import sqlite3
 import subprocess
-import sys
 import threading
 from collections import defaultdict
 from contextlib import closing
@@ -16,12 +15,16 @@ from journal import PATIENCE_S, wait_until
 from scim import Object
 from stack import ROOT
 
-PROGRAM = ROOT / "tests/formats/0e47e152/receiver.py"
+RECEIVER, RELEASE = ROOT / "tests/upgrade/receiver", "0e47e152"
 QUERY = """SELECT directory, id, json_object('email', email, 'active', active) FROM users
 UNION ALL SELECT directory, id, json_object('name', name) FROM groups
 UNION ALL SELECT directory, id, '{}' FROM members
 UNION ALL SELECT directory, 'roles of ' || user_id, json_object('names', names) FROM roles
           WHERE names IS NOT NULL"""
+
+
+def is_in_history() -> bool:
+    return subprocess.run([RECEIVER, "--check", RELEASE]).returncode == 0
 
 
 def columns_of(key: str, row: Object) -> Object:
@@ -53,7 +56,7 @@ class Application:
             assert not self.is_down
             self.stop(port)
             process = self.processes[port] = subprocess.Popen(
-                [sys.executable, PROGRAM, self.database, str(port)], stdout=log, stderr=log,
+                [RECEIVER, RELEASE, self.database, str(port)], stdout=log, stderr=log,
                 env=os.environ | {"WEBHOOK_SECRET": secret})
         wait_until(listens, "0.5.0's receiver")
 

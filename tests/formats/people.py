@@ -19,10 +19,12 @@ import sys
 import tempfile
 import time
 import urllib.request
+from pathlib import Path
 from typing import Any
 
 from hooks import STORE, Object, Receiver, ask, show, wait_until, without_warnings
 
+RECEIVER = Path(__file__).resolve().parents[1] / "upgrade/receiver"
 KEPT = STORE / "syncs.json"
 kept = json.loads(KEPT.read_text()) if KEPT.exists() else []
 
@@ -115,7 +117,7 @@ def finish_sync(directory: Object, database: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     url = f"http://127.0.0.1:{port}/"
-    with subprocess.Popen([STORE / "receiver.py", database, str(port)],
+    with subprocess.Popen([RECEIVER, STORE.name, database, str(port)],
                           env=os.environ | {"WEBHOOK_SECRET": secret}) as receiver:
         try:
             wait_until(lambda: is_taken(url, secret, directory["page"]), "the receiver")
@@ -128,6 +130,8 @@ def finish_sync(directory: Object, database: str) -> None:
 
 
 def resume() -> None:
+    if subprocess.run([RECEIVER, "--check", STORE.name]).returncode != 0:
+        return  # formats_test.c runs its other steps, and then reports the test as skipped.
     for directory in kept:
         path = directory["path"]
         with tempfile.NamedTemporaryFile() as database:

@@ -20,7 +20,8 @@ from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, re
 
 pytestmark = pytest.mark.group("webhooks/with_sync_make_the_example_equal_to_the_server")
 
-NEW, OLD = "deploy/examples", "tests/formats/bf994858"
+NEW = [f"{ROOT}/deploy/examples/receiver.py"]
+OLD = [f"{ROOT}/tests/upgrade/receiver", "bf994858"]
 
 
 @cache
@@ -39,13 +40,15 @@ def _check_schema(body):
 
 
 @contextmanager
-def _example(d, folder, paused=False, **settings):
+def _example(d, command, paused=False, **settings):
     """Gives an endpoint with a running receiver, whose database is named after the directory."""
+    if command == OLD and subprocess.run([OLD[0], "--check", OLD[1]]).returncode != 0:
+        pytest.skip("0.4.0's receiver is not in this clone's history")
     reserved = reserve_port()
     address = reserved.getsockname()
     with Endpoint("http://%s:%d/" % address, d, paused=True, **settings) as endpoint:
         example = subprocess.Popen(
-            [f"{ROOT}/{folder}/receiver.py", STACK / name_of(d), str(address[1])],
+            [*command, STACK / name_of(d), str(address[1])],
             env=os.environ | {"WEBHOOK_SECRET": endpoint.secret}, stderr=subprocess.DEVNULL)
         try:
             wait_until(lambda: socket.socket().connect_ex(address) == 0)
