@@ -97,7 +97,8 @@ void rules_opened(struct world *world, uint32_t node, const struct wal_recovered
     if (machine->disk_damaged &&
         (recovered->hard.recovering || (world->nodes == 1 && recovered->cut_bytes > 0))) {
         last = UINT64_MAX;
-        known->term_ever = known->acked_term = known->acked = 0;
+        known->term_ever = recovered->hard.term.n; /* A candidacy in it may still be lost. */
+        known->acked_term = known->acked = 0;
     }
     RULE(world, recovered->hard.term.n >= known->term_ever,
          "node %u finds term %llu on its disk, and was in term %llu", node,
