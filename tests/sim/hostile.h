@@ -20,6 +20,8 @@
  *                                                                  elections, commits, states
  *   a vote given, an entry acknowledged, a round of reads answered, in the name of another member:
  *       majorities are counted by name                             elections, commits, freshness
+ *   more entries acknowledged than the leader has, in the name of another member: that member is
+ *       taken for diverged if it installs a snapshot before it answers         liveness
  *   a vote asked with the end of a log that the asker has not      completeness
  *   a word of the leader's (READ_INDEX_RESPONSE, FORWARD_REFUSED, FORGOT): nobody else knows better
  *                                                                  freshness, once, liveness

@@ -86,16 +86,11 @@ static bool timeout_now(void)
     return lie_message(false);
 }
 
-/* A member refuses, or has more than there is: then it counts for less, never for more. */
+/* A member refuses: then it counts for less, never for more. */
 static bool refusal(void)
 {
     lie_begin(RAFT_APPEND_ENTRIES_RESPONSE);
     struct raft_append_entries_response *give = &l.m.append_entries_response;
-    if (lie_below(2) == 0) {
-        give->accepted = 1;
-        give->match.n = l.status.last.n + 1 + lie_below(5);
-        return l.status.role == RAFT_LEADER && lie_message(false);
-    }
     give->prev.n = lie_near(l.status.last.n) % RAFT_INDEX_MAX;
     give->hint.n = lie_near(l.status.last.n) % RAFT_INDEX_MAX;
     give->hint_term.n = lie_below(lie_term() + 1);
