@@ -4,7 +4,8 @@
  * then go to other people. Only the new externalId shows that. From FORMAT_GROUP_KEYS on:
  *
  *  1. A mapping is marked when its group gets another externalId in a live directory. A first one
- *     does not count, nor does the first after a release of the keys (scim/takeover.h).
+ *     does not count, nor does one while the group awaits a takeover after a release of the keys.
+ *     A provider's first write ends that wait (scim/takeover.h).
  *  2. If the externalId is removed, the mapping keeps its hash in `removed_key`, and the next one
  *     is compared with that.
  *  3. A mapping is marked while its `replaced_round` equals the `round` in the profile's

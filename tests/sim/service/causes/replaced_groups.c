@@ -2,7 +2,7 @@
  * The rules of `group_replaced`, from format 11 on.
  *
  *  1. A mapped group is replaced when it gets another key in a live directory, even if it had none
- *     in between. Its first key does not count, nor does the first after a release.
+ *     in between. Its first key does not count, nor does one while it awaits a takeover.
  *  2. That ends with its mapping, or with a dismissal.
  *  3. The warning stands exactly while groups are replaced. It counts them, and shows the first of
  *     them and the roles that they give.
@@ -32,7 +32,9 @@ static void follow_write(const struct step *step, struct cause_model *model)
         return;
     struct item *group = causes_item(model, step->written);
     uint64_t key = key_of(&now.group);
-    if (old.group.mark == 0 && key_of(&old.group) != 0)
+    if (old.group.mark != 0)
+        group->last_key = 0;
+    else if (key_of(&old.group) != 0)
         group->last_key = key_of(&old.group);
     if (key == 0)
         return;
