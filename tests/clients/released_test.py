@@ -58,9 +58,13 @@ DERIVED_TYPES = """
     export type DerivedChecks = [
         Fits<OldOptions, NewOptions>,
         Fits<NewOptions, OldOptions>,
-        Fits<Parameters<New.Members<Db>['connect']>, Parameters<Old.Members<Db>['connect']>>,
+        Fits<Parameters<New.Members<Db>['connect']>[1], Old.MembersConnectOptions>,
         Fits<Old.MembersConnectOptions, Parameters<New.Members<Db>['connect']>[1]>,
     ];"""
+# A customer was a string in 0.9.0, and may also be a number since 0.10.0. No type equals both.
+DERIVED_CUSTOMER = """
+    export type CustomerCheck =
+        Fits<Parameters<New.Members<Db>['connect']>, Parameters<Old.Members<Db>['connect']>>;"""
 EXACT_MEMBERS_TYPES = "MembersStatus PolisOptions PolisProfile Row Waiting".split()
 AROUND_CASTS = """
     declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
@@ -218,6 +222,7 @@ def test_the_released_types_fit_and_the_casts_of_the_manual_compile(pair):
     types = TYPES + (MEMBERS_TYPES if has_members else "")
     # These types were wider in 0.11.0, whose program derives them itself.
     types += DERIVED_TYPES if pair.release in ("0.9.0", "0.10.0") else ""
+    types += DERIVED_CUSTOMER if pair.release == "0.10.0" else ""
     names = EXACT_TYPES + (EXACT_MEMBERS_TYPES if has_members else [])
     checks = [f"Fits<Old.{name}, New.{name}>, Fits<New.{name}, Old.{name}>" for name in names]
     exact = f"type Exact = [{', '.join(checks)}];" if pair.provisions else ""
