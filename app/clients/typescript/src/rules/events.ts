@@ -5,6 +5,7 @@ import {
   awaitsUser,
   enteredWithAnotherKey,
   invitationFor,
+  keyOf,
   mayBeAnnounced,
   setUserId,
   update,
@@ -185,7 +186,8 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
   if (!user.active) endDeclinedWarning(draft, user.id);
   if (!account) return;
 
-  if (sequence >= Math.max(account.stamp, draft.boundTo(user)?.stamp ?? 0)) {
+  const stamp = user.active && followsUnrelatedUser(account, user) ? 0 : account.stamp;
+  if (sequence >= Math.max(stamp, draft.boundTo(user)?.stamp ?? 0)) {
     if (spareIfKept(account, person)) return;
     attach(draft, account, user);
     update(draft, account, { ...person, user }, evidence);
@@ -198,6 +200,23 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
     draft.endSessions(account);
   }
   noteSecondLogins(draft, user);
+}
+
+/**
+ * Returns true if the account's `stamp` cannot show that data about `user` is outdated.
+ *
+ * An account may be linked to a placeholder while the provider creates a separate user for the same
+ * person. If `check` or `leave` reads the placeholder before that user's webhook arrives, `stamp`
+ * passes the event's sequence number. The event must still move the account, because the
+ * placeholder's state says nothing about the new user.
+ *
+ * The `stamp` does count against the account's present and former users, and against any user whose
+ * external ID the present user has.
+ */
+function followsUnrelatedUser(account: Account, user: User): boolean {
+  if (!account.user_id || [account.user_id, ...account.former_ids].includes(user.id)) return false;
+  const key = keyOf(user);
+  return key !== null && key !== account.user_key;
 }
 
 /**
