@@ -69,7 +69,7 @@ export async function wrongKeys() {
   await button(page, 'Cancel').click();
 
   await signIn('ann');
-  await has(page, 'has provisioned all that are known here');
+  await has(page, 'No account in this directory would be deactivated.');
   await button(page, 'Check people').click();
   await has(page.locator('#person'), 'has arrived.');
   await askToGoLive(page);
