@@ -54,7 +54,8 @@ class Cluster:
             self.stack.merge(self.base, changes, path)
         else:
             self.ctl("backup", str(path), "--since", "0")
-            self.base = path
+            self.base = path.with_suffix(".base")  # The operator may delete `path`.
+            self.base.write_bytes(path.read_bytes())
 
     def ask_endpoint(self, method: str, path: str = "", body: Object | None = None) -> Object:
         return self.client.ask(method, f"/webhooks/{self.endpoint['id']}{path}", body,
