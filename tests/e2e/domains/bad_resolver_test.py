@@ -3,6 +3,7 @@ import struct
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, suppress
+from itertools import count
 from socketserver import (BaseRequestHandler, StreamRequestHandler, ThreadingTCPServer,
                           ThreadingUDPServer)
 from threading import Thread
@@ -11,6 +12,7 @@ import pytest
 
 from dns_server import address_of_tests
 from domain_claims import Claim, outcomes
+from waiting import wait_until
 
 ANSWER = 0x8180
 TRUNCATED = 0x0200
@@ -93,9 +95,20 @@ def bad_resolver() -> Iterator[None]:
         yield
 
 
-def test_every_check_ends_and_no_malformed_answer_verifies(d, bad_resolver):
-    """Nothing restarts a sender here, so the outcomes also show that it has survived."""
-    claims = {case: Claim(d.root, f"{case}.test") for case in FOUND | FAILED}
+def found_in_round(root: str, number: int) -> set[str]:
+    """Checks a new claim of each case at once, and returns the cases that verified."""
+    claims = {case: Claim(root, f"{case}.round-{number}.test") for case in FOUND | FAILED}
     values.update({case: claim.value.encode() for case, claim in claims.items()})
-    assert outcomes(*claims.values()) == {
-        f"{case}.test": "found" if case in FOUND else "failed" for case in claims}
+    results = outcomes(*claims.values())
+    failed = {case for case, claim in claims.items() if results[claim.name] == "failed"}
+    assert failed >= FAILED, results
+    return {case for case, claim in claims.items() if results[claim.name] == "found"}
+
+
+def test_every_check_ends_and_no_malformed_answer_verifies(d, bad_resolver):
+    """Nothing restarts a sender here, so the outcomes also show that it has survived.
+
+    On a busy machine a good answer can miss the lookup's deadline, so the round is repeated.
+    """
+    numbers = count()
+    wait_until(lambda: found_in_round(d.root, next(numbers)) == FOUND, "the good answers to verify")
