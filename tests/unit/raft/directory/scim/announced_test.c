@@ -53,6 +53,10 @@ Test(announced, the_creator_of_an_older_user_may_withdraw_it_if_nothing_has_touc
     state_skip(s.state, s.view->index + 1, FORMAT_CREATORS);
     must(withdraw(renamed) == USERS_NOT_FOUND && withdraw(member) == USERS_NOT_FOUND);
     must(withdraw(foreign) == USERS_NOT_FOUND);
+    struct users_command by_another = {.kind = USERS_WITHDRAW, .withdraw = {old}};
+    by_another.actor = T("other");
+    by_another.is_of_support = true;
+    must(run(&s, by_another).kind == USERS_NOT_FOUND);
     must(withdraw(old) == USERS_DONE);
 }
 
