@@ -3,7 +3,6 @@ import struct
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, suppress
-from itertools import count
 from socketserver import (BaseRequestHandler, StreamRequestHandler, ThreadingTCPServer,
                           ThreadingUDPServer)
 from threading import Thread
@@ -12,7 +11,6 @@ import pytest
 
 from dns_server import address_of_tests
 from domain_claims import Claim, outcomes
-from waiting import wait_until
 
 ANSWER = 0x8180
 TRUNCATED = 0x0200
@@ -108,7 +106,9 @@ def found_in_round(root: str, number: int) -> set[str]:
 def test_every_check_ends_and_no_malformed_answer_verifies(d, bad_resolver):
     """Nothing restarts a sender here, so the outcomes also show that it has survived.
 
-    On a busy machine a good answer can miss the lookup's deadline, so the round is repeated.
+    On a busy machine a good answer can miss the lookup's deadline, so there are three tries.
     """
-    numbers = count()
-    wait_until(lambda: found_in_round(d.root, next(numbers)) == FOUND, "the good answers to verify")
+    for number in range(3):
+        if (found := found_in_round(d.root, number)) == FOUND:
+            break
+    assert found == FOUND
