@@ -12,6 +12,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
+from urllib.parse import urlencode
 
 from packages import LANGUAGES, ROOT, install, tree_of
 from postgres import postgres, query
@@ -20,6 +21,7 @@ from vendor import ask
 from waiting import wait_until
 
 PORT = FRONT + 50
+CSRF_SECRET = "x" * 32
 SERVE = {
     "django": ["venv/bin/python", "manage.py", "runserver", "--noreload", str(PORT)],
     "express": ["node", "server.js"],
@@ -107,6 +109,7 @@ def _deploy_django(guide: Guide, creates_tables: bool) -> None:
     shutil.copy(guide.hosts / "manage.py", ".")
     _write(guide,
            {"shop/__init__.py": "", "shop/models.py": DJANGO_MODELS,
+            "form.html": "".join(re.findall(r"`(<form .*?)`", guide.page)),
             "settings.py": "INSTALLED_APPS = ['shop']",
             "urls.py": "from __main__ import owned_org, path, urlpatterns"},
            {"urls.py": DJANGO_STATUS})
@@ -137,14 +140,27 @@ def _is_listening(server: subprocess.Popen[bytes]) -> bool:
         return probe.connect_ex(("127.0.0.1", PORT)) == 0
 
 
-def request(method: str, path: str, form: str | None = None) -> Any:
+def request(method: str, path: str, form: str | None = None, csrf_header: bool = True) -> Any:
     """Returns the target of a redirect, or else the JSON."""
+    headers = {"Content-Type": "application/x-www-form-urlencoded",
+               "Cookie": f"csrftoken={CSRF_SECRET}"}
+    if csrf_header:
+        headers["X-CSRFToken"] = CSRF_SECRET
     with closing(HTTPConnection("127.0.0.1", PORT, timeout=120)) as link:
-        link.request(method, path, form, {"Content-Type": "application/x-www-form-urlencoded"})
+        link.request(method, path, form, headers)
         answer = link.getresponse()
         body = answer.read()
         assert answer.status < 400, body[:1000]
         return answer.getheader("Location") or json.loads(body)
+
+
+def connect(guide: Guide, org: str) -> str:
+    """Returns the setup link. The current Django guide has a form, whose fields alone are sent."""
+    path = f"/orgs/{org}/provisioning"
+    if guide.framework != "django" or guide.release:
+        return request("POST", path, "provider=okta")
+    fields = re.findall(r'name="(.*?)" value="(.*?)"', request("GET", path)["form"])
+    return request("POST", path, urlencode(fields), csrf_header=False)
 
 
 def status(guide: Guide, org: str) -> Any:

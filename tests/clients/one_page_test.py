@@ -2,7 +2,8 @@
 The steps follow one customer, so their order matters."""
 import pytest
 
-from one_page_app import Guide, add_login, deployed, members, request, roles, serving, shell, status
+from one_page_app import (Guide, add_login, connect, deployed, members, request, roles, serving,
+                          shell, status)
 from postgres import query
 from scim import same
 from vendor import ask
@@ -17,7 +18,7 @@ def the_commands_take_a_customer_live(guide: Guide) -> None:
     add_login("forgotten@maple.example", maple="member")
     add_login("unverified@maple.example", verified=False, maple="member")
     before = roles()
-    link = request("POST", "/orgs/maple/provisioning", "provider=okta")
+    link = connect(guide, "maple")
     assert ("/setup/#" if guide.has_table_of_domains else "/setup/?domains#") in link
     same(ask(200, "GET", "/directories/maple")["display_name"], "Maple Ltd")
     if guide.wakes_endpoint:

@@ -1,5 +1,6 @@
 """The application that a reader of docs/guides/django.md already has. Everybody is an owner."""
 from datetime import datetime
+from pathlib import Path
 from types import SimpleNamespace
 
 import django
@@ -10,10 +11,12 @@ from django.http import HttpRequest, JsonResponse
 from django.urls import path
 from settings import INSTALLED_APPS, ROLLCALL_MEMBERS
 
-TEMPLATES = {"provisioning.html": '{"state": "{{ status.state }}"}'}
+FORM = "{% filter escapejs %}" + Path("form.html").read_text() + "{% endfilter %}"
+TEMPLATES = {"provisioning.html": '{"state": "{{ status.state }}", "form": "' + FORM + '"}'}
 settings.configure(
     SECRET_KEY="test", ALLOWED_HOSTS=["*"], ROOT_URLCONF="urls", DEBUG_PROPAGATE_EXCEPTIONS=True,
     DEFAULT_AUTO_FIELD="django.db.models.AutoField", USE_TZ=True,
+    MIDDLEWARE=["django.middleware.csrf.CsrfViewMiddleware"],
     PASSWORD_HASHERS=["django.contrib.auth.hashers.MD5PasswordHasher"],
     INSTALLED_APPS=INSTALLED_APPS, ROLLCALL_MEMBERS=ROLLCALL_MEMBERS,
     DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres",
