@@ -34,19 +34,18 @@ def complete(*words: str) -> set[str]:
 
 
 def check_parser(name: str, example: list[str], described: set[str]) -> None:
-    """The parser refuses --key last, so that option keeps any command but `setup` from running."""
+    """The parser names the first option of its table that it refuses, and --key is the last.
+
+    tests/unit/app/ctl/main_test.c tries each option alone, which would take a process each here.
+    """
     if name == "setup":
         example = ["setup", "--check"]  # If this runs by mistake, it changes nothing.
-    last = ["--key", ABSENT]
-    for option in described & {"socket", "config"}:
-        last += [f"--{option}", ABSENT]
-    for option, value in OPTIONS.items():
-        if name == "setup" and option in described:
-            continue
-        typed = f"--{option}" + ("=userName" if option == "match" else "=1" if value else "")
-        refused = "key" if option in described else option
-        error = ctl(*example, typed, *last, code=2)
-        assert f"--{refused} is not an option of this command" in error, (name, option, error)
+    values = {option: "=1" if value else "" for option, value in OPTIONS.items()}
+    values |= dict.fromkeys(["socket", "config", "key"], f"={ABSENT}") | {"match": "=userName"}
+    for options in [OPTIONS] if name == "setup" else [OPTIONS, described | {"key"}]:
+        refused = next(option for option in OPTIONS if option in set(options) - described)
+        error = ctl(*example, *(f"--{option}{values[option]}" for option in options), code=2)
+        assert f"--{refused} is not an option of this command" in error, (name, error)
 
 
 def check_command(page: str, manual: str, overview: str) -> set[str]:
