@@ -235,9 +235,11 @@ Test(members, who_joins_says_what_keeps_it, .timeout = 120)
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, "no node", /* the edge is none */
-                  "timeout -s INT 20 $ROLLCALL_BIN/rollcall-node --id 9 --dir $D/nine --socket "
-                  "$D/nine.sock --raft " AT(9) " --join 127.0.0.1:$((P + 1)) --redis $N/redis.sock "
-                                               "2>&1 | grep -m 1 'event=join_waits .*no node'");
+                  "exec 3< <(exec timeout -s INT 20 $ROLLCALL_BIN/rollcall-node --id 9 "
+                  "--dir $D/nine --socket $D/nine.sock --raft 127.0.0.1:$((P + 109)) "
+                  "--join 127.0.0.1:$((P + 1)) --redis $N/redis.sock 2>&1); "
+                  "grep -m 1 'event=join_waits .*no node' <&3; found=$?; "
+                  "kill -INT $!; cat <&3 >/dev/null; exit $found");
     stack_stop(&stack);
 }
 
