@@ -354,6 +354,8 @@ def test_making_room_spares_a_base_whose_first_changes_arrive_meanwhile() -> Non
     for listing in 1, 2, 3:
         shell(f"rm -f listings; mv near/{changes} .")
         run("--if-due", f"SAVED_AT={listing} BASH_ENV=./race")
+        # A correct run lists the folder only once, so it never reaches a later injection.
+        assert listing > 1 or not (STACK / changes).exists(), "the race was not injected"
         shell(f"[ ! -e {changes} ] || mv {changes} near")
         same(names(), [base, changes])
 
