@@ -3,12 +3,15 @@ import os
 import shutil
 import signal
 import subprocess
+import zlib
 from contextlib import closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
 from waiting import wait_until
+
+BUILD = Path(__file__).resolve().parents[2] / "build"
 
 
 def _connect():
@@ -27,8 +30,23 @@ class Server:
         self.options = {"user": user, "cwd": folder, "stdout": subprocess.DEVNULL}
         self.arguments = ["-F", "-h", "", "-k", folder, "--log_min_messages=panic"]
         self.arguments += [f"--{name}={value}" for name, value in settings.items()]
-        subprocess.run([initdb, "-Upostgres", "-Atrust", "-EUTF8", "--no-locale", "--no-sync"],
-                       check=True, **self.options)
+        self._create(Path(folder))
+
+    def _create(self, folder):
+        """Unpacks what `initdb` made for an earlier test, because that is much faster."""
+        initdb = self.programs / "initdb"
+        command = [initdb, "-Upostgres", "-Atrust", "-EUTF8", "--no-locale", "--no-sync"]
+        inputs = repr([command, initdb.stat().st_mtime_ns, os.environ.get("TZ")])
+        template = BUILD / f"postgres-{zlib.crc32(inputs.encode()):08x}.tar"
+        if template.exists():
+            with template.open("rb") as archive:  # The server's user may not reach build/.
+                subprocess.run(["tar", "-xf", "-"], stdin=archive, check=True, **self.options)
+            return
+        subprocess.run(command, check=True, **self.options)
+        BUILD.mkdir(exist_ok=True)
+        draft = BUILD / f"{folder.name}.tar"
+        subprocess.run(["tar", "-cf", draft, "."], cwd=folder, check=True)
+        draft.replace(template)  # A parallel group finds a whole template, or none.
 
     def start(self):
         command = [self.programs / "postgres", *self.arguments]
