@@ -3,7 +3,7 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 
 RELEASED=$PWD/build/bench/released # from tests/upgrade/build --optimised
-RELEASED_VERSION=0.11.0
+RELEASED_VERSION=$(sed -n '$s/ .*//p' tests/upgrade/releases)
 declare -A release_urls release_acknowledged release_unknown release_tokens
 
 RELEASE_SCIM_USERS=1000 # that the filter looks for

@@ -29,9 +29,8 @@ def git(*words: str) -> str:
 
 
 def last_release() -> str:
-    found = re.search(r"^last=(\w+)", (ROOT / "tests/upgrade/build").read_text(), re.M)
-    assert found, "tests/upgrade/build names no last release"
-    return os.environ.get("LINT_SINCE", found[1])
+    _, commit = (ROOT / "tests/upgrade/releases").read_text().splitlines()[-1].split()
+    return os.environ.get("LINT_SINCE", commit)
 
 
 def tests_of(commit: str | None) -> Counter[str]:

@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
-RELEASES = [f"0.{minor}.0" for minor in range(2, 12)]
+RELEASES = [line.split()[0] for line in (ROOT / "tests/upgrade/releases").read_text().splitlines()
+            if not line.startswith("#")]
 NAMESPACES = "unshare --net --pid --fork --mount-proc --kill-child"
 
 

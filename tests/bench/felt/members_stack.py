@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from client import Client
 from stack import ROOT, Stack, files_of, free_ports
 
-RELEASE = "0.11.0"
+RELEASE = (ROOT / "tests/upgrade/releases").read_text().splitlines()[-1].split()[0]
 RELEASE_TREE = ROOT / "build/upgrade" / RELEASE
 KINDS = {"typescript": "TypeScript", "python": "Python", "django": "Django"}
 POOL = "import pg from 'pg'; export const pool = new pg.Pool();"
