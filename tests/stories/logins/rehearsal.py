@@ -1,4 +1,4 @@
-"""A rehearsal full of corrections, often while a process of the last release shares the tables.
+"""A rehearsal full of corrections, often while a process of 0.10.0 shares the tables.
 
 The provider deprovisions nobody before going live, so until then no library may remove a member.
 """
