@@ -24,7 +24,9 @@ TYPESCRIPT = """
     case $LIBRARY in
     installed) npm install --offline --no-audit --cache cache "$ROOT"/build/clients/*.tgz ;;
     new) tar -xf "$ROOT"/build/clients/*.tgz && mv package node_modules/rollcall-client ;;
-    old) cp -r "$RELEASED"/typescript node_modules/rollcall-client ;;
+    old) # tsc takes two packages of the same version for one, and would compare it with itself.
+        cp -r "$RELEASED"/typescript node_modules/rollcall-client
+        sed -i 's/^  "version": "[^"]*/&+released/' node_modules/rollcall-client/package.json ;;
     esac
     if [ -e node_modules/rollcall-client/src ]; then
         tools=$ROOT/deploy/examples/app/node_modules
