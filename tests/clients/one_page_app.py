@@ -61,6 +61,7 @@ class Guide:
         self.language = LANGUAGES[framework]
         self.wakes_endpoint = release == "0.9.0"
         self.has_table_of_domains = release in ("0.9.0", "0.10.0")
+        self.has_form = framework == "django" and release not in ("0.9.0", "0.10.0", "0.11.0")
         self.hosts = tree_of(release) / "tests/clients/one_page"
         guides = tree_of(release) / "docs/guides"
         self.page = (guides / f"{framework}.md").read_text()
@@ -155,9 +156,9 @@ def request(method: str, path: str, form: str | None = None, csrf_header: bool =
 
 
 def connect(guide: Guide, org: str) -> str:
-    """Returns the setup link. The current Django guide has a form, whose fields alone are sent."""
+    """Returns the setup link. If the guide has a form, only its fields are sent."""
     path = f"/orgs/{org}/provisioning"
-    if guide.framework != "django" or guide.release:
+    if not guide.has_form:
         return request("POST", path, "provider=okta")
     fields = re.findall(r'name="(.*?)" value="(.*?)"', request("GET", path)["form"])
     return request("POST", path, urlencode(fields), csrf_header=False)

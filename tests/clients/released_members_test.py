@@ -181,7 +181,7 @@ def the_stored_databases_of_both_languages_open_without_their_directory(guide):
 
 @pytest.mark.group("clients/members_in_{framework}_shares_its_rows_with_{release}")
 @pytest.mark.parametrize("release", [pytest.param(release, marks=pytest.mark.needs(release))
-                                     for release in ("0.9.0", "0.10.0", "0.11.0")])
+                                     for release in ("0.9.0", "0.10.0", "0.11.0", "0.12.0")])
 def test_both_libraries_share_the_rows(own_cluster, framework: str, release: str) -> None:
     guide = Guide(framework, release)
     with deployed(guide, "old", "new"):

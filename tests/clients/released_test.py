@@ -16,7 +16,7 @@ from scripted import Scripted
 
 pytestmark = pytest.mark.needs("clients")
 
-RELEASES = ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"]
+RELEASES = ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.12.0"]
 TOOLS = ROOT / "deploy/examples/app/node_modules"
 # This compiles if the new types accept what an application passed, and give what it received.
 TYPES = """
@@ -203,7 +203,7 @@ def test_all_released_exports_exist(pair):
     same(sorted(set(old) - set(new)), [])
 
 
-@_for_pairs(languages=["python"], releases=["0.10.0", "0.11.0"])
+@_for_pairs(languages=["python"], releases=RELEASES[RELEASES.index("0.10.0"):])
 def test_all_released_modules_are_importable(pair):
     [package] = Path("old").glob("venv/lib/*/site-packages/rollcall_client")
     paths = [one.relative_to(package.parent).with_suffix("") for one in package.rglob("*.py")]
@@ -221,9 +221,10 @@ def test_the_released_types_fit_and_the_casts_of_the_manual_compile(pair):
     has_members = pair.release not in ("0.7.0", "0.8.0")
     types = TYPES + (MEMBERS_TYPES if has_members else "")
     # These types were wider in 0.11.0, whose program derives them itself.
-    types += DERIVED_TYPES if pair.release in ("0.9.0", "0.10.0") else ""
-    types += DERIVED_CUSTOMER if pair.release == "0.10.0" else ""
+    types += DERIVED_TYPES if pair.release in ("0.9.0", "0.10.0", "0.12.0") else ""
+    types += DERIVED_CUSTOMER if pair.release in ("0.10.0", "0.12.0") else ""
     names = EXACT_TYPES + (EXACT_MEMBERS_TYPES if has_members else [])
+    names += ["PoolOptions"] if pair.release == "0.12.0" else []
     checks = [f"Fits<Old.{name}, New.{name}>, Fits<New.{name}, Old.{name}>" for name in names]
     exact = f"type Exact = [{', '.join(checks)}];" if pair.provisions else ""
     Path("types.mts").write_text(types + AROUND_CASTS + casts + exact)

@@ -1,4 +1,4 @@
-"""The application of 0.11.0 with today's mirror and its own, on a server of 0.11.0."""
+"""The application of 0.12.0 with today's mirror and its own, on a server of 0.12.0."""
 from customer import Customer
 from handover import *  # noqa: F401, F403
 from handover import marks
@@ -6,7 +6,7 @@ from job import ROOT, Job
 from scim import same
 from server import failing_requests
 
-pytestmark = marks("0.11.0", ROLLCALL_BIN=ROOT / "build/upgrade/0.11.0/build/debug")
+pytestmark = marks("0.12.0", ROLLCALL_BIN=ROOT / "build/upgrade/0.12.0/build/debug")
 
 
 def test_the_released_mirror_continues_after_a_lost_disconnect(c: Customer, new_job: Job) -> None:
