@@ -8,7 +8,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends make && deploy/
 COPY . .
 # The names of the libraries' packages differ between releases of Debian, so dpkg is asked for them.
 # Only tests need machine code in the objects, because the programs are optimised when they are linked.
-RUN make install DESTDIR=/out CFLAGS='-g0 -fno-fat-lto-objects' && \
+RUN make install LTO=yes DESTDIR=/out CFLAGS='-g0 -fno-fat-lto-objects' && \
     install -D -t /out/usr/local/share/rollcall/deploy/container deploy/container/entry deploy/container/*.sh && \
     objdump -p /out/usr/local/bin/* | awk '$1 == "NEEDED" { print "*/" $2 }' | sort -u | \
         xargs dpkg -S | cut -d: -f1 | sort -u >/out/libraries && \
