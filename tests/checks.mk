@@ -4,12 +4,12 @@ C_FILES = $(shell find app raft tests -name node_modules -prune -o -name '*.[ch]
 
 .PHONY: check check-tree check-format check-install format lint tidy compdb
 check check-clang: export WERROR := yes
-check: ## warnings of both compilers, check-tree, formatting, nginx.conf
+check: ## Check: warnings of both compilers, check-tree, formatting, nginx.conf
 	@deploy/packages build run test check
 	@$(MAKE) all tests
 	@$(MAKE) check-clang check-tree check-format check-mutants check-schema check-install
 
-check-tree: ## layering, purity, headers, sizes, banned calls
+check-tree: ## Check: layering, purity, headers, sizes, banned calls
 	@tests/check build/release
 
 # This only collects clang's warnings. The tests run what gcc builds.
@@ -42,7 +42,7 @@ check-install: # nginx judges its configuration as it is when installed
 	  (cd build/check/usr/share/doc/rollcall/docs && xargs ls >/dev/null)
 	@echo "  OK    install, nginx.conf, the pages that units and manual pages name, the mirror"
 
-format: ## clang-format on every C file, Prettier and Black on the libraries
+format: ## Check: clang-format on every C file, Prettier and Black on the libraries
 	@deploy/packages check lint
 	$(Q)clang-format -i $(C_FILES)
 	@tests/lint/format
@@ -61,7 +61,7 @@ TIDY := -*,bugprone-*,clang-analyzer-*$(subst $() ,,$(NOT_TIDY:%=$(comma)-%))
 # initialised, and what is nought.
 NOT_CPPCHECK := uninitvar legacyUninitvar zerodivcond
 
-lint: ## clang-tidy, cppcheck, links of the manual, and the linters of new files
+lint: ## Check: clang-tidy, cppcheck, links of the manual, and the linters of new files
 	@deploy/packages build test check lint docs
 	@$(MAKE) linters
 	@$(MAKE) all tidy example
@@ -77,10 +77,10 @@ cppcheck:
 	  --enable=warning,performance,portability --std=c11 -I. -D_GNU_SOURCE --include=tests/lint/cppcheck.inc \
 	  --suppressions-list=tests/lint/cppcheck.txt $(OURS)
 
-check-workflows: ## actionlint on .github/workflows
+check-workflows: ## Check: actionlint on .github/workflows
 	@tests/lint/workflows
 
-check-gates: all ## each static check must reject a faulty input
+check-gates: all ## Check: each static check must reject a faulty input
 	@deploy/packages run check lint docs reference
 	@tests/lint/gates
 
@@ -94,23 +94,23 @@ build/lint/%: $(B)/obj/%.o
 	  2>$@.log || { cat $@.log; exit 1; }
 	@$(if $(ANALYSED),:,touch $@)
 
-compdb: ## compile_commands.json for editors
+compdb: ## Build: compile_commands.json for editors
 	bear -- $(MAKE) -B VARIANT=debug all tests
 
 # --- the manual ----------------------------------------------------------------------------------
 
 .PHONY: docs reference check-docs
-docs: ## the manual and the SDK references as a searchable site in build/docs; fails on a broken link
+docs: ## Manual: the manual and the SDK references as a searchable site in build/docs; fails on a broken link
 	@deploy/packages docs
 	@deploy/docs/setup && deploy/docs/libraries.py
 	@PYTHONDONTWRITEBYTECODE=1 mkdocs build -f deploy/docs/mkdocs.yml
 	@echo "Serve it with: python3 -m http.server -b 127.0.0.1 -d build/docs"
 
-reference: all ## write the pages of routes, settings, commands and alerts from their sources
+reference: all ## Manual: write the pages of routes, settings, commands and alerts from their sources
 	@deploy/packages examples
 	@deploy/docs/generate.py $(B)
 
-check-docs: all docs ## the site, stale generated pages, pages that the code names
+check-docs: all docs ## Check: the site, stale generated pages, pages that the code names
 	@deploy/docs/generate.py --check $(B)
 	@tests/lint/manual.py
 	@echo "  OK    the manual: site, generated pages, pointers"
