@@ -16,9 +16,9 @@ check-tree: ## Check: layering, purity, headers, sizes, banned calls
 check-clang:
 	@$(MAKE) VARIANT=debug COMPILER=clang check-syntax
 check-syntax:
-	@printf '%s\n' $(OURS) | xargs -P $(shell nproc) -n 8 $(CC) $(CFLAGS_ALL) -fsyntax-only
-	@find tests -name '*.c' ! -path 'tests/bench/*' ! -path '*/node_modules/*' | \
-	  xargs -P $(shell nproc) -n 8 $(CC) $(CFLAGS_ALL) $(NOT_CRITERIONS) -fsyntax-only
+	@tests/lint/changed $(OURS) | xargs -r -P $(shell nproc) -n 8 $(CC) $(CFLAGS_ALL) -fsyntax-only
+	@tests/lint/changed $(filter-out tests/bench/%,$(filter tests/%.c,$(C_FILES))) | \
+	  xargs -r -P $(shell nproc) -n 8 $(CC) $(CFLAGS_ALL) $(NOT_CRITERIONS) -fsyntax-only
 	@echo "  OK    $(COMPILER) warns of nothing"
 
 check-format:
@@ -63,19 +63,21 @@ NOT_CPPCHECK := uninitvar legacyUninitvar zerodivcond
 
 lint: ## Check: clang-tidy, cppcheck, links of the manual, and the linters of new files
 	@deploy/packages build test check lint docs
+	@$(MAKE) all example
 	@$(MAKE) linters
-	@$(MAKE) all tidy example
-	@$(MAKE) cppcheck
+	@$(MAKE) analysers
+
+.PHONY: linters analysers cppcheck check-gates check-workflows
+analysers: tidy cppcheck
 	@echo "  OK    clang-tidy, cppcheck"
 
-.PHONY: linters cppcheck check-gates check-workflows
 linters:
 	@tests/lint/run --quiet --warnings-as-errors='*' --checks='$(TIDY)' -- -std=c17 $(CPPFLAGS_OWN)
 
 cppcheck:
-	@cppcheck -j$(shell nproc) --quiet --error-exitcode=1 --inline-suppr $(NOT_CPPCHECK:%=--suppress=%) \
-	  --enable=warning,performance,portability --std=c11 -I. -D_GNU_SOURCE --include=tests/lint/cppcheck.inc \
-	  --suppressions-list=tests/lint/cppcheck.txt $(OURS)
+	@tests/lint/changed $(OURS) | xargs -r cppcheck -j$(shell nproc) --quiet --error-exitcode=1 --inline-suppr \
+	  $(NOT_CPPCHECK:%=--suppress=%) --enable=warning,performance,portability --std=c11 -I. -D_GNU_SOURCE \
+	  --include=tests/lint/cppcheck.inc --suppressions-list=tests/lint/cppcheck.txt
 
 check-workflows: ## Check: actionlint on .github/workflows
 	@tests/lint/workflows
@@ -85,7 +87,7 @@ check-gates: all ## Check: each static check must reject a faulty input
 	@tests/lint/gates
 
 # A file is judged again when its object had to be made again.
-tidy: $(OURS:%.c=build/lint/%) ; @:
+tidy: $(patsubst %.c,build/lint/%,$(if $(ANALYSED),$(shell ANALYSED=$(ANALYSED) tests/lint/changed $(OURS)),$(OURS))) ; @:
 
 build/lint/%: $(B)/obj/%.o
 	@mkdir -p $(@D)
