@@ -75,10 +75,20 @@ def pytest_collection_modifyitems(config, items):
         groups = {}
         for item in items:
             group = groups.setdefault(group_of(item), {"files": set(), "needs": set()})
-            group["files"].add(str(item.path))
+            group["files"].add(str(item.path.relative_to(local_stack.ROOT)))
             group["needs"].update(needs_of(item))
         with open(config.option.list_groups, "w") as file:
             json.dump(groups, file, default=sorted)
+
+
+def pytest_terminal_summary(terminalreporter, config):
+    """Prints the lines that support/runner.py reads."""
+    if group := config.option.group:
+        reports = terminalreporter.getreports
+        for reason in sorted({report.longrepr[2] for report in reports("skipped")}):
+            terminalreporter.write_line(f"  SKIP  {group}: {reason.removeprefix('Skipped: ')}")
+        failed = len(reports("failed") + reports("error"))
+        terminalreporter.write_line(f"{len(reports('passed'))} passed, {failed} failed")
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -9,8 +9,6 @@
  * by its command line and the test that started it, and killed; so is everything when this process
  * is told to stop. The exit code is the command's, or LEFT_RUNNING.
  */
-#include "tests/usage.h"
-
 #include <dirent.h>
 #include <errno.h>
 #include <signal.h>
@@ -95,27 +93,11 @@ static void kill_all(bool aloud)
     }
 }
 
-/* Acts as waitpid(-1), and records the processor time of the process that has ended. */
-static pid_t take_child(int options, int *ret_status)
-{
-    siginfo_t ended = {0};
-    if (waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT | options) != 0)
-        return -1;
-    if (ended.si_pid == 0)
-        return 0;
-    rlim_t mark = usage_mark_of(ended.si_pid);
-    struct rusage used;
-    pid_t pid = wait4(ended.si_pid, ret_status, 0, &used);
-    if (pid > 0 && pid != command)
-        usage_record(mark, &used, "");
-    return pid;
-}
-
 /* Takes what has ended; true when nothing is left. */
 static bool all_ended(void)
 {
     pid_t pid;
-    while ((pid = take_child(WNOHANG, NULL)) > 0)
+    while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
         ;
     return pid < 0 && errno == ECHILD;
 }
@@ -152,7 +134,7 @@ int main(int argc, char **argv)
     signal(SIGHUP, on_signal);
     int status = 0;
     pid_t pid;
-    while ((pid = take_child(0, &status)) != command)
+    while ((pid = waitpid(-1, &status, 0)) != command)
         if (pid < 0 && errno != EINTR)
             break;
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);

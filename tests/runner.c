@@ -1,17 +1,13 @@
 /* Linked into every test binary of Criterion's. */
-#include "tests/usage.h"
-
 #include <criterion/criterion.h>
 #include <criterion/hooks.h>
 #include <criterion/internal/ordered-set.h>
 #include <criterion/stats.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 /* A test's own clock is there for a hang, and for nothing else: how fast the machine is, nobody
@@ -46,101 +42,44 @@ int mbedtls_x509_crt_parse_file(void *chain, const char *path)
     return 0;
 }
 
-/* Criterion has no hooks in a test's own process, so the next two functions wrap the first and the
- * last call of every test. The mark is the time, because process ids repeat in a long run. */
-void criterion_internal_test_setup(void)
-{
-    void (*setup)(void) = (void (*)(void))dlsym(RTLD_NEXT, __func__);
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    rlim_t mark = (rlim_t)now.tv_sec * 1000000000 + (rlim_t)now.tv_nsec;
-    setrlimit(RLIMIT_LOCKS, &(struct rlimit){mark, RLIM_INFINITY});
-    setup();
-}
-
-void criterion_internal_test_teardown(void)
-{
-    void (*teardown)(void) = (void (*)(void))dlsym(RTLD_NEXT, __func__);
-    struct rusage used;
-    char name[256];
-
-    snprintf(name, sizeof name, "%s/%s", criterion_current_test->category,
-             criterion_current_test->name);
-    teardown();
-    if (getrusage(RUSAGE_SELF, &used) == 0)
-        usage_record(usage_mark_of(getpid()), &used, name);
-    if (getrusage(RUSAGE_CHILDREN, &used) == 0)
-        usage_record(usage_mark_of(getpid()), &used, name);
-}
-
-/* The tests of one suite that are to run, and how many of them have ended. */
-struct progress {
-    const char *suite;
-    size_t tests, ended;
-};
-
-static struct progress progress[1024];
-static size_t suites;
-
-/* TESTS_SHARE does what --filter does. Criterion needs many seconds for a pattern as long as that
- * of tests/long. */
+/* TESTS_SHARE does what --filter does. Criterion needs many seconds for a long pattern. */
 static bool is_in_share(const struct criterion_test *test)
 {
     const char *pattern = getenv("TESTS_SHARE");
     return pattern == NULL || fnmatch(pattern, test->data->identifier_, FNM_EXTMATCH) == 0;
 }
 
+/* With TESTS_LIST, the program only prints the name and the file of each test, for tests/run. */
 ReportHook(PRE_ALL)(struct criterion_test_set *all)
 {
+    bool lists = getenv("TESTS_LIST") != NULL;
+
     FOREACH_SET(struct criterion_suite_set * suite, all->suites)
     {
-        if (suites == sizeof(progress) / sizeof(*progress))
-            abort();
-        struct progress *own = &progress[suites++];
-        own->suite = suite->suite.name;
         FOREACH_SET(struct criterion_test * test, suite->tests)
         {
+            if (lists)
+                printf("%s %s\n", test->data->identifier_, test->data->file_);
             if (test->data->timeout < HANGS_AFTER_SECONDS)
                 test->data->timeout = HANGS_AFTER_SECONDS;
-            test->data->disabled |= !is_in_share(test);
-            own->tests += !test->data->disabled;
+            test->data->disabled |= lists || !is_in_share(test);
         }
     }
     unsetenv("TESTS_SHARE"); /* A test may run a test program. */
 }
 
-/* tests/run shows these lines as progress. Criterion's POST_SUITE comes too early for them: when
- * the last test of a suite is started. */
-static void count_end(const struct criterion_test *test)
-{
-    for (struct progress *own = progress; own < progress + suites; own++) {
-        if (strcmp(own->suite, test->category) == 0 && ++own->ended == own->tests)
-            fprintf(stderr, "[DONE] %s (%zu)\n", own->suite, own->tests);
-    }
-}
-
-ReportHook(POST_TEST)(struct criterion_test_stats *stats)
-{
-    count_end(stats->test);
-}
-
-ReportHook(TEST_CRASH)(struct criterion_test_stats *stats)
-{
-    count_end(stats->test);
-}
-
-/* Criterion neither counts nor names skipped tests, so tests/run reads these lines. A test that a
- * filter leaves out is disabled, and has no line. */
+/* tests/run reads these lines, because Criterion does not name skipped tests. A test that a filter
+ * leaves out is disabled, and has no line. */
 ReportHook(POST_ALL)(struct criterion_global_stats *all)
 {
     for (const struct criterion_suite_stats *suite = all->suites; suite; suite = suite->next) {
         for (const struct criterion_test_stats *test = suite->tests; test; test = test->next) {
             if (test->test_status == CR_STATUS_SKIPPED && !test->test->data->disabled)
-                fprintf(stderr, "skipped %s/%s: %s\n", suite->suite->name, test->test->name,
+                fprintf(stderr, "\n  SKIP  %s/%s: %s\n", suite->suite->name, test->test->name,
                         test->message != NULL ? test->message : "no reason given");
         }
     }
+    fprintf(stderr, "\n%zu passed, %zu failed\n", all->tests_passed, all->tests_failed);
 }
 
 Test(runner, gives_a_test_more_time_than_it_says_it_needs, .timeout = 0.1)

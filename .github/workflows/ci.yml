@@ -1,4 +1,4 @@
-# The jobs are defined in .ci/jobs.sh, and `.ci/run JOB` repeats one on your machine.
+# `.ci/run JOB` repeats a job on your machine.
 name: CI
 
 on:

@@ -1,94 +1,116 @@
-#!/usr/bin/python3 -B
-"""Runs each group of the tests in Python in a pytest of its own, several at a time.
+"""Finds the groups of tests. A group is what one process runs, and its name is SUITE/TEST.
 
-tests/run and tests/mutants/run know this program as test-python. It takes Criterion's options and
-TESTS_SHARE, and marks its lines as Criterion does.
+A test in C is a group of its own. In Python, a file or the mark `group` makes one.
 """
-import argparse
+import ctypes
+import json
 import os
 import subprocess
 import sys
-import time
-from concurrent.futures import ThreadPoolExecutor, as_completed
+from dataclasses import dataclass, field
+from glob import glob
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import NamedTuple
-from xml.etree import ElementTree
+from tempfile import NamedTemporaryFile
 
-from needs import ROOT, python_for
-from selection import PYTEST, matches, python_groups
+from needs import RELEASES, ROOT
 
+# The bytecode stays outside the tree. It saves each group the rewriting of its assertions.
+PYTEST = ["-X", f"pycache_prefix={ROOT}/build/pycache", "-m", "pytest", "-q"]
+PROGRAMS = ["test-unit", "sim", "fleet", "crash", "rot", "test-e2e", "test-python"]
+FNM_EXTMATCH = 32
+LIBC = ctypes.CDLL(None)
 
-class Result(NamedTuple):
-    group: str
-    seconds: float
-    passed: int
-    failed: int
-    #: The reasons for which tests were skipped.
-    skips: set[str]
-    output: str
-
-
-def run_measured(group: str, command: list[str], log: Path) -> int:
-    """Returns the exit status, and records the processor time as tests/usage.h describes."""
-    mark = time.monotonic_ns()
-    with log.open("w") as output:
-        process = subprocess.Popen(["prlimit", f"--locks={mark}:", *command], cwd=ROOT,
-                                   stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-    _, status, used = os.wait4(process.pid, 0)
-    process.returncode = os.waitstatus_to_exitcode(status)
-    with open(os.environ.get("TESTS_USAGE", os.devnull), "a") as usage:
-        usage.write(f"{mark} {used.ru_utime + used.ru_stime:.3f} {group}\n")
-    return process.returncode
+#: Criterion has no marks, so the needs of the end-to-end tests in C stand here.
+NEEDS_IN_C = {
+    "console/!(is_files_*)": "browser",
+    "console/*_before_the_format_has_risen": "0.5.0",
+    "connection/*_openid_client": "browser",
+    "example/*": "browser",
+    "guides/*_example_application": "browser",
+    "openapi/*_typescript_client_*": "browser",
+    "upgrade/an_empty_node_*": "0.2.0",
+} | {f"upgrade/*_{release.replace('.', '_')}_*": release for release in RELEASES}
 
 
-def run_group(group: str, files: list[str], python: str) -> Result:
-    began = time.monotonic()
-    with TemporaryDirectory() as folder:
-        report, log = Path(folder, "report.xml"), Path(folder, "log")
-        command = [python, *PYTEST, f"--group={group}", f"--junitxml={report}", *files]
-        status = run_measured(group, command, log)
-        cases = list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
-        output = log.read_text(errors="replace")
-    outcomes = [{child.tag for child in case} for case in cases]
-    failed = sum(bool(tags & {"failure", "error"}) for tags in outcomes)
-    skips = {skip.get("message", "") for case in cases for skip in case.iter("skipped")}
-    if status != 0 or not cases:
-        failed = failed or 1
-    return Result(group, time.monotonic() - began, outcomes.count(set()), failed, skips, output)
+@dataclass(frozen=True)
+class Group:
+    name: str
+    command: list[str]
+    #: The job of CI that runs the group, unless it is quick.
+    job: str
+    #: The files that define the group, or their folder with a final slash.
+    files: list[str] = field(default_factory=list)
+    needs: list[str] = field(default_factory=list)
+    variables: dict[str, str] = field(default_factory=dict)
+    #: A prefix, such as `unit:`, that tells groups of the same name apart.
+    kind: str = ""
+    #: The slots of runner.py in which the group runs.
+    slots: str = "clock"
+
+    @property
+    def label(self) -> str:
+        return self.kind + self.name
 
 
-def show(result: Result) -> None:
-    for reason in sorted(result.skips):
-        print(f"skipped {result.group}: {reason}")
-    if result.failed:
-        print(f"[FAIL] {result.group.replace('/', '::')}: {result.failed} failed")
-        for line in result.output.splitlines():
-            print(f"[----] {line}")
-    print(f"[DONE] {result.group} ({result.passed} in {result.seconds:.0f} s)", flush=True)
+def matches(name: str, *patterns: str) -> bool:
+    """Understands the patterns of Criterion and Bash, such as `@(a|b)/*`."""
+    return any(LIBC.fnmatch(one.encode(), name.encode(), FNM_EXTMATCH) == 0 for one in patterns)
 
 
-def main() -> bool:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--filter", default="*", metavar="SUITE/TEST")
-    parser.add_argument("-j", "--jobs", type=int, default=4)
-    options = parser.parse_args()
-    share = os.environ.pop("TESTS_SHARE", "*")
-    passed = failed = 0
-    with ThreadPoolExecutor(options.jobs) as pool:
-        runs = [pool.submit(run_group, name, group["files"], python_for(group["needs"]))
-                for name, group in python_groups().items()
-                if matches(name, options.filter) and matches(name, share)]
-        try:
-            for run in as_completed(runs):
-                show(result := run.result())
-                passed += result.passed
-                failed += result.failed
-        finally:
-            pool.shutdown(cancel_futures=True)
-    print(f"[====] Synthesis: Tested: {passed + failed} | Passing: {passed} | Failing: {failed}")
-    return failed > 0
+def groups_of(program: Path) -> list[Group]:
+    """Takes a test program. Those called fleet and test-python are names, and not files."""
+    match program.name:
+        case "test-python":
+            return _in_python()
+        case "fleet":
+            return [Group("fleet/all", ["tests/fleet/main.py"], "server", ["tests/fleet/"])]
+        case "sim":
+            scenarios = sorted(glob("tests/sim/scenarios/*.txt", root_dir=ROOT))
+            return [_simulation(program, "quick", "--quick", *scenarios),
+                    _simulation(program, "long", "--long")]
+        case "crash":
+            return [_simulation(program, share, f"--{share}") for share in ("quick", "long")]
+        case "rot":
+            return [_simulation(program, "all")]
+        case _:
+            return _in_c(program)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def _simulation(program: Path, share: str, *arguments: str) -> Group:
+    # A simulation has no real clock, so it can give way to the tests that have one.
+    return Group(f"{program.name}/{share}", ["nice", "-n19", str(program), "test", *arguments],
+                 "simulations", [f"tests/{program.name}/"], slots="processor")
+
+
+def _end_to_end_job(files: list[str], needs: list[str]) -> str:
+    if "browser" in needs:
+        return "browser"
+    return "clients" if matches(files[0], "tests/@(clients|mirror|stories)/*") else "server"
+
+
+def _in_c(program: Path) -> list[Group]:
+    listing = subprocess.check_output([program], env=os.environ | {"TESTS_LIST": "yes"}, text=True,
+                                      stderr=subprocess.DEVNULL)
+    groups = []
+    for name, file in map(str.split, listing.splitlines()):
+        command = [str(program), "--color=never", "--jobs=2"]
+        share = {"TESTS_SHARE": name}
+        if program.name == "test-e2e":
+            needs = [need for pattern, need in NEEDS_IN_C.items() if matches(name, pattern)]
+            job = _end_to_end_job([file], needs)
+            groups.append(Group(name, command, job, [file], needs, share))
+        else:
+            groups.append(Group(name, command, "server", [file], [], share, "unit:", "processor"))
+    return groups
+
+
+def _in_python() -> list[Group]:
+    with NamedTemporaryFile() as listing:
+        command = [sys.executable, *PYTEST, "-qq", "--collect-only",
+                   f"--list-groups={listing.name}", "tests"]
+        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+        if done.returncode != 0:
+            sys.exit(f"pytest cannot collect the tests:\n{done.stdout}{done.stderr}")
+        found = json.load(listing)
+    return [Group(name, [sys.executable, *PYTEST, f"--group={name}", *group["files"]],
+                  _end_to_end_job(**group), **group) for name, group in found.items()]

@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
-RELEASES = [line.split()[0] for line in (ROOT / "tests/upgrade/releases").read_text().splitlines()
-            if not line.startswith("#")]
+#: The commit of each release, oldest first.
+RELEASES = dict(line.split() for line in (ROOT / "tests/upgrade/releases").read_text().splitlines()
+                if not line.startswith("#"))
 NAMESPACES = "unshare --net --pid --fork --mount-proc --kill-child"
 
 
@@ -18,13 +19,26 @@ class Need(NamedTuple):
     reason: str
     #: The command that installs it. If that fails, the test is skipped.
     install: str = ""
-    #: The command that builds the rest from the sources. If that fails, no test runs.
+    #: The command that builds the rest from the sources. If that fails, the run fails.
     build: str = ""
     #: The test runs under this command.
     launcher: str = ""
 
 
+def _for_ci(build: str) -> Need:
+    return Need("true", "", build=build)
+
+
+#: The needs are prepared in this order, while the tests run whose needs are met.
 NEEDS = {
+    "root": _for_ci("test $(id -u) = 0 || { echo 'Namespaces need root.'; false; }"),
+    "linters": _for_ci("deploy/packages check lint docs reference && tests/lint/setup && "
+                       "deploy/docs/setup && make example"),
+    # This packs the libraries too, so it must precede the tests that install them.
+    "frameworks": _for_ci("tests/frameworks/setup"),
+    "senders": _for_ci("tests/senders/setup"),
+    "debian": _for_ci("deploy/packages django fastapi"),
+    "calc": _for_ci("deploy/packages calc browser"),
     "node": Need("command -v node && command -v npm", "Node.js or npm is not installed"),
     "npm": Need("tests/console/setup --check --no-browser",
                 "tests/console/setup has not installed the npm packages",
@@ -47,7 +61,8 @@ NEEDS = {
                        "`deploy/packages installers` has not installed Bundler and Composer",
                        "deploy/packages installers"),
     "dirsrv": Need("deploy/packages --check dirsrv",
-                   "`deploy/packages dirsrv` has not installed 389 Directory Server"),
+                   "`deploy/packages dirsrv` has not installed 389 Directory Server",
+                   "deploy/packages dirsrv"),
     "mounts": Need("unshare -rm true", "this machine permits no mounts", launcher="unshare -rm"),
     "namespaces": Need(f"{NAMESPACES} true", "namespaces need root", launcher=NAMESPACES),
     "btrfs": Need("command -v mkfs.btrfs && grep -w btrfs /proc/filesystems && losetup --find",
@@ -56,8 +71,9 @@ NEEDS = {
     "unshare": Need(f"{NAMESPACES} true", "namespaces need root"),
 } | {
     release: Need(f"test -e build/upgrade/{release}/commit",
-                  f"tests/upgrade/build has not built release {release}")
-    for release in RELEASES
+                  f"tests/upgrade/build has not built release {release}",
+                  build=f"UPGRADE_ONLY={release} tests/upgrade/build")
+    for release in reversed(RELEASES)
 }
 
 
@@ -67,20 +83,26 @@ def is_met(name: str) -> bool:
     return check.returncode == 0
 
 
-def python_for(names: list[str]) -> str:
+def enter_tree() -> None:
+    """Goes to the top of the tree, and lets tests find Valkey under the names of Redis."""
+    os.chdir(ROOT)
+    script = '. tests/valkey.sh; printf %s "$PATH"'
+    os.environ["PATH"] = subprocess.check_output(["bash", "-c", script], text=True)
+
+
+def python_for(names: list[str], chosen: str | None) -> str:
     """Returns the interpreter for tests with these needs. Only `clients` has packages from PyPI."""
-    if "clients" not in names or not is_met("clients"):
-        return sys.executable
-    return str(ROOT / (os.environ.get("TESTS_PYTHON") or "build/python/bin/python"))
+    python = ROOT / (chosen or "build/python/bin/python")
+    return str(python) if "clients" in names and (chosen or python.exists()) else sys.executable
 
 
-def prepare(names: set[str]) -> None:
-    """Installs and builds what these needs name."""
-    if releases := names.intersection(RELEASES):
-        subprocess.run(["tests/upgrade/build"], cwd=ROOT, check=True,
-                       env=os.environ | {"UPGRADE_ONLY": " ".join(releases)})
-    for name in sorted(names):
-        need = NEEDS[name]
-        subprocess.run(["bash", "-c", need.install], cwd=ROOT)
-        if need.build and is_met(name):
-            subprocess.run(["bash", "-c", need.build], cwd=ROOT, check=True)
+def prepare(name: str) -> str:
+    """Installs and builds what a need names. Returns the output of a build that has failed."""
+    need = NEEDS[name]
+    variables = {key: value for key, value in os.environ.items() if not key.startswith("MAKE")}
+    subprocess.run(["bash", "-c", need.install], cwd=ROOT, env=variables)
+    if not need.build or (need.install and not is_met(name)):
+        return ""
+    done = subprocess.run(["bash", "-c", need.build], cwd=ROOT, env=variables, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    return f"{done.stdout}`{need.build}` ended with {done.returncode}." if done.returncode else ""

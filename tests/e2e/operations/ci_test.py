@@ -1,4 +1,4 @@
-"""The scripts of .ci, in a repository whose `make` and other programs only print."""
+"""The scripts of .ci, in a repository whose `make`, test programs and installers only print."""
 import os
 import re
 import shutil
@@ -8,20 +8,36 @@ from pathlib import Path
 import pytest
 
 from needs import ROOT
-from selection import read_rows
 
 pytestmark = pytest.mark.group("ci/fails_a_silent_check_and_an_unexpected_skip")
 
-PROGRAMS = ["bin/make", "deploy/packages", "tests/run", "tests/console/setup", "tests/mutants/run",
-            "tests/certbot/run", "tests/frameworks/setup", "tests/frameworks/run",
-            "tests/senders/setup", "tests/senders/run", "tests/mirror/setup-go"]
+PROGRAMS = ["bin/make", "deploy/packages", "deploy/docs/setup", "tests/run", "tests/lint/setup",
+            "tests/console/setup", "tests/clients/setup", "tests/mutants/run", "tests/certbot/run",
+            "tests/frameworks/setup", "tests/frameworks/run", "tests/senders/setup",
+            "tests/senders/run", "tests/mirror/setup-go", "tests/fleet/main.py",
+            "build/release/sim", "build/release/crash", "build/release/rot"]
 #: A call that matches the pattern WHEN first runs the commands THEN.
 STUB = """#!/bin/sh
-call="${TESTS_JOB:+$TESTS_JOB: }${0##*/bin/} $*"
+call="${TESTS_SHARE:-${0##*/bin/} $*}"
 echo "$call" >>build/calls
 case $call in $WHEN) eval "$THEN" ;; esac
 printf '  OK    stub\\n1 passed, 0 failed\\n'
 """
+TESTS = {
+    "test-unit": {"map/splits": "tests/unit/map_test.c"},
+    "test-e2e": {"scim/patches": "tests/e2e/scim_test.c", "feed/storms": "tests/e2e/feed_test.c",
+                 "failover/nothing_at_all": "tests/e2e/failover_test.c",
+                 "upgrade/from_long_ago": "tests/e2e/feed_test.c",
+                 "example/runs": "tests/e2e/example_test.c",
+                 "mirror/lives": "tests/mirror/life_test.c"},
+}
+SCHEDULE = """quick unit:*
+changed feed/*
+changed sim/long raft/
+release upgrade/*
+"""
+#: This stands for pytest, which finds no group.
+PYTEST = "import sys\nopen(sys.argv[-2].partition('=')[2], 'w').write('{}')\n"
 EXPECTED_SKIP = "  SKIP  failover/nothing_at_all: only beside the figures of make failover"
 
 
@@ -29,11 +45,23 @@ class Repository:
     def __init__(self, path: Path) -> None:
         self.path = path
         self.calls: list[str] = []
-        shutil.copytree(ROOT / ".ci", path / ".ci")
+        for folder in ".ci", "tests/support":
+            shutil.copytree(ROOT / folder, path / folder)
         for name in PROGRAMS:
             self.write(name, STUB)
+        for program, tests in TESTS.items():
+            words = " ".join(f"{name} {file}" for name, file in tests.items())
+            listing = f'[ -z "$TESTS_LIST" ] || exec printf "%s %s\\n" {words}'
+            self.write(f"build/release/{program}", STUB.replace("\n", f"\n{listing}\n", 1))
+            for file in tests.values():
+                self.write(file, "")
+        self.write("build/release/reap", '#!/bin/sh\nexec "$@"\n')
         self.write("bin/id", "#!/bin/sh\necho ${USER_ID:-0}\n")
+        self.write("pytest.py", PYTEST)
+        self.write("tests/valkey.sh", "")
+        self.write("tests/schedule", SCHEDULE)
         self.write(".gitignore", "build\n")
+        self.write("tests/upgrade/releases", f"0.1.0 {self.commit()}\n")
         self.commit()
 
     def write(self, name: str, text: str) -> None:
@@ -42,9 +70,10 @@ class Repository:
         file.write_text(text)
         file.chmod(0o755)
 
-    def commit(self) -> None:
-        self.run("git init -q && git add . && "
-                 "git -c user.name=ci -c user.email=ci@example.org commit -qm change")
+    def commit(self) -> str:
+        return self.run("git init -q -b main && git add . && git -c user.name=ci "
+                        "-c user.email=ci@example.org commit -qm change && "
+                        "git rev-parse --short HEAD").split()[-1]
 
     def run(self, command: str, status: int = 0, **variables: str) -> str:
         self.write("build/calls", "")
@@ -62,27 +91,26 @@ def ci(tmp_path):
 
 
 def named(label, output):
-    return re.findall(rf"^  {label:6}(\w+)", output, re.M)
+    return set(re.findall(rf"^  {label:6}(?!stub)(\S+?):?(?: |$)", output, re.M))
 
 
 def test_all_jobs_run_without_a_name(ci):
-    jobs = ci.run(".ci/run --list").split()
     output = ci.run(".ci/run")
-    assert named("TIME", output) == ["setup", *jobs, "this"]
-    assert output.endswith("\n11 passed, 0 failed\n")
-    assert next(call for call in ci.calls if "make test" in call) == "make test"
-    assert len(set(ci.calls)) == len(ci.calls)
+    tests = [call for call in ci.calls if call == "make test" or re.fullmatch(r"\w+/\w+", call)]
+    assert tests[0] == "make test" and len(set(tests)) == len(tests) > 1
+    assert output.endswith(f"\n{len(named('OK', output))} passed, 0 failed\n")
+    by_job = [named("OK", ci.run(f".ci/run {job}")) for job in ci.run(".ci/run --list").split()]
+    assert all(by_job) and set.union(*by_job) == named("OK", output)
 
 
 def test_background_jobs_run_beside_the_last_job_and_are_counted(ci):
-    wait = "timeout 200 sh -c 'until grep -q mutants build/calls; do sleep 0.1; done' && exit 1"
-    assert ci.run(".ci/run", 1, WHEN="make lint", THEN=wait).endswith(" 1 failed\n")
+    wait = "timeout 200 sh -c 'until grep -q scim/pat build/calls; do sleep 0.1; done' && exit 1"
+    assert ci.run(".ci/run", 1, WHEN="make analysers", THEN=wait).endswith(" 1 failed\n")
 
 
 def test_a_named_job_installs_and_runs_only_its_own(ci):
-    assert named("JOB", ci.run(".ci/run quick quick")) == ["setup", "quick"]
-    assert sorted(ci.calls) == ["deploy/packages build run test", "deploy/packages demo",
-                                "make all tests", "make test"]
+    ci.run(".ci/run quick quick")
+    assert ci.calls == ["deploy/packages build run test", "make all tests", "make test"]
 
 
 @pytest.mark.parametrize("command", ["run quick sever", "run ''", "run 'static quick'", "run '*'",
@@ -98,84 +126,119 @@ def test_a_seed_must_be_a_number(ci):
 
 @pytest.mark.parametrize("call", ["make all tests", "*packages build*", "*packages check*"])
 def test_no_job_follows_a_failed_setup(ci, call):
-    output = ci.run(".ci/run", 1, WHEN=call, THEN="exit 1")
-    assert named("JOB", output) == ["setup"]
-    assert output.endswith("\n0 passed, 1 failed\n")
+    assert ci.run(".ci/run static", 1, WHEN=call, THEN="exit 1").endswith("\n0 passed, 1 failed\n")
 
 
 @pytest.mark.parametrize("command, when, then, status, text", [
     ("release schema", "make schema", "exit", 1, "0 passed, 1 failed"),
-    ("run quick", "make test", "exit", 1, "ended without a sum"),
+    ("run quick", "make test", "exit", 1, "ended without a result"),
+    ("run server", "scim/*", "echo '  OK    a'; exit", 1, "ended without a result"),
+    ("run server", "scim/*", "echo 0 passed, 0 failed; exit", 1, "ended without a result"),
     ("run quick", "make test", "echo 3 passed, 0 failed; exit 1", 1, "3 passed, 1 failed"),
-    ("run static", "make lint", "echo '  SKIP  a'; exit", 0, "0 failed, 1 skipped"),
-    ("release static", "make lint", "echo '  SKIP  a'; exit", 1, "unexpected skip in lint"),
-    ("release static", "make lint", "echo '  SKIP  a'", 1, "unexpected skip in lint"),
-    ("release browser", "tests/console/*", "echo '  SKIP  a'", 1, "unexpected skip in console"),
-    ("release server", "server:*", f"echo '{EXPECTED_SKIP}'", 0, "0 failed"),
-    ("release server", "server:*", "echo '  SKIP  a/b: c'", 1, "skip in test-long: a/b"),
+    ("run quick", "make test", "echo 3 passed, 2 failed; exit", 1, "3 passed, 2 failed"),
+    ("run static", "make linters", "echo '  SKIP  a'; exit", 0, "0 failed, 1 skipped"),
+    ("release static", "make linters", "echo '  SKIP  a'; exit", 1, "skip in step:linters"),
+    ("release static", "make linters", "echo '  SKIP  a'", 1, "unexpected skip in step:linters"),
+    ("release server", "failover/*", f"echo '{EXPECTED_SKIP}'", 0, "0 failed"),
+    ("release server", "scim/*", "echo '  SKIP  a/b: c'", 1, "skip in scim/patches: a/b"),
 ])
 def test_silence_and_unexpected_skips_fail(ci, command, when, then, status, text):
     assert text in ci.run(f".ci/{command}", status, WHEN=when, THEN=then)
 
 
 def test_a_release_needs_root(ci):
-    assert "unexpected skip in installed" in ci.run(".ci/release installed", 1, USER_ID="1000")
+    assert "Namespaces need root" in ci.run(".ci/release installed", 1, USER_ID="1000")
 
 
 def test_a_job_that_ends_early_fails_and_is_not_kept(ci):
-    with open(ci.path / ".ci/jobs.sh", "a") as jobs:
-        jobs.write("job_static() { run_check check; exit; }\n")
-    ci.commit()
     for _ in range(2):
-        assert "static did not reach its end" in ci.run(".ci/release static", 1)
+        output = ci.run(".ci/release schema", 1, WHEN="make schema",
+                        THEN="echo '  OK    half'; kill -9 $$")
+        assert named("FAIL", output) == {"step:schema"} and "make schema" in ci.calls
+
+
+def test_the_gate_runs_a_costly_group_if_it_differs_from_the_last_release(ci):
+    def costly():
+        ran = named("OK", ci.run(".ci/run server simulations"))
+        return ran & {"feed/storms", "sim/long", "upgrade/from_long_ago"}
+
+    assert costly() == set()
+    ci.write("tests/e2e/feed_test.c", "changed")
+    ci.commit()
+    ci.write("README.md", "a later commit")
+    ci.commit()
+    assert costly() == {"feed/storms"}
+    ci.write("raft/not_committed.c", "")
+    assert costly() == {"feed/storms", "sim/long"}
+
+
+def test_everything_has_changed_without_the_last_release(ci):
+    ci.write("tests/upgrade/releases", f"0.1.0 {'1' * 40}\n")
+    assert named("OK", ci.run(".ci/run server simulations")) >= {"feed/storms", "sim/long"}
 
 
 def test_a_release_resumes_with_its_seed_and_its_failed_job(ci):
-    first = ci.run(".ci/release", 1, WHEN="make schema", THEN="exit 1")
+    first = ci.run(".ci/release", 1, WHEN="scim/*", THEN="exit 1")
     second = ci.run(".ci/release")
     assert named("SEED", second) == named("SEED", first)
-    assert named("JOB", second) == ["setup", "schema"]
+    assert named("OK", second) == named("FLAKY", second) == {"scim/patches"}
+    assert named("KEPT", second) == named("OK", first)
     total = f"\n{int(first.splitlines()[-1].split()[0]) + 1} passed, 0 failed\n"
     assert second.endswith(total)
-    assert ci.run(".ci/release").endswith(total)
-    assert not ci.calls
+    third = ci.run(".ci/release")
+    assert third.endswith(total) and not named("OK", third) and named("FLAKY", third)
+
+
+def test_a_repaired_test_is_repeated_with_what_reads_its_file(ci):
+    ci.write("tests/mirror/life_test.c", '#include "tests/e2e/scim_test.c"\n')
+    before = ci.commit()
+    ci.run(".ci/release", 1, WHEN="scim/*", THEN="exit 1")
+    ci.write("tests/e2e/scim_test.c", "repaired")
+    ci.commit()
+    output = ci.run(".ci/release")
+    assert named("OK", output) == {"scim/patches", "mirror/lives", "step:linters", "step:check",
+                                   "step:check-gates", "step:check-docs", "step:mutants"}
+    assert f"  KEPT  feed/storms: 1 passed at {before}\n" in output
+    assert not named("FLAKY", output)
+
+
+@pytest.mark.parametrize("file, kept", [("docs/page.md", {"unit:map/*", "sim/quick"}),
+                                        ("raft/core.c", set()), ("of_unknown_use", set())])
+def test_any_other_file_is_an_input(ci, file, kept):
+    ci.run(".ci/release quick server simulations")
+    ci.write(file, "")
+    output = ci.run(".ci/release quick server simulations")
+    assert named("KEPT", output) & {"unit:map/*", "sim/quick", "scim/patches"} == kept
+
+
+def test_a_skip_that_is_listed_later_repeats_nothing(ci):
+    ci.run(".ci/release server", 1, WHEN="scim/*", THEN="echo '  SKIP  a'")
+    ci.write(".ci/skips", "scim/patches: a\n")
+    assert not named("OK", ci.run(".ci/release server"))
 
 
 def test_a_result_holds_only_for_its_script_seed_and_commit(ci):
     ci.run(".ci/run quick")
-    for seed, kept in [("1", []), ("2", []), ("1", ["quick"])]:
+    for seed, kept in [("1", set()), ("2", set()), ("1", {"unit:map/*"})]:
         assert named("KEPT", ci.run(".ci/release quick", CI_SEED=seed)) == kept
-    assert "quick" in named("JOB", ci.run(".ci/run quick"))
+    assert "step:quick" in named("OK", ci.run(".ci/run quick"))
     ci.write("new", "")
     ci.commit()
-    assert "quick" in named("JOB", ci.run(".ci/release quick", CI_SEED="1"))
+    assert "unit:map/*" in named("OK", ci.run(".ci/release quick", CI_SEED="1"))
 
 
-@pytest.mark.parametrize("file", ["new", ".ci/skips"])
+@pytest.mark.parametrize("file", ["new", "tests/valkey.sh"])
 def test_a_dirty_tree_neither_reuses_nor_keeps_results(ci, file):
-    command = "CI_SEED=1 .ci/release quick schema"
-    ci.run(command, WHEN="make schema", THEN=f"echo changed >>{file}")
-    assert named("JOB", ci.run(command)) == ["setup", "quick", "schema"]
+    """The result of a run during which an input changed holds for neither state of the tree."""
+    ci.run(".ci/release schema", WHEN="make schema", THEN=f"echo : >>{file}")
+    assert named("OK", ci.run(".ci/release schema")) == {"step:schema"}
+    assert " with changes\n" in ci.run(".ci/release schema")
     ci.run("git checkout -q . && git clean -qf")
-    assert named("JOB", ci.run(command)) == ["setup", "schema"]
-
-
-def test_every_test_belongs_to_a_job(ci):
-    ci.run(".ci/run")
-    calls = "\n".join(ci.calls)
-    makefile = (ROOT / "tests/tests.mk").read_text()
-    programs = set(re.search(r"^TEST_PROGRAMS :=.*,(.*)\)", makefile, re.M)[1].split())
-    shares = {job: programs - set(without.split())
-              for job, without in re.findall(r"(\w+): make test-long WITHOUT=(.*)", calls)}
-    rows = read_rows("jobs", 2)
-    assert rows[-1][1] == "*"
-    assert set(shares) == {job for job, _ in rows}
-    assert all(share >= {"test-e2e", "test-python"} for share in shares.values())
-    assert set(re.findall(r"build/release/(\S+)", calls)).union(*shares.values()) == programs
+    assert named("OK", ci.run(".ci/release schema")) == {"step:schema"}
 
 
 def test_every_job_is_listed_and_those_of_a_change_stand_in_the_workflow(ci):
-    defined = re.findall(r"^job_(\w+)", (ROOT / ".ci/jobs.sh").read_text(), re.M)
-    assert ci.run(".ci/release --list").split() == defined
+    defined = re.findall(r'(?:step|each_file|repeat)\("(\w+)"', (ROOT / ".ci/steps.py").read_text())
+    assert set(ci.run(".ci/release --list").split()) >= set(defined)
     workflow = (ROOT / ".github/workflows/ci.yml").read_text()
     assert re.search(r"job: \[(.*)\]", workflow)[1].split(", ") == ci.run(".ci/run --list").split()

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from groups import PYTEST
 from needs import ROOT
-from selection import PYTEST
 
 pytestmark = pytest.mark.group("pytest/refuses_a_mark_without_effect")
 

@@ -22,6 +22,6 @@ Test(run, counts_skipped_tests_and_shows_their_reasons, .timeout = 120)
     operator_does(&stack, 0,
                   "SKIP  run/counts_skipped_tests_and_shows_their_reasons: it was asked to\n",
                   "cat $D/said");
-    operator_does(&stack, 0, "  DONE  test-e2e: runner (1)\n", "cat $D/said");
+    operator_does(&stack, 0, "  OK    runner/gives_a_test_more_time", "cat $D/said");
     stack_stop(&stack);
 }

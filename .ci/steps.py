@@ -1,0 +1,77 @@
+"""What CI runs besides the groups of `make test-all`. tests/schedule says when."""
+from collections.abc import Sequence
+from dataclasses import replace
+from glob import glob
+
+from groups import Group, matches
+
+GATE_JOBS = ["static", "quick", "simulations", "clients", "browser", "server"]
+RELEASE_JOBS = ["installed", "interop", "frameworks", "old_python", "senders", "containers",
+                "schema", "sanitizers", "mutants"]
+
+DEBIAN = "TESTS_PYTHON=/usr/bin/python3 DRIVERS='psycopg2 django sqlalchemy asyncpg'"
+ASAN = "VARIANT=asan CFLAGS=-g1"
+
+
+def step(job: str, name: str, command: str, needs: Sequence[str] = (), slots: str = "hosts",
+         files: Sequence[str] = ()) -> Group:
+    return Group(name, ["bash", "-c", command], job, [*files], [*needs], {}, "step:", slots)
+
+
+def static(name: str) -> Group:
+    return step("static", name, f"nice -n19 make {name}", ["linters"], "processor")
+
+
+def each_file(job: str, runner: str, needs: list[str], *patterns: str) -> list[Group]:
+    files = sorted(file for pattern in patterns for file in glob(pattern))
+    return [step(job, f"{job}/{file.split('/', 2)[2]}", f"{runner} {file}", needs, files=[file])
+            for file in files]
+
+
+def steps() -> list[Group]:
+    return [
+        *map(static, ["analysers", "linters", "check", "check-gates", "check-workflows"]),
+        step("browser", "check-docs", "make check-docs", ["linters", "browser"], "clock"),
+        # This only shows that the runner of mutants works.
+        step("server", "mutant", "tests/mutants/run map-run-passes-next-key", slots="processor",
+             files=["tests/unit/raft/map/"]),
+        step("installed", "installed", "PATIENCE=5 make test-installed", ["root"]),
+        *(step("containers", name, f"PATIENCE=5 make test-{name}")
+          for name in ("container", "one-host", "chart")),
+        step("interop", "certbot", "deploy/packages acme && PATIENCE=5 tests/certbot/run",
+             ["root"]),
+        *each_file("frameworks", "tests/frameworks/run", ["frameworks"],
+                   "tests/frameworks/*_test.js", "tests/frameworks/*/*_test.js",
+                   "tests/frameworks/*_test.py", "tests/frameworks/*/*_test.py"),
+        *each_file("old_python", f"{DEBIAN} tests/frameworks/run", ["debian", "clients", "browser"],
+                   *(f"tests/frameworks/{name}_test.py" for name in
+                     ("django/install", "guides/django", "package/async_fake", "python/fastapi"))),
+        *each_file("senders", "tests/senders/run", ["senders"], "tests/senders/*_test.py"),
+        step("schema", "schema", "make schema", slots="processor"),
+        step("sanitizers", "threads", "make test-threads",
+             files=["tests/e2e/storage/stop_test.py"]),
+        step("sanitizers", "fleet-asan", f"make fleet {ASAN} SECONDS=120"),
+        step("sanitizers", "unit-asan", f"make {ASAN} all build/asan/{{reap,test-unit}} && "
+             "tests/run --quick build/asan/test-unit", files=["tests/unit/"]),
+        step("mutants", "mutants", 'tests/mutants/run --draw 100 "$SEED"',
+             ["browser", "clients", "debian", "mirror"], "processor"),
+        step("mutants", "mutants-clients", "make mutants-clients", ["npm"], "processor"),
+    ]
+
+
+def repetitions(tests: list[Group]) -> list[Group]:
+    """Returns the groups that run once more with other programs or packages."""
+    def repeat(job: str, kind: str, pattern: str, need: str, **variables: str) -> list[Group]:
+        return [replace(test, job=job, kind=kind, needs=[*test.needs, need],
+                        variables=test.variables | variables)
+                for test in tests if matches(test.label, pattern)]
+
+    return [
+        *repeat("interop", "calc:", "review/its_file_*", "calc", SPREADSHEET_CALC="yes"),
+        *repeat("frameworks", "django:", "@(clients/the_django_app_*|database/*_with_each_driver)",
+                "frameworks", TESTS_PYTHON="build/frameworks/django/bin/python",
+                DRIVERS="django psycopg"),
+        # Debian 12 has Django 3.2 and SQLAlchemy 1.4.
+        *repeat("old_python", "debian:", "@(clients|database)/!(*typescript*|*express*)", "debian",
+                TESTS_PYTHON="/usr/bin/python3", DRIVERS="psycopg2 django sqlalchemy asyncpg"),
+    ]
