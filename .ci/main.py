@@ -11,13 +11,17 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
 import runner  # noqa: E402
 import schedule  # noqa: E402
 from groups import PROGRAMS, Group, groups_of  # noqa: E402
-from needs import RELEASES, enter_tree  # noqa: E402
+from needs import NEEDS, RELEASES, enter_tree, is_met, prepare  # noqa: E402
 from results import Results  # noqa: E402
 from runner import Result  # noqa: E402
 from steps import GATE_JOBS, RELEASE_JOBS, repetitions, step, steps  # noqa: E402
 
 BUILD = Path("build/release")
 LAST_RELEASE, LAST_COMMIT = [*RELEASES.items()][-1]
+#: These would narrow a job, or let it test something other than this tree's usual build.
+IGNORED_VARIABLES = ["ANALYSED", "CASES", "COMPILER", "DRIVERS", "LIBRARIES", "LINT_ONLY", "LTO",
+                     "ROLLCALL_BIN", "SIM_LONG_SEEDS", "T", "TESTS_PYTHON", "UPGRADE_FROM",
+                     "VARIANT", "WITHOUT"]
 
 
 def refuse(message: str) -> None:
@@ -46,6 +50,14 @@ def build_and_find(jobs: list[str]) -> list[Group]:
     return [group for group in groups if schedule.job_of(group) in jobs]
 
 
+def require(name: str) -> str:
+    """An installation that fails must not turn its tests into skips. Only Samba is optional."""
+    if failure := prepare(name):
+        return failure
+    is_missing = NEEDS[name].install and name != "samba" and not is_met(name)
+    return NEEDS[name].reason if is_missing else ""
+
+
 def run(group: Group) -> Result:
     return runner.run_group(group, BUILD)
 
@@ -56,7 +68,7 @@ def gate(jobs: list[str]) -> list[Result]:
     groups = [group for group in build_and_find(jobs)
               if schedule.is_in_gate(group) and not schedule.is_quick(group)]
     first = [runner.show(run(step("quick", "quick", "make test")))] if "quick" in jobs else []
-    return first + runner.run_all(schedule.in_order(groups), run, prepares=True)
+    return first + runner.run_all(schedule.in_order(groups), run, require)
 
 
 def release(jobs: list[str]) -> list[Result]:
@@ -71,7 +83,7 @@ def release(jobs: list[str]) -> list[Result]:
     groups = schedule.in_order(build_and_find(jobs))
     carried = {group.label: found for group in groups if (found := kept.carried_over(group))}
     results = runner.run_all([group for group in groups if group.label not in carried],
-                             lambda group: kept.keep(group, run(group)), prepares=True)
+                             lambda group: kept.keep(group, run(group)), require)
     for label, (commit, result) in carried.items():
         print(f"  KEPT  {label}: {result.passed} passed at {commit}")
         results.append(result)
@@ -91,8 +103,7 @@ def main(script: str, *chosen: str) -> int:
     for job in set(chosen) - set(known):
         refuse(f".ci/{script}: there is no job '{job}'. The jobs are: {' '.join(known)}")
     enter_tree()
-    # These variables would narrow a job, or rebuild the programs beside the running tests.
-    for name in "ANALYSED", "SIM_LONG_SEEDS", "UPGRADE_FROM", "CASES", "LINT_ONLY", "T", "LTO":
+    for name in IGNORED_VARIABLES:
         os.environ.pop(name, None)
     os.environ.update(WERROR="yes", CONSOLE_PICTURES="no")
     began = time.monotonic()

@@ -47,14 +47,14 @@ def steps() -> list[Group]:
                    *(f"tests/frameworks/{name}_test.py" for name in
                      ("django/install", "guides/django", "package/async_fake", "python/fastapi"))),
         *each_file("senders", "tests/senders/run", ["senders"], "tests/senders/*_test.py"),
-        step("schema", "schema", "make schema", slots="processor"),
-        step("sanitizers", "threads", "make test-threads",
+        step("schema", "schema", "make schema", slots="last"),
+        step("sanitizers", "threads", "make test-threads", slots="last",
              files=["tests/e2e/storage/stop_test.py"]),
         step("sanitizers", "fleet-asan", f"make fleet {ASAN} SECONDS=120"),
         step("sanitizers", "unit-asan", f"make {ASAN} all build/asan/{{reap,test-unit}} && "
              "tests/run --quick build/asan/test-unit", files=["tests/unit/"]),
         step("mutants", "mutants", 'tests/mutants/run --draw 100 "$SEED"',
-             ["browser", "clients", "debian", "mirror"], "processor"),
+             ["browser", "clients", "debian", "mirror"], "last"),
         step("mutants", "mutants-clients", "make mutants-clients", ["npm"], "processor"),
     ]
 

@@ -137,7 +137,7 @@ def main(google: Google, slapd: Slapd) -> int:
 
 if __name__ == "__main__":
     if not is_in_history():
-        print("skipped fleet/run: 0.5.0's receiver is not in this clone's history")
+        print("  SKIP  fleet/all: 0.5.0's receiver is not in this clone's history")
         print("0 passed, 0 failed")
         sys.exit()
     with Slapd() as server, Google(server.folder) as mock:

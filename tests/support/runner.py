@@ -11,18 +11,19 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from queue import PriorityQueue
 from typing import NamedTuple
 
 from groups import Group
-from needs import NEEDS, ROOT, prepare, python_for
+from needs import NEEDS, ROOT, python_for
 
 CORES = len(os.sched_getaffinity(0))
 #: How many groups run at once. Those with a real clock mostly wait, and the others use the
 #: processor meanwhile. Steps that boot hosts share the machine's networks, so they run in turn.
-SLOTS = {"clock": int(os.environ.get("E2E_JOBS", 4)), "processor": CORES, "hosts": 1}
+#: Steps that other load could mislead run last, and alone.
+SLOTS = {"clock": int(os.environ.get("E2E_JOBS", 4)), "processor": CORES, "hosts": 1, "last": 1}
 # A leak or undefined behaviour must end a test with a signal, because Criterion ignores exit codes.
 SANITIZERS = {"ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:strict_string_checks=1",
               "UBSAN_OPTIONS": "abort_on_error=1:print_stacktrace=1"}
@@ -103,24 +104,32 @@ def show(result: Result) -> Result:
     return result
 
 
-def run_all(groups: list[Group], run: Callable[[Group], Result], prepares: bool) -> list[Result]:
-    """Starts the groups in their order. While a need is prepared, the groups without it run."""
+def run_all(groups: list[Group], run: Callable[[Group], Result],
+            prepare: Callable[[str], str]) -> list[Result]:
+    """Starts the groups in their order. While a need is prepared, the groups without it run.
+
+    `prepare` takes the name of a need, and returns why it has failed, or else nothing.
+    """
     pools = {name: ThreadPoolExecutor(size) for name, size in SLOTS.items()}
     queues = {name: PriorityQueue[int]() for name in SLOTS}
     waiting = dict(enumerate(groups))
-    missing = [need for need in NEEDS if prepares and any(need in one.needs for one in groups)]
+    missing = [need for need in NEEDS if any(need in one.needs for one in groups)]
     results, runs = [], []
     try:
         while True:
             ready = [rank for rank in waiting if set(missing).isdisjoint(waiting[rank].needs)]
+            if not missing and {groups[rank].slots for rank in ready} == {"last"}:
+                wait(runs)
+            else:
+                ready = [rank for rank in ready if groups[rank].slots != "last"]
             for rank in ready:
                 queues[groups[rank].slots].put(rank)
             for slots in [waiting.pop(rank).slots for rank in ready]:
                 runs.append(pools[slots].submit(lambda queue: show(run(groups[queue.get()])),
                                                 queues[slots]))
-            if not missing:
+            if not missing and not waiting:
                 return results + [one.result() for one in runs]
-            if failure := prepare(need := missing.pop(0)):
+            if missing and (failure := prepare(need := missing.pop(0))):
                 results.append(show(Result(f"need:{need}", 0, 1, [], failure=failure)))
                 waiting = {rank: one for rank, one in waiting.items() if need not in one.needs}
     finally:

@@ -146,6 +146,21 @@ def test_silence_and_unexpected_skips_fail(ci, command, when, then, status, text
     assert text in ci.run(f".ci/{command}", status, WHEN=when, THEN=then)
 
 
+def test_a_failed_installation_is_no_skip(ci):
+    output = ci.run(".ci/run browser", 1, WHEN="tests/console/setup*", THEN="exit 1")
+    assert named("FAIL", output) == {"need:browser"}
+
+
+def test_the_mutants_wait_for_the_other_groups(ci):
+    ci.run(".ci/release server mutants", WHEN="scim/*", THEN="sleep 1; echo ended >>build/calls")
+    assert ci.calls[-1].startswith("tests/mutants/run --draw") and "ended" in ci.calls
+
+
+def test_a_variable_cannot_replace_what_is_tested(ci):
+    ci.run(".ci/run server", WHEN="scim/*",
+           THEN='[ "$ROLLCALL_BIN" = "$PWD/build/release" ] || exit 1', ROLLCALL_BIN="/elsewhere")
+
+
 def test_a_release_needs_root(ci):
     assert "Namespaces need root" in ci.run(".ci/release installed", 1, USER_ID="1000")
 
