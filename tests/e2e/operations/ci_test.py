@@ -217,7 +217,7 @@ def test_a_repaired_test_is_repeated_with_what_reads_its_file(ci):
     assert not named("FLAKY", output)
 
 
-@pytest.mark.parametrize("file, kept", [("docs/page.md", {"unit:map/*", "sim/quick"}),
+@pytest.mark.parametrize("file, kept", [("docs/picture.png", {"unit:map/*", "sim/quick"}),
                                         ("raft/core.c", set()), ("of_unknown_use", set())])
 def test_any_other_file_is_an_input(ci, file, kept):
     ci.run(".ci/release quick server simulations")
