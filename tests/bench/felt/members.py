@@ -1,7 +1,8 @@
 #!/usr/bin/python3 -B
 """Measures `Members` with the guides' callbacks, beside the last release and Polis.
 
-It needs `make LTO=yes all clients` and tests/frameworks/setup. tests/bench/README.md has the method.
+It needs `make LTO=yes all clients` and tests/frameworks/setup.
+tests/bench/README.md has the method.
 """
 import argparse
 import os

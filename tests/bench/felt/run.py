@@ -1,7 +1,8 @@
 #!/usr/bin/python3 -B
 """Measures what an application on PostgreSQL feels with Rollcall's libraries, and with Polis.
 
-It needs `make LTO=yes all clients` and tests/frameworks/setup. tests/bench/README.md has the method.
+It needs `make LTO=yes all clients` and tests/frameworks/setup.
+tests/bench/README.md has the method.
 """
 import argparse
 import os
