@@ -1,0 +1,1 @@
+"""The rules of the option `logins`, which make the three callbacks from a `LoginStore`."""

@@ -1,0 +1,152 @@
+"""The rules that keep a stranger or a former employee out of a login.
+
+docs/reference/logins.md states them for vendors, and app/clients/logins.json has their cases.
+"""
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any, Literal
+
+from ..options import Owns
+from ..rules import Account
+from ..rules.identity import fold
+from ..storage.rows import Row
+from .tables import Login, Tables, methods_of
+
+OWNER = "owner"
+#: The released guides call guests by these names. An application that changes from their callbacks
+#: to `logins` must not lose its guests.
+_GUEST_ROLES = ("guest", "contractor")
+
+Refusal = Literal[
+    "expired",
+    "spelling",
+    "unavailable",
+    "off",
+    "unconfirmed",
+    "unassigned",
+    "conflict",
+    "member",
+    "full",
+]
+
+
+@dataclass(frozen=True)
+class Acceptance:
+    """The result of `Members.accept`. Exactly one of its fields is set."""
+
+    #: The id of the new member's login.
+    login: str | None = None
+    #: Why the invitation was refused. docs/reference/logins.md explains each reason.
+    refusal: Refusal | None = None
+
+
+class Rules:
+    """Makes the three callbacks of `Members` from a `LoginStore`, and admits invited people."""
+
+    def __init__(self, store: object, roles: Sequence[str] | None, guest: str) -> None:
+        if not roles or isinstance(roles, str) or OWNER in roles:
+            raise ValueError(
+                "Set `roles` to the list of roles that a provider may give, from the highest to "
+                'the default, and without "owner".'
+            )
+        if not guest or guest == OWNER:
+            raise ValueError('Set `guest` to the name of the guests\' role, and not to "owner".')
+        self._methods = methods_of(store)
+        self.roles = list(roles)
+        self.guest = guest
+
+    def tables(self, db: Any, org: str) -> Tables:
+        return Tables(self._methods, db, org)
+
+    def list_members(self, db: Any, org: str, ids: list[str] | None) -> list[Row]:
+        """Whoever typed an unverified email could get an employee's roles, so it is left out."""
+        kept = {OWNER, self.guest, *_GUEST_ROLES}
+        return [
+            Row(
+                login.id,
+                login.email if login.verified else None,
+                login.name,
+                keep=not kept.isdisjoint(login.roles or []),
+            )
+            for login in self.tables(db, org).members(ids)
+        ]
+
+    def create(self, db: Any, person: Account, owns: Owns) -> str | None:
+        tables = self.tables(db, person.customer)
+        if not person.email or not owns(person.email):
+            return None
+        if not tables.has_seat():
+            return None
+        email = person.email.lower()
+        holders = tables.holders(email)
+        if not holders:
+            return tables.add_login(email, person.name or "")
+        # A stranger may have signed up with an employee's email, but cannot have verified it.
+        login = _usable_holder(tables, holders, email)
+        return login.id if login and login.verified else None
+
+    def changed(self, db: Any, person: Account, owns: Owns) -> None:
+        tables = self.tables(db, person.customer)
+        login = tables.login(person.id) if person.open else None
+        if not login:
+            tables.call("remove_member", person.id)
+            tables.call("synced", person.id, None)
+            return
+        wanted = [role for role in self.roles if role in (person.roles or [])] or self.roles[-1:]
+        if login.roles is None:
+            if login.staff or not tables.has_seat():
+                return
+            # A former employee may have had this email, and still know the login's password.
+            if owns(login.email):
+                tables.call("end_credentials", login.id)
+            tables.call("add_member", login.id, wanted)
+        elif person.roles is not None and not _is_owner(login) and set(login.roles) != set(wanted):
+            tables.call("set_roles", login.id, login.roles, wanted)
+        _rename(tables, login, person, owns)
+        tables.call("synced", person.id, person)
+
+    def admit(self, tables: Tables, email: str, is_guest: bool) -> Acceptance:
+        """Makes a member of whoever has shown that they read this mailbox."""
+        holders = tables.holders(email)
+        login = _usable_holder(tables, holders, email)
+        if holders and not login:
+            return Acceptance(refusal="conflict")
+        if login and login.roles is not None:
+            return Acceptance(refusal="member")
+        if not tables.has_seat():
+            return Acceptance(refusal="full")
+        id = login.id if login else tables.add_login(email, "")
+        # The person may be changing the login's email at this moment. Writing the invited email
+        # again keeps the other one from becoming verified.
+        tables.call("set_email", id, email)
+        tables.call("end_credentials", id)
+        tables.call("add_member", id, [self.guest] if is_guest else self.roles[-1:])
+        return Acceptance(login=id)
+
+
+def _usable_holder(tables: Tables, holders: set[str], email: str) -> Login | None:
+    """Returns the only login with this email, unless it belongs to the vendor's staff.
+
+    A database may also find an email with other accents, or a login's further address.
+    """
+    login = tables.login(min(holders)) if len(holders) == 1 else None
+    if not login or login.staff or fold(login.email) != email:
+        return None
+    return login
+
+
+def _is_owner(login: Login) -> bool:
+    return OWNER in (login.roles or [])
+
+
+def _rename(tables: Tables, login: Login, person: Account, owns: Owns) -> None:
+    """Whoever chooses a login's email can take the login, so only its sole employer may."""
+    if login.staff or _is_owner(login) or login.elsewhere:
+        return
+    if not person.email or not owns(login.email) or not owns(person.email):
+        return
+    email = person.email.lower()
+    if email != login.email and tables.holders(email) <= {login.id}:
+        tables.call("set_email", login.id, email)
+    if person.name and person.name != login.name:
+        tables.call("set_name", login.id, person.name)

@@ -1,0 +1,50 @@
+"""Decides from a customer's status who may accept an invitation, and who may get one."""
+import time
+from datetime import datetime
+
+from ..logins.rules import Refusal
+from ..rules.identity import fold
+from .status import MembersStatus, Waiting
+
+
+def refusal_of_invitation(email: str, expires: datetime) -> Refusal | None:
+    if expires.timestamp() <= time.time():
+        return "expired"
+    # The Kelvin sign becomes "k" in lower case, but a mail host may keep the two mailboxes apart.
+    if not email or email.lower() != fold(email):
+        return "spelling"
+    return None
+
+
+def refusal_by_status(
+    status: MembersStatus, email: str, is_guest: bool, is_confirmed: bool
+) -> Refusal | None:
+    """Takes the email in lower case."""
+    if status.state == "off":
+        return "off"
+    if status.state == "rehearsal":
+        return None
+    # A pending person may turn out to be a leaver's successor.
+    if _with_email(status.pending, email):
+        return "unavailable"
+    entries = _with_email(status.waiting, email)
+    if any(map(_is_doubtful, entries)) and not is_confirmed:
+        return "unconfirmed"
+    if is_guest:
+        return None
+    if not status.checked:
+        return "unavailable"
+    return None if entries else "unassigned"
+
+
+def due_emails(status: MembersStatus) -> list[str]:
+    return [one.email.lower() for one in status.waiting if one.email and not _is_doubtful(one)]
+
+
+def _with_email(people: list[Waiting], email: str) -> list[Waiting]:
+    return [one for one in people if (one.email or "").lower() == email]
+
+
+def _is_doubtful(person: Waiting) -> bool:
+    """Returns True if the person may get a leaver's login, or was removed by the application."""
+    return bool(person.former or person.removed)

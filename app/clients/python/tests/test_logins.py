@@ -1,0 +1,209 @@
+"""Plays ../../logins.json against the fake server. ../../README.md describes the format."""
+import json
+from datetime import UTC, datetime, timedelta
+from functools import partial
+from pathlib import Path
+
+import pytest
+from login_store import ANONYMOUS, Store, open_database
+
+from rollcall_client import AsyncMembers, Members
+from rollcall_client.testing import FakeServer
+
+FILE = json.loads((Path(__file__).parents[2] / "logins.json").read_text())
+CASES = [case for case in FILE["cases"] if case.get("only") != "mirror"]
+RACES = {
+    "promotion": """UPDATE memberships SET roles = '["owner"]'""",
+    "new_email": "UPDATE logins SET email = 'ceo@maple.example', verified = false",
+}
+
+
+class Injected(Exception):
+    pass
+
+
+class Player:
+    """Has a method for each step. It stands between the library and both the store and Rollcall."""
+
+    def __init__(self, case):
+        self.db = open_database(case.get("ignores_accents"))
+        self.store = Store()
+        self.fake = FakeServer()
+        self.people = {}
+        self.errors = []
+        self.made = set()
+        self.before = {}
+        self.is_running = False
+        self.is_restored = False
+        logins = type("Watched", (), {})()
+        for name in set(dir(Store)) - set(case.get("without", [])):
+            if callable(getattr(Store, name)) and not name.startswith("_"):
+                setattr(logins, name, partial(self.call, name))
+        self.options = {
+            **self.fake.options,
+            "transport": self,
+            "logins": logins,
+            "roles": ["admin", "member"],
+            "failed": lambda error, _: self.errors.append(error),
+            **case.get("options", {}),
+        }
+
+    def call(self, name, *arguments):
+        is_leaver = name == "synced" and arguments[-1] is None
+        self.made.add("synced_leaver" if is_leaver else name)
+        self.before.get(name, lambda: None)()
+        return getattr(self.store, name)(*arguments)
+
+    def send(self, method, url, *arguments):
+        """The fake cannot be restored, so this adds the warning that a restore raises."""
+        status, headers, body = self.fake.send(method, url, *arguments)
+        if self.is_restored and url.endswith("/directories/maple"):
+            warning = {"kind": "restored", "message": "Rollcall was restored."}
+            body = json.dumps(json.loads(body) | {"warnings": [warning]}).encode()
+        return status, headers, body
+
+    def play(self, steps):
+        self.members = Members(**self.options)
+        self.members.migrate(self.db)
+        for step in map(dict, steps):
+            action = step.pop("do")
+            getattr(self, action)(**step)
+            self.db.commit()
+            if self.is_running and action != "accept":
+                self.fake.deliver(partial(self.members.receive, self.db))
+                self.members.catch_up(self.db, "maple")
+
+    def login(self, email, verified=True, staff=False, further=None, roles=()):
+        statement = "INSERT INTO logins VALUES (NULL, ?, 'Old', ?, ?, 'old', ?)"
+        id = self.db.execute(statement, [email, verified, staff, further]).lastrowid
+        for org in roles:
+            self.store.add_member(self.db, org, id, roles[org])
+
+    def connect(self, domain="maple.example"):
+        self.members.connect(self.db, "maple", provider="okta", settings={"default_role": "member"})
+        self.maple = self.fake.customer("maple")
+        self.maple.verify(domain)
+        self.is_running = True
+
+    def live(self):
+        self.maple.go_live()
+
+    def disconnect(self):
+        self.members.disconnect(self.db, "maple")
+
+    def join(self, person, email):
+        self.people[person] = self.maple.join(email=email, name=person)
+
+    def leave(self, person):
+        self.people[person].leave()
+
+    def rejoin(self, person):
+        self.people[person].rejoin()
+
+    def mail(self, person, email):
+        self.people[person].change(email=email)
+
+    def rename(self, person, name):
+        self.people[person].change(name=name)
+
+    def grant(self, person, roles):
+        group = self.maple.add_group(" ".join(roles))
+        group.set_roles(roles)
+        group.add(self.people[person])
+
+    def remove(self, login):
+        self.store.remove_member(self.db, "maple", login)
+
+    def edit(self, login, email):
+        statement = "UPDATE logins SET email = ?, verified = false WHERE id = ?"
+        self.db.execute(statement, [email, login])
+
+    def anonymise(self, login):
+        self.edit(login, ANONYMOUS)
+
+    def seats(self, count):
+        self.store.seats = count
+
+    def fail(self, method):
+        def fail():
+            raise Injected(method)
+
+        self.before[method] = fail
+
+    def race(self, before, event):
+        def happen():
+            del self.before[before]
+            if event == "outage":
+                self.down()
+            else:
+                self.db.execute(RACES[event])
+
+        self.before[before] = happen
+
+    def down(self):
+        self.fake.down = True
+        self.is_running = False
+
+    def restore(self):
+        self.is_restored = True
+        self.is_running = False
+
+    def accept(self, email, result, expired=False, **flags):
+        expires = datetime.now(UTC) + timedelta(days=-1 if expired else 1)
+        try:
+            got = self.members.accept(self.db, "maple", email, expires=expires, **flags)
+        except Injected:
+            assert result == "error"
+            return
+        assert (got.refusal or "ok") == result
+        if result == "ok":
+            assert self.store.row(self.db, got.login).email == email.lower()
+        else:
+            assert got.login is None
+
+    def due(self, emails):
+        assert self.members.due(self.db, "maple") == emails
+
+    def calls(self, made, not_made):
+        assert self.made >= set(made) and self.made.isdisjoint(not_made)
+        self.made.clear()
+
+    def logins(self):
+        for id, password in self.db.execute("SELECT id, password FROM logins ORDER BY id"):
+            yield vars(self.store.row(self.db, id)) | {"old_password": password == "old"}
+
+
+@pytest.mark.parametrize("case", CASES, ids=[case["name"] for case in CASES])
+def test_case(case):
+    player = Player(case)
+    player.play(case["steps"])
+    found = list(player.logins())
+    assert len(found) == len(case["logins"])
+    for login, expected in zip(found, case["logins"]):
+        assert {field: login[field] for field in expected} == expected
+    assert case.get("may_report_errors") or not player.errors
+
+
+@pytest.mark.parametrize("kind", [Members, AsyncMembers])
+@pytest.mark.parametrize("mistake", FILE["mistakes"], ids=lambda mistake: mistake["name"])
+def test_a_mistake_is_named_when_the_client_is_made(kind, mistake):
+    options = Player(mistake).options
+    if mistake.get("callbacks"):
+        options["changed"] = lambda db, account, owns: None
+    with pytest.raises((TypeError, ValueError), match=mistake["error"]):
+        kind(**options)
+
+
+def test_a_coroutine_in_the_synchronous_class_is_named():
+    async def remove_member(db, org, id):
+        pass
+
+    options = Player({}).options
+    options["logins"].remove_member = remove_member
+    with pytest.raises(TypeError, match="logins.remove_member"):
+        Members(**options)
+
+
+def test_the_callbacks_are_still_required_without_logins():
+    with pytest.raises(TypeError, match="`list`, `create` and `changed`"):
+        Members(**FakeServer().options, list=lambda *_: [])
