@@ -1,0 +1,68 @@
+// The options `logins`, `roles` and `guest`.
+import { missingMethods, type LoginStore } from './store.js';
+
+export const OWNER = 'owner';
+
+const CALLBACKS = ['list', 'create', 'changed'];
+
+/** The options with which the library applies its own rules to your logins. */
+export type LoginsOptions<C> = {
+  /** Reads and writes your tables. It replaces the callbacks `list`, `create` and `changed`. */
+  logins: LoginStore<C>;
+  /**
+   * The roles that a provider may give, from the highest to the default. The list must not contain
+   * `owner`.
+   */
+  roles: readonly string[];
+  /** The role of guests, who stay although the provider has not assigned them. Default: `guest`. */
+  guest?: string | undefined;
+  /** `logins` always uses verified domains. */
+  domains?: true | undefined;
+};
+
+/**
+ * Returns true if the application means to use `logins`. An application with callbacks may spread
+ * an unrelated setting of that name into its options, so there only a complete store counts.
+ */
+export function usesLogins<C>(options: object): options is LoginsOptions<C> {
+  const { logins } = Object(options);
+  if (logins === undefined) return false;
+  return givenCallbacks(options).length < CALLBACKS.length || missingMethods(logins).length === 0;
+}
+
+export function validateLoginsOptions<C>(options: LoginsOptions<C>): void {
+  const { logins, roles, guest, domains } = options;
+  const callbacks = givenCallbacks(options);
+  if (callbacks.length > 0) {
+    throw new TypeError(`\`logins\` replaces the callbacks. Remove ${quote(callbacks)}.`);
+  }
+  const missing = missingMethods(logins);
+  if (missing.length > 0) throw new TypeError(`Add ${quote(missing)} to the store \`logins\`.`);
+  if (domains !== undefined && domains !== true) {
+    throw new TypeError('`logins` needs verified domains. Remove the option `domains`.');
+  }
+  if (!Array.isArray(roles) || roles.length === 0 || !roles.every(isRole)) {
+    throw new TypeError(
+      'Pass `roles`, the roles that a provider may give, from the highest to the default. ' +
+        "An example is ['admin', 'member'].",
+    );
+  }
+  if (roles.includes(OWNER)) {
+    throw new TypeError('Remove `owner` from `roles`, because a provider must not name owners.');
+  }
+  if (guest !== undefined && (!isRole(guest) || guest === OWNER)) {
+    throw new TypeError('Set `guest` to the name of the role of guests, which cannot be `owner`.');
+  }
+}
+
+function givenCallbacks(options: object): string[] {
+  return CALLBACKS.filter((name) => Object(options)[name] !== undefined);
+}
+
+function isRole(role: unknown): boolean {
+  return typeof role === 'string' && role !== '';
+}
+
+function quote(names: string[]): string {
+  return names.map((name) => `\`${name}\``).join(', ');
+}
