@@ -9,7 +9,7 @@ Gem::Specification.new do |spec|
   spec.metadata['rubygems_mfa_required'] = 'true'
 
   # Include the gemspec itself, so that Bundler can load the gem from an unpacked folder.
-  spec.files = Dir.glob(%w[rollcall.rb generators/**/*.rb README.md LICENSE *.gemspec], base: __dir__)
+  spec.files = Dir.glob(%w[rollcall*.rb generators/**/*.rb README.md LICENSE *.gemspec], base: __dir__)
   spec.require_paths = ['.']
 
   spec.required_ruby_version = '>= 3.1'
