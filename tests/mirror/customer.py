@@ -60,10 +60,10 @@ def released_job(language: str) -> Job:
 
 
 class Customer:
-    def __init__(self, shop, jobs):
+    def __init__(self, shop, jobs, org=None):
         self.shop = shop
         self.jobs = jobs
-        self.org = f"customer{next(numbers)}"
+        self.org = org or f"customer{next(numbers)}"
         self.root = f"/directories/{self.org}"
         self.people = {}
 

@@ -1,0 +1,73 @@
+# frozen_string_literal: true
+
+# Serves the calls of ../logins_cases_test.py with the store that ../relayed_store.py describes.
+require 'rollcall_check'
+require_relative 'database'
+
+def relay(name, *arguments)
+  puts JSON.generate(callback: name, arguments:)
+  case JSON.parse($stdin.readline).transform_keys(&:to_sym)
+  in { query: } then relay('rows', *run_query(query))
+  in { error: } then raise error
+  in { result: } then result
+  end
+end
+
+def run_query(query)
+  connection = ActiveRecord::Base.connection
+  return connection.select_rows(query) if query.start_with?('SELECT')
+
+  connection.execute(query)
+  []
+end
+
+def row_from(fields) = fields && Rollcall::LoginRow.new(**fields.transform_keys(&:to_sym))
+
+def store_without(names)
+  methods = %w[holders add_login set_email end_credentials add_member set_roles remove_member set_name]
+  bodies = methods.to_h { |name| [name, ->(*arguments) { relay(name, *arguments) }] }.merge(
+    'members' => ->(org) { relay('members', org).map { |fields| row_from(fields) } },
+    'login' => ->(org, id) { row_from(relay('login', org, id)) },
+    'has_seat' => ->(org) { relay('has_seat', org) },
+    'synced' => ->(org, id, person) { relay('synced', org, id, person&.email) }
+  )
+  store = Object.new
+  bodies.except(*names).each { |name, body| store.define_singleton_method(name.sub('has_seat', 'seat?'), &body) }
+  store
+end
+
+def mirror_for(request)
+  logger = Logger.new(IO::NULL)
+  logger.define_singleton_method(:error) { |message| relay('report', message) }
+  options = request.slice(:url, :token, :timeout, :budget, :roles, :guest, :domains)
+  options[:app] = Object.new if request[:callbacks]
+  Rollcall::LoginsMirror.new(logins: store_without(request[:without].to_a), report: true, logger:, **options)
+end
+
+def accept(mirror, org, email:, expires:, **flags)
+  mirror.accept(org, email, expires: Time.iso8601(expires), **flags).to_h
+end
+
+def check(mirror)
+  Rollcall.check_logins(mirror, customers: %w[maple oak], sign_up: ->(email) { relay('sign_up', email) },
+                                signs_in: ->(id) { relay('signs_in', id) })
+end
+
+def perform(request)
+  mirror = mirror_for(request)
+  org = request[:org]
+  case request[:call]
+  when 'connect' then mirror.connect(org, provider: request[:provider], settings: { default_role: 'member' })
+  when 'disconnect' then mirror.disconnect(org)
+  when 'catch_up' then mirror.catch_up(org).state
+  when 'accept' then accept(mirror, org, **request[:invitation])
+  when 'check' then check(mirror)
+  end
+end
+
+$stdout.sync = true
+$stdin.each_line do |line|
+  puts JSON.generate(result: perform(JSON.parse(line, symbolize_names: true)))
+rescue StandardError => e
+  puts JSON.generate(error: e.message)
+end

@@ -1,0 +1,376 @@
+"""Plays app/clients/logins.json with each mirror and a real node, and tests `check_logins`."""
+import json
+import re
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing
+from typing import Any, NamedTuple
+
+import pytest
+
+import local_stack
+import server
+from customer import Customer
+from harness import STACK
+from job import ROOT, Job, Refused, build, raises
+from relayed_store import OLD_PASSWORD, StoreError, Tables, call, create_tables, plainly
+from scim import FRONT, request, same
+from server import api, new_token, url_of
+from shop import DATABASES, Shop
+from waiting import wait_until
+from web import PATIENCE_S
+
+pytestmark = [
+    pytest.mark.group("mirror/logins_cases_in_{language}"),
+    pytest.mark.needs("mirror"),
+    pytest.mark.parametrize("language", ["go", "php", "ruby"], scope="module"),
+]
+
+FILE = json.loads((ROOT / "app/clients/logins.json").read_text())
+CASES = [case for case in FILE["cases"] if case.get("only") != "members"]
+METHODS = ["members", "login", "holders", "add_login", "set_email", "end_credentials",
+           "add_member", "set_roles", "remove_member"]
+ORG = "maple"
+
+
+class Application(NamedTuple):
+    shop: Shop
+    jobs: list[Job]
+
+
+#: Returns the application on a database, with empty tables.
+Start = Callable[[str], Application]
+
+
+@pytest.fixture(scope="module")
+def start(language: str) -> Iterator[Start]:
+    started: dict[str, Application] = {}
+
+    def start_on(database: str) -> Application:
+        if database not in started:
+            shop = cleanup.enter_context(DATABASES[database]())
+            create_tables(shop)
+            settings = (["env", f"MIRROR_DATABASE={database}", *command], STACK / "job.log",
+                        url_of(FRONT), new_token("support"))
+            jobs = [cleanup.enter_context(closing(Job(*settings))) for _ in range(2)]
+            started[database] = Application(shop, jobs)
+        for table in Shop.TABLES:
+            started[database].shop.sql(f"DELETE FROM {table}")
+        request("DELETE", f"/directories/{ORG}?confirm={ORG}")
+        return started[database]
+
+    with local_stack.running(), ExitStack() as cleanup:
+        command = build(language, STACK, program="logins")
+        granted = {role for case in CASES for step in case["steps"] if step["do"] == "grant"
+                   for role in step["roles"]}
+        for role in sorted(granted | {"admin", "member"}):
+            api("POST", "/roles", {"name": role})
+        yield start_on
+
+
+class Player:
+    """Has a method `do_NAME` for each kind of step."""
+
+    def __init__(self, application: Application, cleanup: ExitStack, **options: Any) -> None:
+        self.job = application.jobs[0]
+        self.tables = Tables(application.shop.sql)
+        self.customer = Customer(application.shop, application.jobs, ORG)
+        self.cleanup = cleanup
+        self.options = options
+        self.runs = False
+        self.is_down = False
+        self.seats: int | None = None
+        self.failing: set[str] = set()
+        self.races: dict[str, str] = {}
+        self.calls: set[str] = set()
+        self.errors: list[str] = []
+
+    def play(self, *steps: dict) -> None:
+        for step in steps:
+            fields = {name: value for name, value in step.items() if name != "do"}
+            getattr(self, "do_" + step["do"])(**fields)
+            if self.runs and step["do"] != "accept":
+                self.call("catch_up")
+
+    def call(self, name: str, **options: Any) -> Any:
+        return call(self.job, name, self.serve, **self.options, **options)
+
+    def serve(self, tables: Tables, method: str, arguments: list) -> Any:
+        if method == "report":
+            return self.errors.append(arguments[0])
+        is_leaver = method == "synced" and not arguments[2]
+        self.calls.add("synced_leaver" if is_leaver else method)
+        if method in self.races:
+            self.race(self.races.pop(method), arguments[1])
+        if method in self.failing:
+            raise StoreError(f"the test makes {method} fail")
+        if method == "has_seat" and self.seats is not None:
+            return len(tables.members(ORG)) < self.seats
+        return plainly(tables, method, arguments)
+
+    def race(self, event: str, login: str) -> None:
+        if event == "promotion":
+            self.tables.sql("UPDATE memberships SET roles = 'owner' WHERE login_id = {}", login)
+        elif event == "new_email":
+            self.do_edit(login, "ceo@maple.example")
+        else:
+            same(event, "outage")
+            self.is_down = True
+
+    def logins(self) -> list[dict]:
+        return [row | {"old_password": self.tables.signs_in(row["id"])}
+                for row in self.tables.rows("TRUE")]
+
+    def use_proxy(self) -> None:
+        """A proxy stands in for an outage, because stopping the node would take seconds."""
+        url = self.cleanup.enter_context(server.failing_requests(lambda: self.is_down))
+        self.options["url"] = url
+
+    def do_login(self, email: str | None, verified: bool = True, roles: dict | None = None,
+                 **fields: Any) -> None:
+        id = self.tables.insert(email, "Old", verified, OLD_PASSWORD, **fields)
+        for org, names in (roles or {}).items():
+            self.tables.add_member(org, id, names)
+
+    def do_connect(self, domain: str = "maple.example") -> None:
+        self.call("connect", provider="entra")
+        self.customer.use("entra")
+        self.customer.verify(domain)
+        self.runs = True
+
+    def do_live(self) -> None:
+        api("PATCH", self.customer.root, {"live": True})
+
+    def do_disconnect(self) -> None:
+        self.call("disconnect")
+
+    def do_join(self, person: str, email: str) -> None:
+        self.customer.people[person] = self.customer.idp.person(person, email)
+        self.customer.come_back(person)
+
+    def do_leave(self, person: str) -> None:
+        self.customer.leave(person)
+
+    def do_rejoin(self, person: str) -> None:
+        self.customer.come_back(person)
+
+    def do_mail(self, person: str, email: str) -> None:
+        self.customer.idp.rename(self.customer.people[person], email)
+
+    def do_rename(self, person: str, name: str) -> None:
+        self.customer.people[person].name = name
+        self.do_mail(person, self.customer.people[person].email)
+
+    def do_grant(self, person: str, roles: list[str]) -> None:
+        idp, user = self.customer.idp, self.customer.people[person]
+        group = f"Group {len(idp.group_ids)}"
+        api("PUT", f"{self.customer.root}/mappings/{idp.group(group)}", {"roles": roles})
+        idp.set_groups(user, [*user.groups, group])
+
+    def do_remove(self, login: str) -> None:
+        self.tables.remove_member(ORG, login)
+
+    def do_edit(self, login: str, email: str | None) -> None:
+        self.tables.sql("UPDATE logins SET email = {}, verified = 0 WHERE id = {}", email, login)
+
+    def do_anonymise(self, login: str) -> None:
+        self.do_edit(login, "anonymous@other.example")
+        self.tables.sql("UPDATE logins SET hidden = 1 WHERE id = {}", login)
+
+    def do_seats(self, count: int) -> None:
+        self.seats = count
+
+    def do_fail(self, method: str) -> None:
+        self.failing.add(method)
+
+    def do_race(self, before: str, event: str) -> None:
+        self.races[before] = event
+        if event == "outage":
+            self.use_proxy()
+
+    def do_down(self) -> None:
+        self.use_proxy()
+        self.is_down = True
+        self.runs = False
+
+    def do_restore(self) -> None:
+        server.back_up()
+        server.restore()
+        self.runs = False
+
+    def do_accept(self, email: str, result: str, expired: bool = False, **flags: bool) -> None:
+        try:
+            answer = self.call("accept", invitation=invitation(email, expired, **flags))
+        except Refused as error:
+            assert result == "error" and "the test makes" in str(error), error
+            return
+        same(answer["refusal"] or "ok", result)
+        members = {row["email"]: row["id"] for row in self.tables.members(ORG)}
+        same(answer["login"] or None, members[email.lower()] if result == "ok" else None)
+
+    def do_calls(self, made: list[str], not_made: list[str]) -> None:
+        same(sorted(self.calls & {*made, *not_made}), sorted(made))
+        self.calls.clear()
+
+
+def invitation(email: str, expired: bool = False, **flags: bool) -> dict:
+    year = 2020 if expired else 2999
+    return {"email": email, "expires": f"{year}-01-01T00:00:00Z"} | flags
+
+
+def options_of(case: dict) -> dict:
+    return case.get("options", {}) | {name: case[name] for name in ("without", "callbacks")
+                                      if name in case}
+
+
+def name_of(case: dict) -> str:
+    return re.sub(r"\W+", "_", case["name"])
+
+
+@pytest.fixture
+def cleanup() -> Iterator[ExitStack]:
+    with ExitStack() as stack:
+        yield stack
+
+
+@pytest.mark.parametrize("mistake", FILE["mistakes"], ids=name_of)
+def test_a_mistake_is_named(start: Start, mistake: dict) -> None:
+    try:
+        same(call(start("postgresql").jobs[0], "new", **options_of(mistake)), "impossible")
+    except Refused as error:
+        assert mistake["error"] in str(error).lower()
+
+
+@pytest.mark.parametrize("case", CASES, ids=name_of)
+def test_a_case_passes(start: Start, cleanup: ExitStack, case: dict) -> None:
+    application = start("mariadb" if case.get("ignores_accents") else "postgresql")
+    player = Player(application, cleanup, **options_of(case))
+    player.play(*case["steps"])
+
+    same(player.races, {})
+    if not case.get("may_report_errors"):
+        same(player.errors, [])
+    found = player.logins()
+    assert len(found) == len(case["logins"]), found
+    same([{field: row[field] for field in expected}
+          for row, expected in zip(found, case["logins"])], case["logins"])
+
+
+@pytest.fixture
+def player(start: Start, cleanup: ExitStack) -> Player:
+    """The customer is in rehearsal, on PostgreSQL."""
+    player = Player(start("postgresql"), cleanup)
+    player.play({"do": "connect"})
+    return player
+
+
+def test_two_simultaneous_acceptances_give_one_membership(player: Player) -> None:
+    """The first acceptance pauses before its last write, until the second waits for its lock."""
+    first, second = player.customer.jobs
+    has_paused = threading.Event()
+    player.do_login("eve@other.example")
+
+    def pause(tables: Tables, method: str, arguments: list) -> Any:
+        if method == "set_email":
+            has_paused.set()
+            wait_until(lambda: player.tables.sql("SELECT 1 FROM pg_locks WHERE NOT granted")
+                       or later.done())
+        return plainly(tables, method, arguments)
+
+    def accept_later() -> dict:
+        assert has_paused.wait(PATIENCE_S)
+        return call(second, "accept", invitation=invitation("eve@other.example"))
+
+    call(second, "new")
+    with ThreadPoolExecutor(1) as threads:
+        later = threads.submit(accept_later)
+        earlier = call(first, "accept", pause, invitation=invitation("eve@other.example"))
+    same([earlier["login"], later.result()["refusal"]], ["1", "member"])
+    same(player.tables.sql("SELECT org FROM memberships"), [(ORG,)])
+
+
+def test_a_refusal_keeps_the_revision(player: Player) -> None:
+    player.do_seats(0)
+    before = player.tables.sql("SELECT revision FROM rollcall_directories")
+    player.do_accept("eve@other.example", "full")
+    same(player.tables.sql("SELECT revision FROM rollcall_directories"), before)
+
+
+def test_a_failed_read_after_an_acceptance_is_only_reported(player: Player) -> None:
+    player.do_fail("login")
+    player.do_accept("eve@other.example", "ok")
+    assert any("the test makes login fail" in error for error in player.errors), player.errors
+
+
+def fail(*_: object) -> None:
+    raise StoreError("the test makes this method fail")
+
+
+def with_roles(row: dict | None, keep: Callable[[str, list[str]], bool]) -> dict | None:
+    return row and row | {"roles": {org: names for org, names in row["roles"].items()
+                                    if keep(org, names)}}
+
+
+def remove_once(tables: Tables, org: str, id: str) -> None:
+    if org not in tables.login(org, id)["roles"]:
+        fail()
+    tables.remove_member(org, id)
+
+
+#: Each flaw replaces the method with which its name begins.
+FLAWS: dict[str, Callable[..., Any]] = {f"{method} raises": fail for method in METHODS} | {
+    "members has all customers": lambda t, org: t.rows("org IS NOT NULL"),
+    "members calls everybody verified":
+        lambda t, org: [row | {"verified": True} for row in t.members(org)],
+    "members omits a member without roles": lambda t, org: t.rows("org = {} AND roles <> ''", org),
+    "login calls everybody verified":
+        lambda t, org, id: (row := t.login(org, id)) and row | {"verified": True},
+    "login has only one customer":
+        lambda t, org, id: with_roles(t.login(org, id), lambda one, _: one == org),
+    "login omits a membership without roles":
+        lambda t, org, id: with_roles(t.login(org, id), lambda _, names: bool(names)),
+    "login raises for an unknown id": lambda t, org, id: t.login(org, id) or fail(),
+    "login invents a row": lambda t, org, id: t.login(org, id) or t.login(org, "1"),
+    "holders skips unverified logins":
+        lambda t, org, email: [id for id in t.holders(org, email) if t.login(org, id)["verified"]],
+    "holders heeds case": lambda t, org, email: [row["id"] for row in t.rows("email = {}", email)],
+    "add_login does not verify": lambda t, org, email, name: t.insert(email, name, verified=False),
+    "set_email does not verify":
+        lambda t, org, id, email: t.sql("UPDATE logins SET email = {} WHERE id = {}", email, id),
+    "end_credentials does nothing": lambda *_: None,
+    "add_member ignores the roles": lambda t, org, id, roles: t.add_member(org, id, ["member"]),
+    "set_roles ignores the old roles": lambda t, org, id, old, new:
+        t.set_roles(org, id, t.login(org, id)["roles"][org], new),
+    "set_roles writes at all customers": lambda t, org, id, old, new:
+        [t.set_roles(one, id, old, new) for one in ("maple", "oak")],
+    "remove_member removes at all customers":
+        lambda t, org, id: t.sql("DELETE FROM memberships WHERE login_id = {}", id),
+    "remove_member raises the second time": remove_once,
+}
+
+
+def check_with(start: Start, name: str, replacement: Callable[..., Any]) -> None:
+    def serve(tables: Tables, method: str, arguments: list) -> Any:
+        if method == name:
+            return replacement(tables, *arguments)
+        return plainly(tables, method, arguments)
+
+    call(start("postgresql").jobs[0], "check", serve, url="http://127.0.0.1:0")
+
+
+def test_check_logins_passes_a_correct_store(start: Start) -> None:
+    check_with(start, "add_member", Tables.add_member)
+
+
+def test_check_logins_passes_a_store_that_needs_a_role(start: Start) -> None:
+    check_with(start, "add_member",
+               lambda t, org, id, roles: t.add_member(org, id, roles or fail()))
+
+
+@pytest.mark.parametrize("flaw", FLAWS, ids=lambda flaw: flaw.replace(" ", "_"))
+def test_check_logins_names_the_wrong_method(start: Start, flaw: str) -> None:
+    method = flaw.split()[0]
+    in_any_spelling = method.replace("_", "_?")
+    with raises(Refused, f"(?i)^[^`]*`{in_any_spelling}`"):
+        check_with(start, method, FLAWS[flaw])
