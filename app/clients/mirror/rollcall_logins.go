@@ -1,0 +1,630 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds the rules that keep a stranger or a former employee out of a login. With it, an application
+// implements LoginStore instead of App, and only reads and writes its tables. It needs rollcall.go beside it.
+// Rollcall's docs/reference/logins.md lists the rules.
+
+package rollcall
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log"
+	"reflect"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// A Querier is the mirror's transaction. A store must run all its statements on it, or they would commit separately.
+// Both *sql.Tx and *sql.DB are Queriers, and GORM and sqlc accept one as their connection.
+type Querier interface {
+	ExecContext(ctx context.Context, query string, arguments ...any) (sql.Result, error)
+	PrepareContext(ctx context.Context, query string) (*sql.Stmt, error)
+	QueryContext(ctx context.Context, query string, arguments ...any) (*sql.Rows, error)
+	QueryRowContext(ctx context.Context, query string, arguments ...any) *sql.Row
+}
+
+// A LoginRow describes a login, which is an account of the application. Fill in every field.
+type LoginRow struct {
+	ID       string
+	Email    sql.NullString
+	Name     string
+	Verified bool // True if the login's user has proved that they receive mail at Email.
+	Staff    bool // True if the login has rights beyond its memberships, as a superuser has.
+	// Roles maps each of the login's customers to its roles there. The login is a member if the customer's key is
+	// present, also with an empty list, or while suspended. Report the role of a customer's owners as "owner".
+	Roles map[string][]string
+}
+
+func (l LoginRow) isMemberOf(org string) bool { return has(l.Roles, org) }
+
+func (l LoginRow) isOwnerOf(org string) bool { return includes(l.Roles[org], ownerRole) }
+
+func (l LoginRow) isMemberElsewhere(org string) bool {
+	for other := range l.Roles {
+		if other != org {
+			return true
+		}
+	}
+	return false
+}
+
+// email returns "" for NULL, whatever text the store has left in the field.
+func (l LoginRow) email() string {
+	if !l.Email.Valid {
+		return ""
+	}
+	return l.Email.String
+}
+
+// A LoginStore reads and writes the application's logins and memberships, and decides nothing. The argument "org" is a
+// customer's id, and "id" is a login's. The tables need unique indexes on the email and on the membership.
+//
+// A store may also implement SeatLimiter, NameSetter and SyncListener. Test it with CheckLogins.
+type LoginStore interface {
+	// Members returns all of the customer's members, also suspended ones. Roles may omit the other customers.
+	Members(ctx context.Context, db Querier, org string) ([]LoginRow, error)
+	// Login returns the login with its roles at all customers. It returns nil and no error if the login is unknown or
+	// anonymised, or if the application has replaced its email.
+	Login(ctx context.Context, db Querier, org, id string) (*LoginRow, error)
+	// Holders returns the ids of all logins that have this lower-case email in any spelling, verified or not, or that
+	// can sign in by it. It may return too many, but never too few.
+	Holders(ctx context.Context, db Querier, org, email string) ([]string, error)
+	// AddLogin adds a verified login without a usable password, and returns its id.
+	AddLogin(ctx context.Context, db Querier, org, email, name string) (string, error)
+	// SetEmail stores the email and marks it as verified, in one write. The login gives up its old email.
+	SetEmail(ctx context.Context, db Querier, org, id, email string) error
+	// EndCredentials ends whatever signs the login in by itself: its password, sessions, passkeys, linked sign-ins,
+	// API keys, further addresses, and pending resets and changes of email. It keeps mere second factors.
+	EndCredentials(ctx context.Context, db Querier, org, id string) error
+	// AddMember adds the membership, or revives a removed one. With one role for each member, store the first.
+	AddMember(ctx context.Context, db Querier, org, id string, roles []string) error
+	// SetRoles writes newRoles only where the roles still are oldRoles, because the member may just have become an
+	// owner. Put that condition into the statement that writes.
+	SetRoles(ctx context.Context, db Querier, org, id string, oldRoles, newRoles []string) error
+	// RemoveMember ends the membership, which may already be gone, and the member's API keys at this customer. Members
+	// and Login omit the membership afterwards. An owner whom it cannot remove must stay in both.
+	RemoveMember(ctx context.Context, db Querier, org, id string) error
+}
+
+// A SeatLimiter is a LoginStore that limits the number of members.
+type SeatLimiter interface {
+	// HasSeat reports whether the customer may have one more member.
+	HasSeat(ctx context.Context, db Querier, org string) (bool, error)
+}
+
+// A NameSetter is a LoginStore whose names follow the identity provider.
+type NameSetter interface {
+	// SetName stores the login's name.
+	SetName(ctx context.Context, db Querier, org, id, name string) error
+}
+
+// A SyncListener is a LoginStore that keeps further data about members, such as teams or profiles.
+type SyncListener interface {
+	// Synced runs after a member was added, updated or removed, in the same transaction. For a leaver, person is nil.
+	Synced(ctx context.Context, db Querier, org, id string, person *Person) error
+}
+
+// LoginOptions holds the settings of NewLoginsMirror.
+type LoginOptions struct {
+	Logins LoginStore
+	Roles  []string // The roles that a provider may give, from the highest to the default. Never "owner".
+	Guest  string   // The role of guests, whom the provider does not manage. It is "guest" by default.
+}
+
+const ownerRole = "owner"
+
+func (o LoginOptions) validate() error {
+	switch {
+	case o.Logins == nil:
+		return errors.New("rollcall: Logins is nil; pass your implementation of LoginStore")
+	case len(o.Roles) == 0 || includes(o.Roles, ""):
+		return errors.New("rollcall: Roles must name the roles that a provider may give, from the highest to the default")
+	case includes(o.Roles, ownerRole):
+		return errors.New(`rollcall: remove "owner" from Roles, because only your application may name owners`)
+	case o.Guest == ownerRole:
+		return errors.New(`rollcall: Guest must not be "owner"; name the role that your guests have`)
+	}
+	return validateOptionalMethods(o.Logins)
+}
+
+// validateOptionalMethods finds an optional method that has a wrong signature or receiver. The compiler accepts such a
+// method, and the mirror would silently ignore it.
+func validateOptionalMethods(store LoginStore) error {
+	methods := reflect.TypeOf(store)
+	if methods.Kind() != reflect.Pointer {
+		methods = reflect.PointerTo(methods)
+	}
+	const advice = "rollcall: give the store's method %s the signature of %s, and pass a pointer if its receiver is one"
+	if _, exists := methods.MethodByName("HasSeat"); exists && !implements[SeatLimiter](store) {
+		return fmt.Errorf(advice, "HasSeat", "SeatLimiter")
+	}
+	if _, exists := methods.MethodByName("SetName"); exists && !implements[NameSetter](store) {
+		return fmt.Errorf(advice, "SetName", "NameSetter")
+	}
+	if _, exists := methods.MethodByName("Synced"); exists && !implements[SyncListener](store) {
+		return fmt.Errorf(advice, "Synced", "SyncListener")
+	}
+	return nil
+}
+
+func implements[T any](store any) bool {
+	_, fits := store.(T)
+	return fits
+}
+
+// A LoginsMirror is a Mirror whose callbacks are made from a LoginStore, and which can accept invitations. Make it with
+// NewLoginsMirror, and leave its fields App and Domains as they are.
+type LoginsMirror struct {
+	Mirror
+	rules loginRules
+}
+
+// NewLoginsMirror returns a mirror with the settings of base, whose App must be nil. It always sets Domains, because
+// the rules depend on the domains that a customer has verified.
+func NewLoginsMirror(base Mirror, options LoginOptions) (LoginsMirror, error) {
+	if base.App != nil {
+		return LoginsMirror{}, errors.New("rollcall: remove App, because the callbacks are made from Logins")
+	}
+	if err := options.validate(); err != nil {
+		return LoginsMirror{}, err
+	}
+	rules := loginRules{store: options.Logins, roles: append([]string{}, options.Roles...), guest: options.Guest}
+	if rules.guest == "" {
+		rules.guest = "guest"
+	}
+	base.App = rules
+	base.Domains = true
+	return LoginsMirror{Mirror: base, rules: rules}, nil
+}
+
+// Part 1: the callbacks.
+
+// loginRules implements App over a LoginStore.
+type loginRules struct {
+	store LoginStore
+	roles []string
+	guest string
+}
+
+// List omits each unverified email. Anybody can sign up with a colleague's email, and must not be matched by it.
+func (r loginRules) List(ctx context.Context, db *sql.DB, org string) (map[string]Member, error) {
+	logins, err := readOnPrimary(ctx, db, func(tx Querier) ([]LoginRow, error) { return r.store.Members(ctx, tx, org) })
+	if err != nil {
+		return nil, err
+	}
+	members := make(map[string]Member, len(logins))
+	for _, login := range logins {
+		member := Member{Name: login.Name, Keep: login.isOwnerOf(org) || includes(login.Roles[org], r.guest)}
+		if login.Verified {
+			member.Email = login.email()
+		}
+		members[login.ID] = member
+	}
+	return members, nil
+}
+
+// readOnPrimary reads in a transaction, because an ORM may send other reads to a replica that lags behind.
+func readOnPrimary[T any](ctx context.Context, db *sql.DB, read func(Querier) (T, error)) (T, error) {
+	tx, err := db.BeginTx(ctx, nil)
+	if err != nil {
+		var nothing T
+		return nothing, err
+	}
+	defer tx.Rollback()
+	return read(tx)
+}
+
+// Create declines an email outside the verified domains, because a provider can send any email. It also declines an
+// unverified login, which a stranger may have made.
+func (r loginRules) Create(ctx context.Context, tx *sql.Tx, org string, person Person) (string, error) {
+	if !Owns(ctx, person.Email) {
+		return "", nil
+	}
+	if hasSeat, err := r.hasSeat(ctx, tx, org); err != nil || !hasSeat {
+		return "", err
+	}
+	holders, err := r.store.Holders(ctx, tx, org, person.Email)
+	if err != nil {
+		return "", err
+	}
+	if len(holders) == 0 {
+		return r.addLogin(ctx, tx, org, person.Email, person.Name)
+	}
+	login, err := r.usableHolder(ctx, tx, org, holders, person.Email)
+	if err != nil || login == nil || !login.Verified {
+		return "", err
+	}
+	return login.ID, nil
+}
+
+func (r loginRules) addLogin(ctx context.Context, tx Querier, org, email, name string) (string, error) {
+	id, err := r.store.AddLogin(ctx, tx, org, email, name)
+	if err == nil && id == "" {
+		return "", errors.New("AddLogin must return the new login's id")
+	}
+	return id, err
+}
+
+// usableHolder returns the only login with this email, or nil if there is none that a customer may have. It compares
+// the email again, because the database may ignore accents, and Holders also finds a login's further addresses.
+func (r loginRules) usableHolder(ctx context.Context, tx Querier, org string, holders []string, email string) (*LoginRow, error) {
+	if len(holders) == 0 || includesOtherThan(holders, holders[0]) {
+		return nil, nil
+	}
+	login, err := r.store.Login(ctx, tx, org, holders[0])
+	if err != nil || login == nil {
+		return nil, err
+	}
+	if login.Staff || strings.Map(lowerASCII, login.email()) != email {
+		return nil, nil
+	}
+	return login, nil
+}
+
+func (r loginRules) hasSeat(ctx context.Context, tx Querier, org string) (bool, error) {
+	if limiter, limits := r.store.(SeatLimiter); limits {
+		return limiter.HasSeat(ctx, tx, org)
+	}
+	return true, nil
+}
+
+// Changed removes a leaver, also an owner. It adds or updates anybody else.
+func (r loginRules) Changed(ctx context.Context, tx *sql.Tx, org, id string, person *Person) error {
+	if person == nil {
+		return r.remove(ctx, tx, org, id)
+	}
+	login, err := r.store.Login(ctx, tx, org, id)
+	if err != nil {
+		return err
+	}
+	if login == nil {
+		return r.remove(ctx, tx, org, id)
+	}
+	if isMember, err := r.saveMember(ctx, tx, org, *login, *person); err != nil || !isMember {
+		return err
+	}
+	if err := r.rename(ctx, tx, org, *login, *person); err != nil {
+		return err
+	}
+	return r.synced(ctx, tx, org, id, person)
+}
+
+func (r loginRules) remove(ctx context.Context, tx Querier, org, id string) error {
+	if err := r.store.RemoveMember(ctx, tx, org, id); err != nil {
+		return err
+	}
+	return r.synced(ctx, tx, org, id, nil)
+}
+
+// saveMember updates or adds the membership, and returns true if the login then is a member. It adds no staff, and
+// nobody without a free seat.
+func (r loginRules) saveMember(ctx context.Context, tx Querier, org string, login LoginRow, person Person) (bool, error) {
+	if login.isMemberOf(org) {
+		return true, r.updateRoles(ctx, tx, org, login, person)
+	}
+	if login.Staff {
+		return false, nil
+	}
+	if hasSeat, err := r.hasSeat(ctx, tx, org); err != nil || !hasSeat {
+		return false, err
+	}
+	// A former holder of the email may know the password, or still have a session. But a customer may end credentials
+	// only within its own domains.
+	if Owns(ctx, login.email()) {
+		if err := r.store.EndCredentials(ctx, tx, org, login.ID); err != nil {
+			return false, err
+		}
+	}
+	return true, r.store.AddMember(ctx, tx, org, login.ID, r.wantedRoles(person.Roles))
+}
+
+// updateRoles leaves an owner's roles alone. Until the customer goes live, a person's roles are nil and change nothing.
+func (r loginRules) updateRoles(ctx context.Context, tx Querier, org string, login LoginRow, person Person) error {
+	wanted := r.wantedRoles(person.Roles)
+	if person.Roles == nil || login.isOwnerOf(org) || haveSameItems(login.Roles[org], wanted) {
+		return nil
+	}
+	return r.store.SetRoles(ctx, tx, org, login.ID, login.Roles[org], wanted)
+}
+
+// wantedRoles returns those of the person's roles that a provider may give, highest first, or else the default role.
+func (r loginRules) wantedRoles(sent []string) []string {
+	var wanted []string
+	for _, role := range r.roles {
+		if includes(sent, role) {
+			wanted = append(wanted, role)
+		}
+	}
+	if len(wanted) == 0 {
+		return []string{r.defaultRole()}
+	}
+	return wanted
+}
+
+func (r loginRules) defaultRole() string { return r.roles[len(r.roles)-1] }
+
+// rename lets the email and the name follow the provider. Whoever sets a login's email can reset its password. So a
+// provider renames only within its customer's domains, and never a login that has rights beyond that provider's reach.
+func (r loginRules) rename(ctx context.Context, tx Querier, org string, login LoginRow, person Person) error {
+	if login.Staff || login.isOwnerOf(org) || login.isMemberElsewhere(org) {
+		return nil
+	}
+	if !Owns(ctx, login.email()) || !Owns(ctx, person.Email) {
+		return nil
+	}
+	if err := r.changeEmail(ctx, tx, org, login, person.Email); err != nil {
+		return err
+	}
+	setter, setsNames := r.store.(NameSetter)
+	if !setsNames || person.Name == "" || person.Name == login.Name {
+		return nil
+	}
+	return setter.SetName(ctx, tx, org, login.ID, person.Name)
+}
+
+func (r loginRules) changeEmail(ctx context.Context, tx Querier, org string, login LoginRow, email string) error {
+	if login.email() == email {
+		return nil
+	}
+	holders, err := r.store.Holders(ctx, tx, org, email)
+	if err != nil || includesOtherThan(holders, login.ID) {
+		return err
+	}
+	return r.store.SetEmail(ctx, tx, org, login.ID, email)
+}
+
+func (r loginRules) synced(ctx context.Context, tx Querier, org, id string, person *Person) error {
+	if listener, listens := r.store.(SyncListener); listens {
+		return listener.Synced(ctx, tx, org, id, person)
+	}
+	return nil
+}
+
+// Part 2: invitations.
+
+// An Invitation asks the holder of an email to join a customer. The customer's administrator sets the two flags.
+type Invitation struct {
+	Email     string    // Exactly the email to which you mailed the secret link.
+	Expires   time.Time // Required.
+	Guest     bool      // The provider does not manage this person.
+	Confirmed bool      // The person may join, although the login may be a leaver's, or the person was removed.
+}
+
+// An Acceptance is the result of Accept. Exactly one of its fields is set.
+type Acceptance struct {
+	Login   string // The new member's login.
+	Refusal Refusal
+}
+
+// A Refusal is the reason why an invitation admits nobody.
+type Refusal string
+
+// The reasons for a refusal.
+const (
+	RefusalExpired     Refusal = "expired"     // The invitation has expired.
+	RefusalSpelling    Refusal = "spelling"    // The email is empty, or has a capital letter outside ASCII.
+	RefusalUnavailable Refusal = "unavailable" // The person cannot be checked now, and should try again later.
+	RefusalOff         Refusal = "off"         // The customer is not connected. Use your ordinary invitation.
+	RefusalUnconfirmed Refusal = "unconfirmed" // The administrator must mark the invitation as Confirmed.
+	RefusalUnassigned  Refusal = "unassigned"  // The provider has not assigned the person, or has removed them.
+	RefusalConflict    Refusal = "conflict"    // The email belongs to staff, to several logins, or to a similar email.
+	RefusalMember      Refusal = "member"      // The login is already a member.
+	RefusalFull        Refusal = "full"        // The customer has no free seat.
+)
+
+// Accept makes the invited person a member, or refuses. Call it outside your transactions, when somebody follows the
+// invitation's secret link. It ends the login's credentials, so let the person choose a password afterwards.
+//
+// If Accept returns an error, the acceptance was rolled back. Errors of the job that it runs go to the standard logger.
+func (m LoginsMirror) Accept(ctx context.Context, org string, invitation Invitation) (Acceptance, error) {
+	if invitation.Expires.IsZero() {
+		return Acceptance{}, errors.New("rollcall: Accept: set the invitation's Expires")
+	}
+	if !time.Now().Before(invitation.Expires) {
+		return Acceptance{Refusal: RefusalExpired}, nil
+	}
+	if !isSafelySpelled(invitation.Email) {
+		return Acceptance{Refusal: RefusalSpelling}, nil
+	}
+	invitation.Email = lower(invitation.Email)
+	status, err := m.CatchUp(ctx, org)
+	if err != nil {
+		log.Printf("rollcall: %s: the run before an acceptance: %v", org, err)
+		return Acceptance{Refusal: RefusalUnavailable}, nil
+	}
+	if status.State == "off" {
+		return Acceptance{Refusal: RefusalOff}, nil
+	}
+	result, err := m.commitAcceptance(ctx, org, status, invitation)
+	if err != nil {
+		return Acceptance{}, fmt.Errorf("rollcall: Accept: %w", err)
+	}
+	if result.Refusal == "" && m.isRemovedByNextRun(ctx, org, result.Login) {
+		return Acceptance{Refusal: RefusalUnassigned}, nil
+	}
+	return result, nil
+}
+
+// isSafelySpelled checks that lower-casing keeps the mailbox. It would turn a look-alike, such as the Kelvin sign, into
+// a letter of another person's email.
+func isSafelySpelled(email string) bool {
+	return email != "" && utf8.ValidString(email) && lower(email) == strings.Map(lowerASCII, email)
+}
+
+// commitAcceptance decides and writes in one transaction, which a refusal rolls back.
+func (m LoginsMirror) commitAcceptance(ctx context.Context, org string, status Status, invitation Invitation) (Acceptance, error) {
+	tx, end, err := m.beginLimited(ctx, lockPatience)
+	if err != nil {
+		return Acceptance{}, err
+	}
+	defer end()
+	if isConnected, err := m.lockCustomer(ctx, tx, org); err != nil || !isConnected {
+		return Acceptance{Refusal: RefusalOff}, err
+	}
+	holders, err := m.rules.store.Holders(ctx, tx, org, invitation.Email)
+	if err != nil {
+		return Acceptance{}, err
+	}
+	if refusal, err := m.refusalByStatus(ctx, tx, org, status, invitation, holders); err != nil || refusal != "" {
+		return Acceptance{Refusal: refusal}, err
+	}
+	result, err := m.rules.admit(ctx, tx, org, invitation, holders)
+	if err != nil || result.Refusal != "" {
+		return result, err
+	}
+	return result, tx.Commit()
+}
+
+// lockCustomer raises the revision, and returns false if the customer is not connected. A second acceptance waits for
+// the lock, and an overlapping run gives up its plan.
+func (m LoginsMirror) lockCustomer(ctx context.Context, tx Querier, org string) (bool, error) {
+	query := "UPDATE rollcall_directories SET revision = revision + 1 WHERE customer = ? AND directory <> ''"
+	result, err := tx.ExecContext(ctx, m.Dialect.Bind(query), org)
+	if err != nil {
+		return false, err
+	}
+	count, err := result.RowsAffected()
+	return count > 0, err
+}
+
+// refusalByStatus returns "" if the directory permits the invitation. Once a customer is live, it permits only guests
+// and the people whom the provider has assigned.
+func (m LoginsMirror) refusalByStatus(
+	ctx context.Context, tx Querier, org string, status Status, invitation Invitation, holders []string,
+) (Refusal, error) {
+	if status.State == "rehearsal" {
+		return "", nil
+	}
+	// The run has not decided about a pending person, who may be a leaver's successor.
+	if personWithEmail(status.Pending, invitation.Email) != nil {
+		return RefusalUnavailable, nil
+	}
+	person := personWithEmail(status.Waiting, invitation.Email)
+	if person == nil && !invitation.Guest {
+		return RefusalUnassigned, nil
+	}
+	if person == nil || invitation.Confirmed {
+		return "", nil
+	}
+	if isDoubtful, err := m.isDoubtful(ctx, tx, org, *person, holders); err != nil || isDoubtful {
+		return RefusalUnconfirmed, err
+	}
+	return "", nil
+}
+
+func personWithEmail(people []Person, email string) *Person {
+	for i := range people {
+		if people[i].Email == email {
+			return &people[i]
+		}
+	}
+	return nil
+}
+
+// isDoubtful checks whether only an administrator can tell if a waiting person should join. A login with a link may be
+// a leaver's. A person with a link may have been removed by the application. After a restore, a person whom the
+// provider has not sent again may have left.
+func (m LoginsMirror) isDoubtful(ctx context.Context, tx Querier, org string, person Person, holders []string) (bool, error) {
+	if !person.Confirmed {
+		return true, nil
+	}
+	query := "SELECT COUNT(*) FROM rollcall_links WHERE customer = ? AND (user_id = ?" +
+		strings.Repeat(" OR login = ?", len(holders)) + ")"
+	arguments := []any{org, person.ID}
+	for _, id := range holders {
+		arguments = append(arguments, id)
+	}
+	var links int
+	err := tx.QueryRowContext(ctx, m.Dialect.Bind(query), arguments...).Scan(&links)
+	return links > 0, err
+}
+
+// admit finds or adds the invited login, and makes it a member.
+func (r loginRules) admit(ctx context.Context, tx Querier, org string, invitation Invitation, holders []string) (Acceptance, error) {
+	login, err := r.usableHolder(ctx, tx, org, holders, invitation.Email)
+	if err != nil {
+		return Acceptance{}, err
+	}
+	if login == nil && len(holders) > 0 {
+		return Acceptance{Refusal: RefusalConflict}, nil
+	}
+	if login != nil && login.isMemberOf(org) {
+		return Acceptance{Refusal: RefusalMember}, nil
+	}
+	if hasSeat, err := r.hasSeat(ctx, tx, org); err != nil || !hasSeat {
+		return Acceptance{Refusal: RefusalFull}, err
+	}
+	var id string
+	if login != nil {
+		id = login.ID
+	} else if id, err = r.addLogin(ctx, tx, org, invitation.Email, ""); err != nil {
+		return Acceptance{}, err
+	}
+	return Acceptance{Login: id}, r.handOver(ctx, tx, org, id, invitation)
+}
+
+// handOver gives the login to whoever received the invitation. It writes the email again, because the login's user may
+// have changed it meanwhile, and only the invited email is proved. A stranger may have signed up with that email, so
+// the old credentials end.
+func (r loginRules) handOver(ctx context.Context, tx Querier, org, id string, invitation Invitation) error {
+	if err := r.store.SetEmail(ctx, tx, org, id, invitation.Email); err != nil {
+		return err
+	}
+	if err := r.store.EndCredentials(ctx, tx, org, id); err != nil {
+		return err
+	}
+	role := r.defaultRole()
+	if invitation.Guest {
+		role = r.guest
+	}
+	return r.store.AddMember(ctx, tx, org, id, []string{role})
+}
+
+// isRemovedByNextRun runs the job, which links the new member to a person, or removes a leaver again. The membership is
+// already committed, so a failure is only logged.
+func (m LoginsMirror) isRemovedByNextRun(ctx context.Context, org, id string) bool {
+	if _, err := m.CatchUp(ctx, org); err != nil {
+		log.Printf("rollcall: %s: the run after an acceptance: %v", org, err)
+	}
+	login, err := readOnPrimary(ctx, m.DB, func(tx Querier) (*LoginRow, error) { return m.rules.store.Login(ctx, tx, org, id) })
+	if err != nil {
+		log.Printf("rollcall: %s: reading login %q after its acceptance: %v", org, id, err)
+		return false
+	}
+	return login == nil || !login.isMemberOf(org)
+}
+
+func includes(items []string, wanted string) bool {
+	for _, item := range items {
+		if item == wanted {
+			return true
+		}
+	}
+	return false
+}
+
+func includesOtherThan(items []string, known string) bool {
+	for _, item := range items {
+		if item != known {
+			return true
+		}
+	}
+	return false
+}
+
+func includesAll(items, wanted []string) bool {
+	for _, item := range wanted {
+		if !includes(items, item) {
+			return false
+		}
+	}
+	return true
+}
+
+func haveSameItems(first, second []string) bool {
+	return includesAll(first, second) && includesAll(second, first)
+}
