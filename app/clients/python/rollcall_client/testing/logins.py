@@ -91,7 +91,10 @@ class _Check:
         return f"{name}.{self._suffix}@check.example"
 
     def write(self, method: str, *arguments: object, org: str = "") -> None:
-        self._run(method, lambda tables: tables.call(method, *arguments), org)
+        def call(tables: Tables) -> None:
+            tables.call(method, *arguments)
+
+        self._run(method, call, org)
 
     def sign_ups(self, ann: str, bob: str) -> None:
         login = self._login(ann)
