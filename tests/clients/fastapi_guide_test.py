@@ -1,7 +1,8 @@
-"""Runs the FastAPI guide's route and callbacks for `AsyncMembers` on PostgreSQL, with the fake."""
+"""Runs the FastAPI guide's route and store for `AsyncMembers` on PostgreSQL, with the fake."""
 import asyncio
 import re
 from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
@@ -9,7 +10,7 @@ import pytest
 import rollcall_client
 from packages import ROOT
 from postgres import postgres, query
-from rollcall_client.testing import FakeServer
+from rollcall_client.testing import FakeServer, check_logins_async
 from scim import same
 
 pytestmark = [pytest.mark.group("clients/the_fastapi_guide_serves_a_customer"),
@@ -185,3 +186,45 @@ def test_a_provider_renames_only_its_own_logins(app: Application, roles: dict[st
     app.members()
     ann.change(email=email)
     same(list(app.members()), [expected])
+
+
+def test_the_store_passes_the_check_of_the_guide(app: Application) -> None:
+    async def sign_up(email: str) -> int:
+        add_login(email.lower(), verified=False)
+        return query("SELECT max(id) FROM logins")[0]
+
+    def signs_in(id: str) -> bool:
+        return bool(query("SELECT 1 FROM logins WHERE id = %s AND password = 'old' UNION "
+                          "SELECT 1 FROM sessions WHERE login = %s", id, id))
+
+    page = (ROOT / "docs/guides/fastapi.md").read_text()
+    [call] = re.findall(r"^    async with .*\n +await check_logins_async.*", page, re.M)
+    names = app.guide | {"check_logins_async": check_logins_async, "sign_up": sign_up,
+                         "signs_in": signs_in}
+    exec(f"async def check():\n{call}", names)
+    app.run(names["check"]())
+    same(query("SELECT count(*) FROM logins"), [3])
+
+
+def test_a_waiting_person_and_a_guest_accept(app: Application) -> None:
+    def accept(email: str, **flags: bool) -> str | None:
+        expires = datetime.now(UTC) + timedelta(days=1)
+        return app.run(app.guide["accept"]("maple", email, expires, **flags)).refusal
+
+    add_login("eve@other.example", verified=False)
+    app.go_live()
+    app.maple.join(email="eve@other.example")
+    same([app.members(), app.call("due", "maple")], [{}, ["eve@other.example"]])
+    same([accept("eve@other.example"), accept("gil@other.example")], [None, "unassigned"])
+    same(accept("gil@other.example", guest=True), None)
+    same(app.members(), {"eve@other.example": "member", "gil@other.example": "contractor"})
+    same(credentials(), [])
+
+
+def test_a_refused_connection_is_answered_with_its_message(app: Application) -> None:
+    from fastapi import HTTPException
+
+    assert "#" in app.run(app.guide["setup_link"]("maple", "okta"))
+    with pytest.raises(HTTPException) as refusal:
+        app.run(app.guide["setup_link"]("oak", "octa"))
+    assert refusal.value.status_code == 400 and "must be one of" in refusal.value.detail

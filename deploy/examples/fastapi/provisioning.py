@@ -2,11 +2,12 @@
 
 This file stands alone. The other files of the example check each sign-in instead.
 """
+from datetime import datetime
 from os import environ
 from typing import Any
 
-from fastapi import APIRouter, Request, Response
-from rollcall_client import Account, AsyncMembers, Owns, Row
+from fastapi import APIRouter, HTTPException, Request, Response
+from rollcall_client import Acceptance, ApiError, AsyncMembers, LoginRow, Unavailable
 from sqlalchemy import Boolean, Column, ForeignKey, Integer, MetaData, Table, Text
 from sqlalchemy import delete, insert, select, update
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
@@ -22,6 +23,7 @@ logins = Table(
     Column("email", Text, unique=True),
     Column("name", Text),
     Column("verified", Boolean),
+    Column("staff", Boolean),
     Column("password", Text),
 )
 sessions = Table(
@@ -39,72 +41,58 @@ memberships = Table(
 )
 
 
-async def find(db: AsyncSession, table: Table, **values: object) -> Any:
-    return (await db.execute(select(table).filter_by(**values))).first()
+def row_of(login: Any, held: list[Any]) -> LoginRow:
+    roles = {one.org: [one.role] for one in held if one.org}
+    return LoginRow(login.id, login.email, login.name, login.verified, login.staff, roles)
 
 
-# Include suspended members: `changed` is not called for a member whom `list` omits.
-async def list_members(db: AsyncSession, org: str, ids: list[str] | None) -> list[Row]:
-    query = select(logins, memberships.c.role).join(memberships).where(memberships.c.org == org)
-    if ids is not None:
-        query = query.where(logins.c.id.in_([int(one) for one in ids]))
-    return [
-        Row(
-            row.id,
-            row.email if row.verified else None,
-            row.name,
-            keep=row.role in ("owner", "contractor"),
-        )
-        for row in await db.execute(query)
-    ]
+class Logins:
+    async def members(self, db: AsyncSession, org: str, ids: list[str] | None) -> list[LoginRow]:
+        query = select(logins, memberships).join(memberships).where(memberships.c.org == org)
+        if ids is not None:
+            query = query.where(logins.c.id.in_([int(id) for id in ids]))
+        return [row_of(row, [row]) for row in await db.execute(query)]
 
+    async def login(self, db: AsyncSession, org: str, id: str) -> LoginRow | None:
+        query = select(logins, memberships).outerjoin(memberships).where(logins.c.id == int(id))
+        rows = list(await db.execute(query))
+        return row_of(rows[0], rows) if rows else None
 
-async def create(db: AsyncSession, person: Account, owns: Owns) -> int | None:
-    if not person.email or not owns(person.email):
-        return None
-    email = person.email.lower()
-    if login := await find(db, logins, email=email):
-        return login.id if login.verified else None
-    new = insert(logins).values(email=email, name=person.name, verified=True)
-    return int((await db.execute(new.returning(logins.c.id))).scalar_one())
+    async def holders(self, db: AsyncSession, org: str, email: str) -> list[int]:
+        return list(await db.scalars(select(logins.c.id).filter_by(email=email)))
 
+    async def add_login(self, db: AsyncSession, org: str, email: str, name: str) -> object:
+        new = insert(logins).values(email=email, name=name, verified=True)
+        return await db.scalar(new.returning(logins.c.id))
 
-async def changed(db: AsyncSession, person: Account, owns: Owns) -> None:
-    key = {"org": person.customer, "login": int(person.id)}
-    login = await find(db, logins, id=int(person.id))
-    if not person.open or not login:
-        await db.execute(delete(memberships).filter_by(**key))
-        return
-    row = await find(db, memberships, **key)
-    role = "admin" if "admin" in (person.roles or []) else "member"
-    if not row:
-        await db.execute(insert(memberships).values(**key, role=role))
-        if owns(login.email):  # A former holder of the email may know the password.
-            await db.execute(update(logins).filter_by(id=login.id).values(password=None))
-            await db.execute(delete(sessions).filter_by(login=login.id))
-    elif person.roles is not None and row.role not in (role, "owner"):
-        change = update(memberships).filter_by(**key).where(memberships.c.role != "owner")
-        await db.execute(change.values(role=role))
+    async def set_email(self, db: AsyncSession, org: str, id: str, email: str) -> None:
+        await db.execute(update(logins).filter_by(id=int(id)).values(email=email, verified=True))
 
-    # Rename only within verified domains, and never an owner or another customer's member.
-    email = (person.email or "").lower()
-    if email == login.email or not owns(login.email) or not owns(email):
-        return
-    rows = await db.execute(select(memberships).filter_by(login=login.id))
-    is_protected = any(one.org != person.customer or one.role == "owner" for one in rows)
-    if not is_protected and not await find(db, logins, email=email):
-        await db.execute(update(logins).filter_by(id=login.id).values(email=email))
+    async def end_credentials(self, db: AsyncSession, org: str, id: str) -> None:
+        await db.execute(update(logins).filter_by(id=int(id)).values(password=None))
+        await db.execute(delete(sessions).filter_by(login=int(id)))
+
+    async def add_member(self, db: AsyncSession, org: str, id: str, roles: list[str]) -> None:
+        await db.execute(insert(memberships).values(org=org, login=int(id), role=roles[0]))
+
+    async def set_roles(
+        self, db: AsyncSession, org: str, id: str, old: list[str], new: list[str]
+    ) -> None:
+        unchanged = update(memberships).filter_by(org=org, login=int(id), role=old[0])
+        await db.execute(unchanged.values(role=new[0]))
+
+    async def remove_member(self, db: AsyncSession, org: str, id: str) -> None:
+        await db.execute(delete(memberships).filter_by(org=org, login=int(id)))
 
 
 members = AsyncMembers(
     environ["ROLLCALL_URL"],
     environ["ROLLCALL_TOKEN"],
     secret=environ["WEBHOOK_SECRET"],
-    domains=True,
     report=True,
-    list=list_members,
-    create=create,
-    changed=changed,
+    logins=Logins(),
+    roles=["admin", "member"],
+    guest="contractor",
 )
 
 
@@ -118,3 +106,23 @@ async def webhook(request: Request) -> Response:
 async def reconcile() -> None:
     async with AsyncSession(engine) as db:
         await members.catch_up(db)
+
+
+async def setup_link(org: str, provider: str) -> str:
+    settings = {"default_role": "member"}
+    async with AsyncSession(engine) as db:
+        try:
+            return await members.connect(db, org, provider=provider, settings=settings)
+        except (ValueError, ApiError) as refusal:
+            raise HTTPException(400, str(refusal))
+        except Unavailable:
+            raise HTTPException(503, "Please try again.")
+
+
+async def accept(
+    org: str, email: str, expires: datetime, guest: bool = False, confirmed: bool = False
+) -> Acceptance:
+    async with AsyncSession(engine) as db:
+        return await members.accept(
+            db, org, email, expires=expires, guest=guest, confirmed=confirmed
+        )
