@@ -2,6 +2,7 @@
 
 # SPDX-License-Identifier: Apache-2.0
 
+require 'securerandom'
 require_relative 'rollcall_logins'
 
 # Adds `check_logins`, for the application's own tests.
@@ -19,7 +20,10 @@ module Rollcall
   # @raise [CheckFailed]
   # @return [true]
   def self.check_logins(mirror, customers:, sign_up:, signs_in:)
-    LoginsCheck.new(mirror, customers.map(&:to_s), sign_up, signs_in).call
+    orgs = customers.map(&:to_s).uniq
+    raise Error, 'Rollcall: set `customers` to the ids of two different customers' unless orgs.size == 2
+
+    LoginsCheck.new(mirror, orgs, sign_up, signs_in).call
     true
   end
 
@@ -65,33 +69,40 @@ module Rollcall
       @store = CheckedStore.new(mirror.logins)
       @one, @other = customers
       @low = [mirror.roles.last]
-      @high = [mirror.roles.size > 1 ? mirror.roles.first : mirror.guest]
+      @guest = [mirror.guest]
+      @high = mirror.roles.size > 1 ? [mirror.roles.first] : @guest
+      @suffix = SecureRandom.hex(4) # An earlier check may have left its logins.
       @sign_up = sign_up
       @signs_in = signs_in
     end
 
     def call
       check_sign_ups
+      check_holders
       check_add_member
       check_set_roles
       check_end_credentials
       check_set_email
       check_remove_member
       check_add_login
-      check_absent_values
+      check_absent_roles
+      check_absent_email
     end
 
     private
 
     def check_sign_ups
-      @ann, @bob = %w[Ann@check.example bob@check.example].map { |email| @sign_up.call(email).to_s }
+      @ann, @bob = %w[Ann bob].map { |name| @sign_up.call(email_of(name)).to_s }
       demand(:signs_in, 'accept the password of a new sign-up', signs_in?(@ann) && signs_in?(@bob))
       login = @store.login(@one, @ann)
       demand(:login, 'return a login that is no member', login&.id == @ann && !login.member?(@one))
       demand(:login, 'not call a mere sign-up verified', !login.verified)
-      demand(:login, 'return nil for an unknown id', @store.login(@one, UNKNOWN_ID).nil?)
-      demand(:holders, 'find the unverified sign-up of Ann@ for ann@', holds?(@ann, 'ann@check.example'))
-      demand(:holders, "not find Bob's login for ann@", !holds?(@bob, 'ann@check.example'))
+      demand(:login, 'return nil for an unknown id', @store.login(@one, UNKNOWN_ID).nil?) if @ann.match?(/\A\d+\z/)
+    end
+
+    def check_holders
+      demand(:holders, 'find the unverified sign-up of Ann@ for ann@', holds?(@ann, email_of('ann')))
+      demand(:holders, "not find Bob's login for ann@", !holds?(@bob, email_of('ann')))
     end
 
     def check_add_member
@@ -121,9 +132,9 @@ module Rollcall
     end
 
     def check_set_email
-      @store.call(:set_email, @one, @ann, 'anna@check.example')
-      expect_email(:set_email, @ann, 'anna@check.example')
-      demand(:set_email, 'give up the old email', !holds?(@ann, 'ann@check.example'))
+      @store.call(:set_email, @one, @ann, email_of('anna'))
+      expect_email(:set_email, @ann, email_of('anna'))
+      demand(:set_email, 'give up the old email', !holds?(@ann, email_of('ann')))
     end
 
     def check_remove_member
@@ -136,25 +147,32 @@ module Rollcall
     end
 
     def check_add_login
-      @cem = @store.call(:add_login, @one, 'cem@check.example', 'Cem').to_s
+      @cem = @store.call(:add_login, @one, email_of('cem'), 'Cem').to_s
       demand(:add_login, "return the new login's id", @store.login(@one, @cem))
       expect_roles(:add_login, 'add no membership', @one, @cem, nil)
-      @store.call(:add_member, @one, @cem, @low)
-      expect_email(:add_login, @cem, 'cem@check.example')
+      @store.call(:add_member, @one, @cem, @guest)
+      expect_roles(:add_member, "store the guests' role", @one, @cem, @guest)
+      expect_email(:add_login, @cem, email_of('cem'))
     end
 
-    # A table may be unable to store a member without a role or an email. If it can, both reads must return that
-    # member, or the mirror could not remove it.
-    def check_absent_values
-      if @store.try_write(:add_member, @other, @cem, [])
-        expect(:add_member, 'keep a member who has no role', @other, @cem) { |row| row&.member?(@other) }
-      end
+    # A table may be unable to store a member without a role. If it can, both reads must return that member, or the
+    # mirror could not remove it.
+    def check_absent_roles
+      return unless @store.try_write(:add_member, @other, @cem, [])
+
+      expect(:add_member, 'keep a member who has no role', @other, @cem) { |row| row&.member?(@other) }
+      @store.call(:set_roles, @other, @cem, @store.login(@one, @cem).roles[@other], @high)
+      expect_roles(:set_roles, 'give roles to a member who has none', @other, @cem, @high)
+    end
+
+    def check_absent_email
       return unless @store.try_write(:set_email, @one, @cem, nil)
 
       @store.login(@one, @cem)
       demand(:members, 'return a member who has no email', @store.member(@one, @cem))
     end
 
+    def email_of(name) = "#{name}.#{@suffix}@check.example"
     def signs_in?(id) = @signs_in.call(id)
     def holds?(id, email) = @store.holders(@one, email).include?(id)
 
