@@ -1,4 +1,4 @@
-"""The code with which the guide and the examples check an invitation."""
+"""`accept`, with the stores of the guide and the examples."""
 import pytest
 
 from customer import EACH_LANGUAGE, Customer
@@ -11,19 +11,24 @@ pytestmark = [
 ]
 
 
-def accepts(c: Customer, name: str, year: int = 2999, **flags: bool) -> bool:
+def refusal(c: Customer, name: str, year: int = 2999, **flags: bool) -> str | None:
     invitation = {"org": c.org, "email": c.email(name), "expires": f"{year}-01-01T00:00:00Z"}
     before = c.members()
-    login = c.jobs[0].call("accept", c.org, invitation=invitation | flags)
-    if login:
-        same(c.members()[name].login, login)
-    else:
+    result = c.jobs[0].call("accept", c.org, invitation=invitation | flags)
+    if result["refusal"]:
         same(c.members().get(name), before.get(name))
-    return bool(login)
+    else:
+        same(c.members()[name].login, result["login"])
+    return result["refusal"] or None
+
+
+def accepts(c: Customer, name: str, year: int = 2999, **flags: bool) -> bool:
+    return not refusal(c, name, year, **flags)
 
 
 def test_anybody_joins_until_the_customer_is_live(c: Customer) -> None:
-    assert accepts(c, "ann")
+    """Before the customer connects, `off` leaves the person to the ordinary invitation."""
+    same(refusal(c, "ann"), "off")
     c.connect()
     assert accepts(c, "bob")
     assert not accepts(c, "cem", year=2020)
@@ -67,6 +72,7 @@ def test_accepting_ends_the_old_password_but_not_a_sitting_members(c: Customer) 
 
 
 def test_an_accented_email_gets_no_other_login(c: Customer) -> None:
+    c.connect()
     c.shop.set_password(c.shop.sign_up(c.email("rene")), "kept")
     accepts(c, "rené")
     assert "rene" not in c.members()

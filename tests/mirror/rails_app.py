@@ -10,6 +10,7 @@ from shop import Shop
 UNUSED = ["bundle", "git", "spring", "listen", "bootsnap", "javascript", "action-cable",
           "action-mailbox", "action-text", "active-storage"]
 JOB = "app/jobs/rollcall_job.rb"
+CONTROLLER = "app/controllers/provisioning_controller.rb"
 TEST = "test/models/shop_test.rb"
 
 
@@ -25,7 +26,7 @@ def install_rails(shop: Shop, folder: Path) -> list:
     rails(folder, "new", "storefront", "--api", *(f"--skip-{part}" for part in UNUSED))
     app = shutil.copytree(ROOT / "tests/mirror/rails", folder / "storefront", dirs_exist_ok=True)
     shutil.copy(folder / "shop.rb", app / "app/models")
-    for path in JOB, TEST:
+    for path in JOB, CONTROLLER, TEST:
         (app / path).write_text(guide_block(f"# {path}"))
     rails(app, "generate", "rollcall:install")
     rails(app, "db:create", "db:migrate")

@@ -8,6 +8,7 @@ from harness import STACK
 from job import Refused, raises
 from rails_app import TEST, install_rails, rails
 from scim import same
+from server import api, delete
 from shop import DATABASES, pairs
 
 pytestmark = [
@@ -52,6 +53,30 @@ def test_the_guides_test_and_a_whole_run_pass_in_a_transaction(c: Customer) -> N
     c.connect()
     c.join("ann")
     passes(c, 2, TEST, "test/mirror_test.rb")
+
+
+def test_the_guides_route_answers_a_refusal_with_its_message(c: Customer) -> None:
+    post = f"""
+        ProvisioningController.define_method(:administered_org) {{ '{c.org}' }}
+        request = Rack::MockRequest.new(ProvisioningController.action(:create))
+        request.post('/', params: {{ provider: 'okta' }}).then {{ |one| [one.status, one.body] }}
+    """
+    api("POST", "/directories", {"name": c.org, "match": "externalId", "live": True})
+    status, body = ruby(c, post)
+    assert status == 409 and "is not the directory" in body, body
+    delete(c.org)
+    same(ruby(c, post)[0], 302)
+
+
+def test_an_acceptance_survives_a_hook_that_raises_after_the_commit(c: Customer) -> None:
+    c.connect()
+    invitation = {"org": c.org, "email": c.email("ann"), "expires": "2999-01-01T00:00:00Z"}
+    with raises(Refused, "no seat is left"):
+        c.jobs[0].call("accept", c.org, invitation=invitation, quirk="seat_limit")
+    same(c.login("ann"), None)
+    result = c.jobs[0].call("accept", c.org, invitation=invitation, quirk="raising_hook",
+                            role="reading")
+    same(result["login"], c.members()["ann"].login)
 
 
 def test_the_migration_survives_schema_rb_and_keeps_released_tables(c: Customer) -> None:

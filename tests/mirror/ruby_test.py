@@ -15,7 +15,7 @@ import pytest
 
 from customer import Customer
 from harness import STACK
-from job import MIRROR, ROOT
+from job import MIRROR, ROOT, guide_block
 from scim import FRONT, request
 from server import new_token, url_of
 from web import CLOSE, PATIENCE_S
@@ -32,14 +32,17 @@ MODELS = """
     class ShopRecord < ActiveRecord::Base
       self.abstract_class = true
     end
-    class Login < ShopRecord; end
+    class Login < ShopRecord
+      has_many :memberships
+    end
     class Membership < ShopRecord
       belongs_to :login
     end
     DATABASE = { adapter: 'sqlite3', database: ENV['SQLITE_FILE'] }
     ActiveRecord::Base.establish_connection(DATABASE)
     org, url, token = ARGV
-    mirror = Rollcall::Mirror.new(url:, token:, app: Shop.new, domains: true, timeout: 300)
+    options = { url:, token:, logins: Shop.new, roles: %w[admin member] }
+    mirror = Rollcall::LoginsMirror.new(**options, timeout: 300)
 """
 # Ruby uses no proxy for loopback, so its lookup fails here. The sockets do not use that method.
 REMOTE_RUN = """
@@ -173,7 +176,7 @@ def test_a_failing_https_proxy_is_passed_over(c: Customer, gateway: Gateway) -> 
         assert output.endswith("live") and gateway.tunnels == [None]
 
         closed.listen()  # The proxy now stays silent.
-        impatient = "mirror = Rollcall::Mirror.new(url:, token:, app: Shop.new, timeout: 8)"
+        impatient = "mirror = Rollcall::LoginsMirror.new(**options, timeout: 8)"
         assert _ruby(c, impatient + REMOTE_RUN, f"https://{gateway.address}", https_proxy=address,
                      SSL_CERT_FILE=gateway.certificate).endswith("live")
 
@@ -189,7 +192,7 @@ def test_the_query_cache_misleads_neither_the_mirror_nor_its_caller(c: Customer)
     c.leave("ann")
     assert _ruby(c, """
         ActiveRecord::Base.cache do
-          p [Shop.new.list(org).size, mirror.catch_up(org).failing, Shop.new.list(org).size]
+          p [Shop.new.members(org).size, mirror.catch_up(org).failing, Shop.new.members(org).size]
         end
     """) == "[2, [], 1]"
 
@@ -198,12 +201,31 @@ def test_a_callback_without_owns_still_removes_leavers(c: Customer) -> None:
     c.begin("ann")
     c.leave("ann")
     assert _ruby(c, """
-        class Shop
+        class Callbacks
+          def list(org) = Shop.new.members(org).to_h { |login| [login.id, member(login.email)] }
+          def member(email) = Rollcall::Member.new(email:)
           def changed(org, login_id, _person) = Membership.delete_by(org:, login_id:)
         end
+        mirror = Rollcall::Mirror.new(url:, token:, app: Callbacks.new, domains: true)
         p mirror.catch_up(org).failing
     """) == "[]"
     assert list(c.members()) == ["owner"]
+
+
+def test_a_store_with_a_missing_or_wrong_method_is_refused(c: Customer) -> None:
+    for change in "remove_method :set_roles", "def set_roles(org, id, roles) = nil":
+        output = _ruby(c, f"class Shop; {change}; end; Rollcall::LoginsMirror.new(**options)")
+        assert "lacks the method `set_roles(org, id, old, new)`" in output
+
+
+def test_the_guides_call_accepts_an_invitation(c: Customer) -> None:
+    c.begin()
+    invitation = f"""
+        invitation = Struct.new(:org, :email, :expires, :guest, :confirmed)
+                           .new(org, '{c.email("gil")}', Time.now + 300, true, false)
+    """
+    output = _ruby(c, invitation + guide_block("# accept.rb") + "puts result.login")
+    assert c.members()["gil"] == (output, "guest")
 
 
 def test_the_tables_can_be_in_a_second_database(c: Customer) -> None:
@@ -227,10 +249,11 @@ def test_a_column_that_ignores_case_gives_no_link_to_another_login(c: Customer) 
             login text COLLATE NOCASE, user_id text, user_key text, state text,
             UNIQUE (customer, login))
         SQL
-        class Shop
+        class Callbacks
           def list(org) = { 'Ab' => member('ann', org), 'aB' => member('bob', org) }
           def member(name, org) = Rollcall::Member.new(email: "#{name}@#{org}.example")
           def changed(*) = nil
         end
+        mirror = Rollcall::Mirror.new(url:, token:, app: Callbacks.new, domains: true)
         puts mirror.catch_up(org).failing, Rollcall::LinkRecord.pluck(:login, :user_key)
     """).splitlines()[-3:] == ["aB", "Ab", c.people["ann"].key]

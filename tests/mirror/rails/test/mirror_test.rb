@@ -19,7 +19,7 @@ class MirrorTest < ActiveSupport::TestCase
     assert_empty ActionMailer::Base.deliveries
     Current.quirk = 'nested'
     assert_empty mirror.catch_up(ORG).pending
-    assert_equal ["ann@#{ORG}.example"], Shop.new.list(ORG).values.map(&:email)
+    assert_equal ["ann@#{ORG}.example"], Shop.new.members(ORG).map(&:email)
     assert_equal ["ann@#{ORG}.example"], ActionMailer::Base.deliveries.flat_map(&:to)
 
     mirror.disconnect(ORG)
