@@ -88,6 +88,18 @@ def test_a_failing_hook_is_told_from_a_failing_commit(c: Customer) -> None:
     same(times_logged(f"ERROR: Rollcall: {c.org}:"), 4)
 
 
+def test_a_failing_hook_does_not_hide_an_acceptance(c: Customer) -> None:
+    c.begin()
+    invitation = {"email": c.email("gil"), "expires": "2999-01-01T00:00:00Z", "guest": True}
+    accept = partial(c.jobs[0].call, "accept", c.org, invitation=invitation)
+    with raises(Refused, "the commit fails"):
+        accept(variant="failing commits")
+    same(c.login("gil"), None)
+    result = accept(variant="failing hook of a member")
+    same(result, {"login": c.members()["gil"].login, "refusal": None})
+    same(times_logged("ERROR: no welcome"), 1)
+
+
 def end_other_connections(shop: Shop) -> None:
     if shop.database == "postgresql":
         shop.sql("""SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity
@@ -141,7 +153,7 @@ def test_the_migration_keeps_existing_links(c: Customer) -> None:
 
 
 def test_phpunit_passes_in_a_transaction(c: Customer) -> None:
-    assert "OK (4 tests" in in_laravel(
+    assert "OK (8 tests" in in_laravel(
         "APP_ENV=testing phpunit --bootstrap bootstrap/autoload.php tests/Feature")
     same(c.shop.sql("SELECT * FROM rollcall_directories WHERE customer = 'tested'"), [])
 

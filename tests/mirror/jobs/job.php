@@ -1,35 +1,39 @@
 <?php
 
-// Serves the calls of ../job.py with the PHP file and the guide's callbacks.
+// Serves the calls of ../job.py with the PHP files and the example's store.
 
 declare(strict_types=1);
 
 namespace Rollcall;
 
-use DateTimeImmutable;
-use Example\Invitation;
 use Example\Shop;
 use PDO;
 
+use function Example\query;
+
 require __DIR__ . '/../../../app/clients/mirror/rollcall.php';
+require __DIR__ . '/../../../app/clients/mirror/rollcall_logins.php';
+require __DIR__ . '/../../../app/clients/mirror/rollcall_check.php';
 require __DIR__ . '/../../../app/clients/mirror/example/shop.php';
-require __DIR__ . '/../../../app/clients/mirror/example/invitation.php';
 require __DIR__ . '/protocol.php';
 
-function accept(PDO $db, object $request): ?string
+function checkShop(PDO $db, object $request): void
 {
-    $fields = ['expires' => new DateTimeImmutable($request->invitation->expires)] + (array) $request->invitation;
-    $mirror = new Mirror($request->url, $request->token, $db, new Shop(), timeout: $request->timeout, domains: true);
-    return (new Invitation(...$fields))->accept($db, $mirror);
+    $signUp = function (?string $email) use ($db): string {
+        $insert = $db->prepare("INSERT INTO logins (email, password_digest) VALUES (lower(?), 'chosen')");
+        $insert->execute([$email]);
+        return $db->lastInsertId();
+    };
+    $sql = "SELECT id FROM logins WHERE id = ? AND password_digest = 'chosen'";
+    $signsIn = fn (string $id): bool => query($db, $sql, $id)->fetchAll() !== [];
+    putenv("ROLLCALL_URL=$request->url");
+    putenv("ROLLCALL_TOKEN=$request->token");
+    checkLogins(Shop::mirror($db), $request->customers, $signUp, $signsIn);
 }
 
-$db = new PDO(match (getenv('MIRROR_DATABASE')) {
-    'postgresql' => 'pgsql:',
-    'mariadb', 'mysql' => 'mysql:unix_socket=' . getenv('MARIADB_SOCKET') . ';dbname=shop;charset=utf8mb4;user=root',
-    'sqlite' => 'sqlite:' . getenv('SQLITE_FILE'),
-});
+$db = connectToShop();
 serve(fn (object $request): mixed => match ($request->call) {
-    'accept' => accept($db, $request),
+    'check' => checkShop($db, $request),
     'sql' => (string) $db->query($request->query)->fetchColumn(),
     default => perform($request, new Shop(), db: $db),
 });

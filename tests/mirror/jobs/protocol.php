@@ -6,6 +6,7 @@ declare(strict_types=1);
 
 namespace Rollcall;
 
+use DateTimeImmutable;
 use PDO;
 
 /** Asks the test for a verdict before each callback. */
@@ -20,9 +21,9 @@ final class WatchedShop implements App
         return $this->watch('list', '', null, func_get_args()) ?? [];
     }
 
-    public function create(PDO $db, string $org, Person $person): ?string
+    public function create(PDO $db, string $org, Person $person, ?\Closure $owns = null): ?string
     {
-        return $this->watch('create', '', $person, func_get_args());
+        return $this->watch('create', '', $person, [$db, $org, $person, $owns ?? fn (): bool => false]);
     }
 
     public function changed(PDO $db, string $org, string $login, ?Person $person, ?\Closure $owns = null): void
@@ -47,24 +48,49 @@ final class WatchedShop implements App
     }
 }
 
-function perform(object $request, App $shop, mixed ...$wiring): mixed
+/** Connects to the database that ../shop.py has started. */
+function connectToShop(): PDO
 {
-    $features = ['domains' => true, 'report' => true];
-    unset($features[$request->without ?? '']);
-    $mirror = new Mirror(
-        ...$wiring,
-        ...$features,
-        url: $request->url,
-        token: $request->token,
-        app: $request->watch ? new WatchedShop($shop, $request->owned ?? null) : $shop,
-        timeout: $request->timeout,
-        budget: $request->budget,
-    );
+    return new PDO(match (getenv('MIRROR_DATABASE')) {
+        'postgresql' => 'pgsql:',
+        'mariadb', 'mysql' => 'mysql:unix_socket=' . getenv('MARIADB_SOCKET') . ';dbname=shop;charset=utf8mb4;user=root',
+        'sqlite' => 'sqlite:' . getenv('SQLITE_FILE'),
+    });
+}
+
+/** A watched call runs the callbacks that LoginsMirror has built, in a Mirror. */
+function perform(object $request, LoginStore $shop, mixed ...$wiring): mixed
+{
+    $without = $request->without ?? '';
+    $options = $wiring + [
+        'url' => $request->url,
+        'token' => $request->token,
+        'timeout' => $request->timeout,
+        'budget' => $request->budget,
+        'report' => $without !== 'report',
+    ];
+    $mirror = new LoginsMirror(...$options, logins: $shop, roles: ['admin', 'member']);
+    if ($request->watch) {
+        $callbacks = new WatchedShop($mirror->rules, $request->owned ?? null);
+        $mirror = new Mirror(...$options, app: $callbacks, domains: $without !== 'domains');
+    }
+    return call($mirror, $request);
+}
+
+function call(Mirror $mirror, object $request): mixed
+{
     $settings = ['default_role' => 'member'];
     return match ($request->call) {
         'connect' => $mirror->connect($request->org, provider: $request->provider, settings: $settings),
         'disconnect' => $mirror->disconnect($request->org),
-        default => $mirror->catchUp($request->org),
+        'catch_up' => $mirror->catchUp($request->org),
+        'accept' => $mirror->accept(
+            $request->org,
+            $request->invitation->email,
+            new DateTimeImmutable($request->invitation->expires),
+            guest: $request->invitation->guest ?? false,
+            confirmed: $request->invitation->confirmed ?? false,
+        ),
     };
 }
 
@@ -77,7 +103,7 @@ function serve(callable $answer): void
     while ($line = fgets(STDIN)) {
         try {
             echo json_encode(['result' => $answer(json_decode($line))]), "\n";
-        } catch (\Exception $error) {
+        } catch (\Exception | \AssertionError $error) {
             echo json_encode(['error' => $error->getMessage()]), "\n";
         }
     }

@@ -20,15 +20,31 @@ final class VariedShop extends Shop
     {
     }
 
-    public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
+    public function addMember(PDO $db, string $org, string $id, array $roles): void
     {
-        $write = fn () => parent::changed($db, $org, $login, $person, $owns);
-        $this->variant === 'nested' ? DB::transaction($write) : $write();
+        $this->write(fn () => parent::addMember($db, $org, $id, $roles));
+    }
+
+    public function removeMember(PDO $db, string $org, string $id): void
+    {
+        $this->write(fn () => parent::removeMember($db, $org, $id));
+    }
+
+    public function synced(PDO $db, string $org, string $id, ?Person $person): void
+    {
         match ($this->variant) {
             'mail' => DB::afterCommit(fn () => logger("mail to $person->email")),
             'failing hook' => DB::afterCommit(fn () => throw new RuntimeException("no mail for $org")),
             default => null,
         };
+    }
+
+    private function write(Closure $write): void
+    {
+        $this->variant === 'nested' ? DB::transaction($write) : $write();
+        if ($this->variant === 'failing hook of a member') {
+            DB::afterCommit(fn () => throw new RuntimeException('no welcome'));
+        }
     }
 }
 
@@ -71,7 +87,7 @@ function withKeptMirror(object $request): Status
 {
     static $mirror;
     config(['services.rollcall' => (array) $request]);
-    $mirror ??= app(Mirror::class);
+    $mirror ??= app(LoginsMirror::class);
     return tap($mirror->catchUp($request->org), fn () => $request->disconnect && DB::disconnect());
 }
 

@@ -4,26 +4,27 @@ declare(strict_types=1);
 
 namespace Example;
 
-use Closure;
 use PDO;
 use PDOStatement;
-use Rollcall\App;
-use Rollcall\Member;
-use Rollcall\Mirror;
-use Rollcall\Person;
+use Rollcall\LoginRow;
+use Rollcall\LoginsMirror;
+use Rollcall\LoginStore;
 
-/** The callbacks of docs/guides/mirror.md in PHP. Require rollcall.php first, and adapt them to your own tables. */
-final class Shop implements App
+/**
+ * The store of docs/guides/mirror.md in PHP. Require rollcall.php and rollcall_logins.php first, and adapt it to your
+ * own tables. They need unique indexes on `logins (email)` and on `memberships (login_id, org)`.
+ */
+final class Shop extends LoginStore
 {
-    /** Returns the mirror on which the application calls `connect`, `catchUp` and `disconnect`. */
-    public static function mirror(PDO $db): Mirror
+    /** Returns the mirror on which the application calls `connect`, `catchUp`, `accept` and `disconnect`. */
+    public static function mirror(PDO $db): LoginsMirror
     {
-        return new Mirror(
+        return new LoginsMirror(
             url: getenv('ROLLCALL_URL'),
             token: getenv('ROLLCALL_TOKEN'),
             db: $db,
-            app: new self(),
-            domains: true,
+            logins: new self(),
+            roles: ['admin', 'member'],
             report: true,
         );
     }
@@ -34,78 +35,83 @@ final class Shop implements App
         return '$2y$12$' . substr(bin2hex(random_bytes(27)), 1);
     }
 
-    /** Returns all members by login. Include suspended ones, or the job cannot see that a removal has failed. */
-    public function list(PDO $db, string $org): array
+    public function members(PDO $db, string $org): array
     {
-        $sql = 'SELECT login_id, email, name, verified, role
-            FROM memberships JOIN logins ON logins.id = login_id WHERE org = ?';
-        $members = [];
-        foreach (query($db, $sql, $org) as $row) {
-            $email = $row['verified'] ? $row['email'] : null;
-            $keep = in_array($row['role'], ['owner', 'guest'], true);
-            $members[$row['login_id']] = new Member($email, $row['name'] ?? '', $keep);
-        }
-        return $members;
+        $sql = 'SELECT logins.*, org, role FROM logins JOIN memberships ON login_id = logins.id WHERE org = ?';
+        return self::logins(query($db, $sql, $org));
     }
 
-    public function create(PDO $db, string $org, Person $person, ?Closure $owns = null): ?string
+    /** If you anonymise logins instead of deleting them, leave those out here. */
+    public function login(PDO $db, string $org, string $id): ?LoginRow
     {
-        if (!$owns($person->email)) {
-            return null;
-        }
-        if (!self::isTaken($db, $person->email)) {
-            query($db, 'INSERT INTO logins (email, name, verified) VALUES (?, ?, true)', $person->email, $person->name);
-        }
-        // Compare the email again, because MySQL ignores accents, and finds rene@ for rené@.
-        $login = query($db, 'SELECT id, email FROM logins WHERE email = ? AND verified', $person->email)->fetch();
-        return $login && mb_strtolower($login['email']) === $person->email ? (string) $login['id'] : null;
+        $sql = 'SELECT logins.*, org, role
+            FROM logins LEFT JOIN memberships ON login_id = logins.id WHERE logins.id = ?';
+        return self::logins(query($db, $sql, $id))[0] ?? null;
     }
 
-    /** Writes the membership. The person is null for a leaver, and `roles` is null before going live. */
-    public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
+    /** The sign-up stores emails in lower case. If yours does not, compare them without case. */
+    public function holders(PDO $db, string $org, string $email): array
     {
-        if ($person === null || value($db, 'SELECT id FROM logins WHERE id = ?', $login) === null) {
-            query($db, 'DELETE FROM memberships WHERE org = ? AND login_id = ?', $org, $login);
-            return;
-        }
-        $role = value($db, 'SELECT role FROM memberships WHERE org = ? AND login_id = ?', $org, $login);
-        if ($role === 'owner') {
-            return;
-        }
-        $wanted = in_array('admin', $person->roles ?? [], true) ? 'admin' : 'member';
-        if ($role === null) {
-            query($db, 'INSERT INTO memberships (org, login_id, role) VALUES (?, ?, ?)', $org, $login, $wanted);
-            // A former holder of the email may know the password, or still have a session.
-            if ($owns(value($db, 'SELECT email FROM logins WHERE id = ?', $login))) {
-                query($db, 'UPDATE logins SET password_digest = ? WHERE id = ?', self::unknownPassword(), $login);
-            }
-        } elseif ($person->roles !== null && $role !== $wanted) {
-            query($db, 'UPDATE memberships SET role = ? WHERE org = ? AND login_id = ?', $wanted, $org, $login);
-        }
-        self::rename($db, $org, $login, $person->email, $owns);
+        return query($db, 'SELECT id FROM logins WHERE email = ?', $email)->fetchAll(PDO::FETCH_COLUMN);
+    }
+
+    public function addLogin(PDO $db, string $org, string $email, string $name): string
+    {
+        query($db, 'INSERT INTO logins (email, name, verified) VALUES (?, ?, true)', $email, $name);
+        return (string) query($db, 'SELECT id FROM logins WHERE email = ?', $email)->fetchColumn();
+    }
+
+    public function setEmail(PDO $db, string $org, string $id, string $email): void
+    {
+        query($db, 'UPDATE logins SET email = ?, verified = true WHERE id = ?', $email, $id);
+    }
+
+    /** If you store sessions, passkeys, linked sign-ins, API keys or pending resets, delete them here. */
+    public function endCredentials(PDO $db, string $org, string $id): void
+    {
+        query($db, 'UPDATE logins SET password_digest = ? WHERE id = ?', self::unknownPassword(), $id);
+    }
+
+    public function addMember(PDO $db, string $org, string $id, array $roles): void
+    {
+        query($db, 'INSERT INTO memberships (org, login_id, role) VALUES (?, ?, ?)', $org, $id, $roles[0]);
+    }
+
+    public function setRoles(PDO $db, string $org, string $id, array $old, array $new): void
+    {
+        $sql = 'UPDATE memberships SET role = ? WHERE org = ? AND login_id = ? AND role = ?';
+        query($db, $sql, $new[0], $org, $id, $old[0]);
+    }
+
+    /** If members have API keys, also delete those for this customer. */
+    public function removeMember(PDO $db, string $org, string $id): void
+    {
+        query($db, 'DELETE FROM memberships WHERE org = ? AND login_id = ?', $org, $id);
     }
 
     /**
-     * Changes the login's email, if the old and the new email are in verified domains, and no other customer shares
-     * the login.
+     * Merges the rows of each login, which has one row for each membership.
+     *
+     * @return list<LoginRow>
      */
-    private static function rename(PDO $db, string $org, string $login, string $email, Closure $owns): void
+    private static function logins(PDOStatement $rows): array
     {
-        $old = value($db, 'SELECT email FROM logins WHERE id = ?', $login);
-        if ($old === $email) {
-            return;
+        $logins = [];
+        foreach ($rows as $row) {
+            $roles = $logins[$row['id']]->roles ?? [];
+            if ($row['org'] !== null) {
+                $roles[$row['org']] = [$row['role']];
+            }
+            $logins[$row['id']] = new LoginRow(
+                id: $row['id'],
+                email: $row['email'],
+                name: $row['name'],
+                verified: (bool) $row['verified'],
+                staff: (bool) $row['staff'],
+                roles: $roles,
+            );
         }
-        if (self::isTaken($db, $email) || !$owns($old) || !$owns($email)) {
-            return;
-        }
-        if (value($db, 'SELECT org FROM memberships WHERE login_id = ? AND org <> ?', $login, $org) === null) {
-            query($db, 'UPDATE logins SET email = ? WHERE id = ?', $email, $login);
-        }
-    }
-
-    private static function isTaken(PDO $db, string $email): bool
-    {
-        return value($db, 'SELECT id FROM logins WHERE email = ?', $email) !== null;
+        return array_values($logins);
     }
 }
 
@@ -114,11 +120,4 @@ function query(PDO $db, string $sql, string ...$values): PDOStatement
     $statement = $db->prepare($sql);
     $statement->execute($values);
     return $statement;
-}
-
-/** Returns the first row's only column, or null if there is no row. */
-function value(PDO $db, string $sql, string ...$values): ?string
-{
-    $value = query($db, $sql, ...$values)->fetchColumn();
-    return $value === false ? null : (string) $value;
 }

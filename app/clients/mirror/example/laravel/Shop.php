@@ -4,18 +4,18 @@ declare(strict_types=1);
 
 namespace App;
 
-use Closure;
+use Illuminate\Support\Collection;
 use Illuminate\Support\Facades\DB;
 use PDO;
-use Rollcall\App;
-use Rollcall\Member;
-use Rollcall\Person;
+use Rollcall\LoginRow;
+use Rollcall\LoginStore;
 
 /**
- * The callbacks of docs/guides/mirror.md in Laravel. They do not need $db, because Laravel's queries and models
- * already run in the mirror's transaction.
+ * The store of docs/guides/mirror.md in Laravel. Its tables need unique indexes on `logins (email)` and on
+ * `memberships (login_id, org)`. The methods do not need $db, because Laravel's queries and models already run in the
+ * mirror's transaction.
  */
-class Shop implements App
+class Shop extends LoginStore
 {
     /** Returns a bcrypt hash whose password nobody knows. A session must end when the hash changes. */
     public static function unknownPassword(): string
@@ -23,68 +23,71 @@ class Shop implements App
         return '$2y$12$' . substr(bin2hex(random_bytes(27)), 1);
     }
 
-    /** Returns all members by login. Include suspended ones, or the job cannot see that a removal has failed. */
-    public function list(PDO $db, string $org): array
+    public function members(PDO $db, string $org): Collection
     {
-        $rows = DB::table('memberships')->join('logins', 'logins.id', 'login_id')->where('org', $org)->get();
-        $members = [];
-        foreach ($rows as $row) {
-            $keep = in_array($row->role, ['owner', 'guest'], true);
-            $members[$row->login_id] = new Member($row->verified ? $row->email : null, $row->name ?? '', $keep);
-        }
-        return $members;
+        return $this->logins('org', $org);
     }
 
-    public function create(PDO $db, string $org, Person $person, ?Closure $owns = null): ?string
+    /** If you anonymise logins instead of deleting them, leave those out here. */
+    public function login(PDO $db, string $org, string $id): ?LoginRow
     {
-        if (!$owns($person->email)) {
-            return null;
-        }
-        $login = DB::table('logins')->where('email', $person->email)->first();
-        if ($login === null) {
-            $fields = ['email' => $person->email, 'name' => $person->name, 'verified' => true];
-            return (string) DB::table('logins')->insertGetId($fields);
-        }
-        // Compare the email again, because MySQL ignores accents, and finds rene@ for rené@.
-        return $login->verified && mb_strtolower($login->email) === $person->email ? (string) $login->id : null;
+        return $this->logins('logins.id', $id)->first();
     }
 
-    /** Writes the membership. The person is null for a leaver, and `roles` is null before going live. */
-    public function changed(PDO $db, string $org, string $login, ?Person $person, ?Closure $owns = null): void
+    /** The sign-up stores emails in lower case. If yours does not, compare them without case. */
+    public function holders(PDO $db, string $org, string $email): Collection
     {
-        $membership = ['org' => $org, 'login_id' => $login];
-        $account = DB::table('logins')->find($login);
-        if ($person === null || $account === null) {
-            DB::table('memberships')->where($membership)->delete();
-            return;
-        }
-        $role = DB::table('memberships')->where($membership)->value('role');
-        if ($role === 'owner') {
-            return;
-        }
-        if ($role === null || $person->roles !== null) {
-            $wanted = in_array('admin', $person->roles ?? [], true) ? 'admin' : 'member';
-            DB::table('memberships')->updateOrInsert($membership, ['role' => $wanted]);
-        }
-        // A former holder of the email may know the password, or still have a session.
-        if ($role === null && $owns($account->email)) {
-            DB::table('logins')->where('id', $login)->update(['password_digest' => self::unknownPassword()]);
-        }
-        $this->rename($account, $person->email, $owns);
+        return DB::table('logins')->where('email', $email)->pluck('id');
     }
 
-    /**
-     * Changes the login's email, if the old and the new email are in verified domains, and no other customer shares
-     * the login.
-     */
-    private function rename(object $account, string $email, Closure $owns): void
+    public function addLogin(PDO $db, string $org, string $email, string $name): int
     {
-        if ($account->email === $email || DB::table('logins')->where('email', $email)->exists()) {
-            return;
-        }
-        $isShared = DB::table('memberships')->where('login_id', $account->id)->count() > 1;
-        if (!$isShared && $owns($account->email) && $owns($email)) {
-            DB::table('logins')->where('id', $account->id)->update(['email' => $email]);
-        }
+        return DB::table('logins')->insertGetId(['email' => $email, 'name' => $name, 'verified' => true]);
+    }
+
+    public function setEmail(PDO $db, string $org, string $id, string $email): void
+    {
+        DB::table('logins')->where('id', $id)->update(['email' => $email, 'verified' => true]);
+    }
+
+    /** If you store sessions, tokens to remember or reset a login, passkeys or API keys, delete them here. */
+    public function endCredentials(PDO $db, string $org, string $id): void
+    {
+        DB::table('logins')->where('id', $id)->update(['password_digest' => self::unknownPassword()]);
+    }
+
+    public function addMember(PDO $db, string $org, string $id, array $roles): void
+    {
+        DB::table('memberships')->insert(['org' => $org, 'login_id' => $id, 'role' => $roles[0]]);
+    }
+
+    public function setRoles(PDO $db, string $org, string $id, array $old, array $new): void
+    {
+        $unchanged = ['org' => $org, 'login_id' => $id, 'role' => $old[0]];
+        DB::table('memberships')->where($unchanged)->update(['role' => $new[0]]);
+    }
+
+    /** If members have API keys, also delete those for this customer. */
+    public function removeMember(PDO $db, string $org, string $id): void
+    {
+        DB::table('memberships')->where(['org' => $org, 'login_id' => $id])->delete();
+    }
+
+    /** @return Collection<LoginRow> */
+    private function logins(string $column, string $value): Collection
+    {
+        return DB::table('logins')
+            ->leftJoin('memberships', 'login_id', 'logins.id')
+            ->where($column, $value)
+            ->get(['logins.*', 'org', 'role'])
+            ->groupBy('id')
+            ->map(fn (Collection $rows): LoginRow => new LoginRow(
+                id: $rows[0]->id,
+                email: $rows[0]->email,
+                name: $rows[0]->name,
+                verified: (bool) $rows[0]->verified,
+                staff: (bool) $rows[0]->staff,
+                roles: $rows->whereNotNull('org')->pluck('role', 'org')->map(fn ($role): array => [$role])->all(),
+            ));
     }
 }
