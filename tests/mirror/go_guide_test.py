@@ -13,8 +13,17 @@ from server import api, new_token, url_of
 from shop import on_postgresql
 from waiting import wait_until
 
-IMPORTS = {"provisioning.go": '"context"; "log"; "time"; "rollcall"',
+IMPORTS = {"provisioning.go": '"context"; "log"; "net/http"; "time"; "rollcall"',
            "provisioning_test.go": '"context"; "testing"; "rollcall"'}
+#: The guide's block for invitations is a statement, so it needs a function around it.
+ACCEPT = """package shop
+import ("context"; "rollcall")
+func accept(ctx context.Context, mirror rollcall.LoginsMirror, invitation storedInvitation,
+) (rollcall.Acceptance, error) {
+%s
+return result, err
+}
+"""
 
 
 def _compile() -> Path:
@@ -23,6 +32,7 @@ def _compile() -> Path:
     for name, imports in IMPORTS.items():
         code = guide_block(f"// {name}")
         (package / name).write_text(f"package shop\nimport ({imports})\n{code}")
+    (package / "accept_test.go").write_text(ACCEPT % guide_block("// accept.go"))
     copy_go_module(STACK)
     go(STACK, "test", "-c", "-o", STACK / "shop.test", "rollcall/example")
     return STACK / "shop.test"
@@ -37,9 +47,10 @@ def test_the_guide_works_in_go() -> None:
     with on_postgresql() as shop:
         env = os.environ | {"ROLLCALL_URL": url_of(FRONT), "ROLLCALL_TOKEN": new_token("support")}
         shop.follow_guide()
-        output = subprocess.run([program, "-test.v", "-test.run=Create|SetupLink"], env=env,
+        output = subprocess.run([program, "-test.v", "-test.skip=Reconcile"], env=env,
                                 capture_output=True, text=True)
-        assert output.stdout.count("--- PASS") == 2, output
+        assert output.stdout.count("--- PASS") == 4, output
+        shop.sql("DELETE FROM memberships")
 
         # The job must report the customer whose directory is missing, and go on to the next.
         shop.sql("INSERT INTO rollcall_directories VALUES ('deleted', '2020', 0)")

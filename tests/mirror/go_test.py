@@ -1,4 +1,4 @@
-"""What only the Go file offers, because Go has no framework that would do it."""
+"""The migration, which only Go offers because it has no framework, and the example's store."""
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -37,3 +37,19 @@ def test_each_start_may_migrate_and_finds_all_customers(c: Customer) -> None:
         c.shop.sql("""INSERT INTO rollcall_links (customer, login, user_id, user_key, state)
                       VALUES ('exact', %s, '', '', '')""", login)
     same(len(c.shop.sql("SELECT id FROM rollcall_links WHERE customer = 'exact'")), len(logins))
+
+
+def test_the_store_passes_the_check(c: Customer) -> None:
+    c.jobs[0].call("migrate", "")
+    c.jobs[0].call("check", c.org)
+
+
+def test_a_verified_login_without_an_email_blocks_no_removal(c: Customer) -> None:
+    c.jobs[0].call("migrate", "")
+    before = c.begin("ann", "bob")
+    c.shop.set_email(before["bob"].login, None)
+    c.idp.set_groups(c.people["bob"], ["Admins"])
+    c.leave("ann")
+    assert not c.jobs[0].call("catch_up", c.org)["failing"]
+    same({str(login): role for _, login, role in c.shop.members(c.org)},
+         {before["owner"].login: "owner", before["bob"].login: "admin"})

@@ -54,3 +54,20 @@ def test_a_hidden_login_blocks_no_demotion_and_is_given_to_nobody(c: Customer) -
     c.join("bob")
     same(c.ends_with("owner", "ann")["ann"].role, "member")
     c.reports(waiting=["bob"])
+
+
+def test_the_store_passes_the_check(c: Customer) -> None:
+    c.jobs[0].call("check", c.org)
+
+
+def test_an_invitation_revives_a_hidden_membership_but_no_hidden_login(c: Customer) -> None:
+    c.begin()
+    gil = c.invite("gil", "guest")
+    c.shop.sql("UPDATE memberships SET deleted_at = CURRENT_TIMESTAMP WHERE login_id = %s", gil)
+    c.shop.sql("UPDATE logins SET deleted_at = CURRENT_TIMESTAMP WHERE id = %s",
+               c.shop.sign_up(c.email("hal")))
+    for name, login, refusal in ("gil", gil, ""), ("hal", "", "conflict"):
+        invitation = {"email": c.email(name), "expires": "2999-01-01T00:00:00Z", "guest": True}
+        same(c.jobs[0].call("accept", c.org, invitation=invitation),
+             {"login": login, "refusal": refusal})
+    same(c.ends_with("owner", "gil")["gil"].role, "guest")

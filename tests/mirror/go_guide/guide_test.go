@@ -1,42 +1,82 @@
-// ../go_guide_test.py puts this file and the guide's blocks beside the example's callbacks.
+// ../go_guide_test.py puts this file and the guide's blocks beside the example's store.
 package shop
 
 import (
 	"context"
 	"database/sql"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	_ "github.com/lib/pq"
 
 	"rollcall"
 )
 
-func testDB(t *testing.T) *sql.DB {
-	db, err := sql.Open("postgres", "")
+// The driver reads its variables only when it connects, so opening cannot fail.
+var database, _ = sql.Open("postgres", "")
+
+func testDB(*testing.T) *sql.DB { return database }
+
+func testMirror(t *testing.T) rollcall.LoginsMirror {
+	mirror, err := NewMirror(testDB(t), rollcall.PostgreSQL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return db
+	return mirror
 }
 
-func testTx(t *testing.T) *sql.Tx {
-	tx, err := testDB(t).Begin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { tx.Rollback() })
-	return tx
+func signUp(email string) (id string, err error) {
+	query := "INSERT INTO logins (email, password_digest) VALUES (lower($1), 'known') RETURNING id"
+	err = database.QueryRow(query, email).Scan(&id)
+	return id, err
+}
+
+func signsIn(id string) (succeeds bool, err error) {
+	err = database.QueryRow("SELECT password_digest = 'known' FROM logins WHERE id = $1", id).Scan(&succeeds)
+	return succeeds, err
+}
+
+type storedInvitation struct {
+	Org, Email       string
+	Expires          time.Time
+	Guest, Confirmed bool
+}
+
+func connect(t *testing.T, org, provider string) *httptest.ResponseRecorder {
+	response := httptest.NewRecorder()
+	Connect(response, httptest.NewRequest("POST", "/connect?provider="+provider, nil), testMirror(t), org)
+	return response
 }
 
 func TestSetupLink(t *testing.T) {
-	link, err := SetupLink(context.Background(), NewMirror(testDB(t), rollcall.PostgreSQL), "maple")
-	if err != nil || !strings.HasPrefix(link, "http") {
-		t.Fatalf("link %q, error %v", link, err)
+	response := connect(t, "maple", "okta")
+	if response.Code != http.StatusSeeOther || !strings.HasPrefix(response.Header().Get("Location"), "http") {
+		t.Fatalf("status %d, body %q", response.Code, response.Body)
+	}
+}
+
+func TestARefusalOfConnectShowsItsMessage(t *testing.T) {
+	response := connect(t, "no valid name", "okta")
+	if response.Code != http.StatusConflict || !strings.Contains(response.Body.String(), "correct the call") {
+		t.Fatalf("status %d, body %q", response.Code, response.Body)
+	}
+}
+
+func TestAGuestAcceptsOnce(t *testing.T) {
+	connect(t, "elm", "okta")
+	invitation := storedInvitation{Org: "elm", Email: "gil@other.example", Expires: time.Now().Add(time.Hour), Guest: true}
+	for _, want := range []rollcall.Refusal{"", rollcall.RefusalMember} {
+		result, err := accept(context.Background(), testMirror(t), invitation)
+		if err != nil || result.Refusal != want || (result.Login != "") != (want == "") {
+			t.Fatalf("result %+v, error %v", result, err)
+		}
 	}
 }
 
 // TestReconcile runs until it is killed.
 func TestReconcile(t *testing.T) {
-	Reconcile(context.Background(), NewMirror(testDB(t), rollcall.PostgreSQL))
+	Reconcile(context.Background(), testMirror(t))
 }

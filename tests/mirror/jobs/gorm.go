@@ -1,4 +1,4 @@
-// Built together with job.go, this file replaces the callbacks with the example for GORM.
+// Built together with job.go, this file replaces the store with the example for GORM.
 package main
 
 import (
@@ -30,27 +30,29 @@ func primary(pool *sql.DB, dialect rollcall.Dialect) gorm.Dialector {
 	}
 }
 
-func newGORMMirror(pool *sql.DB, dialect rollcall.Dialect) rollcall.Mirror {
+func newGORMMirror(pool *sql.DB, dialect rollcall.Dialect) (rollcall.LoginsMirror, error) {
 	db, err := gorm.Open(primary(pool, dialect), &gorm.Config{Logger: logger.Discard, PrepareStmt: true})
 	must(err)
 	// The replica has no tables, so any read from it fails.
 	replicas := []gorm.Dialector{sqlite.Open(":memory:")}
 	must(db.Use(dbresolver.Register(dbresolver.Config{Replicas: replicas})))
 	mirror, err := shop.NewMirror(db, dialect)
-	must(err)
-	mirror.App = nesting{shop.Shop{DB: db}}
-	return mirror
+	mirror.App = nesting{mirror.App, shop.Shop{DB: db}}
+	return mirror, err
 }
 
 // nesting follows each change with a nested transaction that fails. That must undo only itself.
-type nesting struct{ shop.Shop }
+type nesting struct {
+	rollcall.App
+	store shop.Shop
+}
 
 func (n nesting) Changed(ctx context.Context, tx *sql.Tx, org, login string, person *rollcall.Person) error {
-	if err := n.Shop.Changed(ctx, tx, org, login, person); err != nil {
+	if err := n.App.Changed(ctx, tx, org, login, person); err != nil {
 		return err
 	}
 	undo := errors.New("undo")
-	err := n.Join(ctx, tx).Transaction(func(db *gorm.DB) error {
+	err := n.store.Join(ctx, tx).Transaction(func(db *gorm.DB) error {
 		must(db.Delete(&shop.Membership{}, "org = ?", org).Error)
 		return undo
 	})

@@ -1,4 +1,4 @@
-// This program serves the calls of ../job.py with the Go file and the guide's callbacks.
+// This program serves the calls of ../job.py with the Go files and the guide's store.
 package main
 
 import (
@@ -29,7 +29,7 @@ var postgresDriver = "postgres"
 type request struct {
 	Call, Org, URL, Token, Provider, Without, Owned, Query string
 	Timeout, Budget                                        float64
-	Invitation                                             shop.Invitation
+	Invitation                                             rollcall.Invitation
 	Watch                                                  bool
 }
 
@@ -87,7 +87,7 @@ func (w watched) Changed(ctx context.Context, tx *sql.Tx, org, login string, per
 	return err
 }
 
-func perform(mirror rollcall.Mirror, r request) (any, error) {
+func perform(mirror rollcall.LoginsMirror, r request) (any, error) {
 	mirror.URL = r.URL
 	mirror.Token = r.Token
 	mirror.Timeout = time.Duration(r.Timeout * float64(time.Second))
@@ -109,7 +109,10 @@ func perform(mirror rollcall.Mirror, r request) (any, error) {
 	case "disconnect":
 		return nil, mirror.Disconnect(ctx, r.Org)
 	case "accept":
-		return r.Invitation.Accept(ctx, mirror)
+		result, err := mirror.Accept(ctx, r.Org, r.Invitation)
+		return map[string]any{"login": result.Login, "refusal": result.Refusal}, err
+	case "check":
+		return nil, check(ctx, mirror)
 	case "migrate":
 		return nil, mirror.Migrate(ctx)
 	case "customers":
@@ -123,6 +126,30 @@ func perform(mirror rollcall.Mirror, r request) (any, error) {
 	default:
 		return mirror.CatchUp(ctx, r.Org)
 	}
+}
+
+// check runs CheckLogins on the example's store. A login signs in while its digest is unchanged.
+func check(ctx context.Context, mirror rollcall.LoginsMirror) error {
+	bind := mirror.Dialect.Bind
+	return rollcall.CheckLogins(ctx, mirror, rollcall.CheckOptions{
+		Customers: [2]string{"maple", "oak"},
+		SignUp: func(email string) (id string, err error) {
+			query := "INSERT INTO logins (email, password_digest) VALUES (LOWER(?), 'known')"
+			if _, err = mirror.DB.Exec(bind(query), email); err == nil {
+				err = mirror.DB.QueryRow(bind("SELECT id FROM logins WHERE email = LOWER(?)"), email).Scan(&id)
+			}
+			return id, err
+		},
+		SignsIn: func(id string) (signsIn bool, err error) {
+			query := "SELECT password_digest = 'known' FROM logins WHERE id = ?"
+			err = mirror.DB.QueryRow(bind(query), id).Scan(&signsIn)
+			return signsIn, err
+		},
+		ClearEmail: func(id string) error {
+			_, err := mirror.DB.Exec(bind("UPDATE logins SET email = NULL WHERE id = ?"), id)
+			return err
+		},
+	})
 }
 
 // database returns what MIRROR_DATABASE names. See ../shop.py.
@@ -146,7 +173,8 @@ func main() {
 	must(err)
 	// Applications on SQLite often have one connection, so the mirror must never wait for a second.
 	db.SetMaxOpenConns(1)
-	mirror := newMirror(db, dialect)
+	mirror, err := newMirror(db, dialect)
+	must(err)
 	for input.More() {
 		var r request
 		must(input.Decode(&r))

@@ -1,4 +1,4 @@
-// This program runs the installed file once, for packages_test.py.
+// This program runs the installed files once, for packages_test.py.
 package main
 
 import (
@@ -18,7 +18,10 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	mirror := shop.NewMirror(db, rollcall.PostgreSQL)
+	mirror, err := shop.NewMirror(db, rollcall.PostgreSQL)
+	if err != nil {
+		log.Fatal(err)
+	}
 	if _, err := mirror.CatchUp(context.Background(), os.Getenv("ORG")); err != nil {
 		log.Fatal(err)
 	}
