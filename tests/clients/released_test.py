@@ -50,8 +50,9 @@ MEMBERS_TYPES = """
         Fits<Old.MembersConnectOptions, New.MembersConnectOptions>,
         Fits<New.Members<Db>, Omit<Old.Members<Db>, 'rollcall'>>,
     ];"""
-# Applications also derive types from the signatures of `Members`.
-DERIVED_TYPES = """
+# Applications also derive types from signatures. signatures_test.py compares all of them since
+# 0.10.0, which widened a customer's id from a string. Of 0.9.0, these types are still the same.
+DERIVED_IN_0_9_0 = """
     type OldOptions = ConstructorParameters<typeof Old.Members<Db>>[0];
     type NewOptions = ConstructorParameters<typeof New.Members<Db>>[0];
     export interface Extended extends NewOptions { own: string }
@@ -61,10 +62,6 @@ DERIVED_TYPES = """
         Fits<Parameters<New.Members<Db>['connect']>[1], Old.MembersConnectOptions>,
         Fits<Old.MembersConnectOptions, Parameters<New.Members<Db>['connect']>[1]>,
     ];"""
-# A customer was a string in 0.9.0, and may also be a number since 0.10.0. No type equals both.
-DERIVED_CUSTOMER = """
-    export type CustomerCheck =
-        Fits<Parameters<New.Members<Db>['connect']>, Parameters<Old.Members<Db>['connect']>>;"""
 EXACT_MEMBERS_TYPES = "MembersStatus PolisOptions PolisProfile Row Waiting".split()
 AROUND_CASTS = """
     declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
@@ -220,9 +217,7 @@ def test_the_released_types_fit_and_the_casts_of_the_manual_compile(pair):
     [casts] = re.findall(r"written for 0.7.0.*?```ts(.*?)```", manual, re.S)
     has_members = pair.release not in ("0.7.0", "0.8.0")
     types = TYPES + (MEMBERS_TYPES if has_members else "")
-    # These types were wider in 0.11.0, whose program derives them itself.
-    types += DERIVED_TYPES if pair.release in ("0.9.0", "0.10.0", "0.12.0") else ""
-    types += DERIVED_CUSTOMER if pair.release in ("0.10.0", "0.12.0") else ""
+    types += DERIVED_IN_0_9_0 if pair.release == "0.9.0" else ""
     names = EXACT_TYPES + (EXACT_MEMBERS_TYPES if has_members else [])
     names += ["PoolOptions"] if pair.release == "0.12.0" else []
     checks = [f"Fits<Old.{name}, New.{name}>, Fits<New.{name}, Old.{name}>" for name in names]

@@ -1,7 +1,7 @@
 // The adapter for Kysely.
 import { randomUUID } from 'node:crypto';
 import { withBorrow, type Database, type Values } from '../database.js';
-import { guardAll, protectPool, type PoolOptions } from './pools.js';
+import { guardAll, protectPool, type PoolOptionsOrIndex } from './pools.js';
 import { numberParameters } from './postgres.js';
 
 interface Lender {
@@ -21,7 +21,10 @@ interface KyselyDatabase {
  * @param db A `Kysely` with `PostgresDialect`.
  * @param options Pass the dialect's pool, as in `kysely(db, { pool })`.
  */
-export function kysely<Db extends KyselyDatabase>(db: Db, options: PoolOptions = {}): Database<Db> {
+export function kysely<Db extends KyselyDatabase>(
+  db: Db,
+  options: PoolOptionsOrIndex = {},
+): Database<Db> {
   const awaitProtection = protectPool(options, guardAll, (watch) =>
     db.connection().execute(async () => watch()),
   );

@@ -26,6 +26,9 @@ export interface PoolOptions {
   pool?: PoolEvents;
 }
 
+/** The options, or the index that `shards.map(kysely)` passes in their place, which is ignored. */
+export type PoolOptionsOrIndex = PoolOptions | (number & PoolOptions);
+
 const NOT_A_POOL = 'The option `pool` must be a Pool of pg or of @neondatabase/serverless.';
 const NOT_FOUND =
   'Rollcall did not find the connection pool, so a lost connection may end the process or shrink ' +

@@ -1,6 +1,6 @@
 // The adapter for Prisma.
 import { DIALECT_PROBE, dialectOf, withBorrow, type Database, type Dialect } from '../database.js';
-import { protectPool, replaceLostConnections, type PoolOptions } from './pools.js';
+import { protectPool, replaceLostConnections, type PoolOptionsOrIndex } from './pools.js';
 import { numberParameters } from './postgres.js';
 
 interface RawQueries {
@@ -48,7 +48,7 @@ type Place = { schema: string; isCurrent: boolean; isMigrated: boolean };
  */
 export function prisma<Client extends RawQueries & { $transaction: unknown }>(
   client: Client,
-  options: PoolOptions = {},
+  options: PoolOptionsOrIndex = {},
 ): Database<PrismaTransaction<Client>> {
   type Connection = PrismaTransaction<Client>;
   let dialect: Dialect | undefined;
