@@ -39,7 +39,24 @@ const endpoint = await send('POST', '/webhooks', {
 });
 const { token } = await send('POST', '/tokens', { name: 'app', role: 'support' });
 
+// The store knows only Ann, whose roles at Acme are in `rows` while she is a member.
 const rows = new Map();
+const email = 'ann@acme.example';
+const readAnn = () => {
+    const roles = rows.has('ann') ? { acme: rows.get('ann') } : {};
+    return { id: 'ann', email, name: null, verified: true, staff: false, roles };
+};
+const logins = {
+    members: () => (rows.has('ann') ? [readAnn()] : []),
+    login: readAnn,
+    holders: () => ['ann'],
+    addLogin: () => assert.fail('Ann has a login.'),
+    setEmail: () => assert.fail('Ann keeps her email.'),
+    endCredentials() {},
+    addMember: (db, org, id, roles) => rows.set(id, roles),
+    setRoles: (db, org, id, old, wanted) => rows.set(id, wanted),
+    removeMember: (db, org, id) => rows.delete(id),
+};
 const timers = [];
 const link = await runInNewContext(`(async () => { ${code} return link; })()`, {
     Members,
@@ -49,17 +66,19 @@ const link = await runInNewContext(`(async () => { ${code} return link; })()`, {
     token,
     secret: endpoint.secret,
     pool: new pg.Pool(),
-    list: () => [...rows.values()],
-    create: () => 'ann',
-    changed: (db, { id, email, open }) => (open ? rows.set(id, { id, email }) : rows.delete(id)),
+    logins,
     setInterval: timer => timers.push(timer),
 });
 await send('PATCH', `/webhooks/${endpoint.id}`, { paused: false });
 
+await send('POST', '/directories/acme/domains', { name: 'acme.example' });
+await send('PATCH', '/directories/acme/domains/acme.example', { verified: true });
+await timers[0]();
+
 const [, administrator] = link.split('#');
 const okta = await send('POST', '/tokens', { name: 'okta', role: 'write', directory: 'acme' }, administrator);
 const scim = (method, path, body) => send(method, `/directories/acme/scim/v2${path}`, body, okta.token);
-const ann = await scim('POST', '/Users', { userName: 'ann@acme.example', externalId: '00u1' });
+const ann = await scim('POST', '/Users', { userName: email, externalId: '00u1' });
 await send('PATCH', '/directories/acme', { live: true }, administrator);
 await waitUntil(() => rows.has('ann'));
 
@@ -67,7 +86,7 @@ await scim('PATCH', `/Users/${ann.id}`, { Operations: [{ op: 'replace', path: 'a
 await waitUntil(() => !rows.has('ann'));
 
 // The application invites the leaver again.
-rows.set('ann', { id: 'ann', email: ann.userName });
+rows.set('ann', ['member']);
 await waitUntil(async () => {
     await timers[0]();
     return !rows.has('ann');
