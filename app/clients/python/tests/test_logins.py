@@ -85,8 +85,9 @@ class Player:
         self.maple.verify(domain)
         self.is_running = True
 
-    def live(self):
+    def live(self, late=False):
         self.maple.go_live()
+        self.is_running = not late
 
     def disconnect(self):
         self.members.disconnect(self.db, "maple")

@@ -44,7 +44,7 @@ class Rules:
     """Makes the three callbacks of `Members` from a `LoginStore`, and admits invited people."""
 
     def __init__(self, store: object, roles: Sequence[str] | None, guest: str) -> None:
-        if not roles or isinstance(roles, str) or OWNER in roles:
+        if not roles or isinstance(roles, str) or OWNER in roles or "" in roles:
             raise ValueError(
                 "Set `roles` to the list of roles that a provider may give, from the highest to "
                 'the default, and without "owner".'

@@ -89,7 +89,8 @@ class LoginStore(Protocol):
     def remove_member(self, db: Any, org: str, id: str, /) -> object:
         """Ends the membership, which may already be gone, and its API keys at this customer.
 
-        Both reads omit it afterwards. An owner whom you cannot remove stays in both.
+        Both reads omit it afterwards. If you store the owner elsewhere, end that too. An owner whom
+        you cannot remove stays in both reads.
         """
 
 

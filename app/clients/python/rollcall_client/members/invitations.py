@@ -4,7 +4,7 @@ from datetime import datetime
 
 from ..logins.rules import Refusal
 from ..rules.identity import fold
-from .status import MembersStatus, Waiting
+from .status import MembersStatus, Reading, Waiting
 
 
 def refusal_of_invitation(email: str, expires: datetime) -> Refusal | None:
@@ -17,13 +17,15 @@ def refusal_of_invitation(email: str, expires: datetime) -> Refusal | None:
 
 
 def refusal_by_status(
-    status: MembersStatus, email: str, is_guest: bool, is_confirmed: bool
+    reading: Reading, email: str, is_guest: bool, is_confirmed: bool
 ) -> Refusal | None:
     """Takes the email in lower case."""
+    status = reading.status
     if status.state == "off":
         return "off"
     if status.state == "rehearsal":
-        return None
+        # Going live has already removed the unassigned people, so it would miss this one.
+        return "unavailable" if reading.is_directory_live else None
     # A pending person may turn out to be a leaver's successor.
     if _with_email(status.pending, email):
         return "unavailable"
@@ -34,11 +36,17 @@ def refusal_by_status(
         return None
     if not status.checked:
         return "unavailable"
-    return None if entries else "unassigned"
+    return None if any(map(_can_be_matched, entries)) else "unassigned"
 
 
 def due_emails(status: MembersStatus) -> list[str]:
-    return [one.email.lower() for one in status.waiting if one.email and not _is_doubtful(one)]
+    people = [one for one in status.waiting if _can_be_matched(one) and not _is_doubtful(one)]
+    return [(one.email or "").lower() for one in people]
+
+
+def _can_be_matched(person: Waiting) -> bool:
+    """The library matches emails only within ASCII, so the login åsa@ would never follow Åsa@."""
+    return (person.email or "").lower() == fold(person.email)
 
 
 def _with_email(people: list[Waiting], email: str) -> list[Waiting]:
