@@ -75,6 +75,9 @@ class Life:
             self.people_sign_in_during_an_outage_of_rollcall,
             self.the_settings_show_a_warning_until_it_ends,
             self.disconnecting_keeps_the_members,
+            self.a_customer_without_a_provider_invites_as_usual,
+            self.a_refused_connection_is_explained,
+            self.the_store_passes_the_examples_test,
         ]
 
     def assign(self, who: Person) -> None:
@@ -195,6 +198,8 @@ class Life:
         kim.sign_in()
         assert kim.enters(BIRCH)
         assert "kim@agency.example" in self.section("unmanaged")
+        same(members_of("birch")["kim@agency.example"], "guest")
+        assert not kim.enters(SETTINGS)
 
     def a_successor_signs_out_a_former_employee(self) -> None:
         former = Visitor(self.stage, "max@birch.example")
@@ -275,6 +280,19 @@ class Life:
         before = members_of("birch")
         assert "Connect your identity provider" in self.ann.press(SETTINGS, "Disconnect").text
         same(members_of("birch"), before)
+
+    def a_customer_without_a_provider_invites_as_usual(self) -> None:
+        ida = Visitor(self.stage, "ida@agency.example")
+        self.ann.press(BIRCH, "Invite", email=ida.email)
+        ida.press("/", "Accept")
+        assert ida.enters(BIRCH)
+
+    def a_refused_connection_is_explained(self) -> None:
+        page = self.ann.press(SETTINGS, "set-up link", provider="unknown")
+        assert re.search(r"could not be created\. [^<]*provider", page.text)
+
+    def the_store_passes_the_examples_test(self) -> None:
+        self.stage.run("npm", "test", cwd=APP)
 
 
 def test_the_life(cluster) -> None:

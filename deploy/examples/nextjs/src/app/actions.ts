@@ -6,7 +6,7 @@ import { redirect } from 'next/navigation';
 import { requireAdmin, requireUser } from '@/lib/auth';
 import { db } from '@/lib/db';
 import { sendMail } from '@/lib/mail';
-import { mayJoin, members } from '@/lib/members';
+import { members } from '@/lib/members';
 import { setting } from '@/lib/settings';
 
 const INVITATION_LIFETIME_MS = 7 * 24 * 60 * 60 * 1000;
@@ -29,7 +29,10 @@ export async function createLink(_previous: LinkResult, form: FormData): Promise
     return { link };
   } catch (error) {
     console.error('No set-up link for', id, error);
-    return { error: 'The link could not be created. Try again later, or ask our support.' };
+    // An error of the database has a code. It is no refusal, so its message is not shown.
+    const isRefusal = error instanceof Error && !('code' in error);
+    const reason = isRefusal ? error.message : 'Try again later, or ask our support.';
+    return { error: `The link could not be created. ${reason}` };
   }
 }
 
@@ -53,29 +56,37 @@ export async function invite(form: FormData): Promise<void> {
   revalidatePath(`/customers/${id}/settings`);
 }
 
+/** A person signs in only by an emailed link, so the session stands for an invitation's secret. */
 export async function accept(form: FormData): Promise<void> {
   const { id: userId, email } = await requireUser();
   const customerId = String(form.get('customer'));
-  const sent = { gt: new Date(Date.now() - INVITATION_LIFETIME_MS) };
-  const invitation = await db.invitation.findFirst({ where: { customerId, email, sent } });
-  if (!invitation) {
-    await db.invitation.deleteMany({ where: { customerId, email } });
-    redirect('/?invitation=void');
-  }
-  const status = await members.status(customerId);
-  if (!mayJoin(status, invitation)) redirect('/?invitation=refused');
-
-  const isSignedOut = await db.$transaction(async (tx) => {
-    await tx.invitation.delete({ where: { email_customerId: { customerId, email } } });
-    const data = { customerId, userId };
-    const { count } = await tx.membership.createMany({ data, skipDuplicates: true });
-    if (count === 0 || status.state === 'off') return false;
-    // Even this session may belong to a former holder of the email, so all of them end.
-    await tx.session.deleteMany({ where: { userId } });
-    return true;
-  });
-  // This gives the provider's roles at once, and removes an invited leaver.
-  await members.catchUp(customerId);
+  const invitation = await db.invitation.findFirst({ where: { customerId, email } });
+  if (!invitation) redirect('/?invitation=void');
+  const { sent, guest, confirmed } = invitation;
+  const expires = new Date(sent.getTime() + INVITATION_LIFETIME_MS);
+  const { refusal } = await members.accept(customerId, email, { expires, guest, confirmed });
   const workspace = `/customers/${customerId}`;
-  redirect(isSignedOut ? `/api/auth/signin?callbackUrl=${workspace}` : workspace);
+  const finish = async (page: string): Promise<never> => {
+    await db.invitation.deleteMany({ where: { customerId, email } });
+    redirect(page);
+  };
+
+  switch (refusal) {
+    case null:
+      // Even this session may belong to a former holder of the email, so `accept` has ended it.
+      return finish(`/api/auth/signin?callbackUrl=${workspace}`);
+    case 'off':
+      // The customer has no identity provider, so this is an ordinary invitation.
+      await db.membership.createMany({
+        data: { customerId, userId, role: guest ? 'guest' : 'member' },
+        skipDuplicates: true,
+      });
+      return finish(workspace);
+    case 'member':
+      return finish(workspace);
+    case 'expired':
+      return finish('/?invitation=void');
+    default:
+      redirect('/?invitation=refused');
+  }
 }

@@ -1,6 +1,6 @@
 // The sign-in by emailed links, and the check of a membership.
 import { PrismaAdapter } from '@next-auth/prisma-adapter';
-import type { Customer, Membership, User } from '@prisma/client';
+import type { Customer, Membership, Role, User } from '@prisma/client';
 import { getServerSession, type NextAuthOptions } from 'next-auth';
 import EmailProvider from 'next-auth/providers/email';
 import { notFound, redirect } from 'next/navigation';
@@ -50,8 +50,12 @@ export async function requireMember(
   return membership ?? notFound();
 }
 
+export function isAdmin(role: Role): boolean {
+  return role === 'owner' || role === 'admin';
+}
+
 export async function requireAdmin(customerId: string): Promise<Customer> {
   const { role, customer } = await requireMember(customerId);
-  if (role === 'member') notFound();
+  if (!isAdmin(role)) notFound();
   return customer;
 }

@@ -1,6 +1,6 @@
 import Link from 'next/link';
 import { invite } from '@/app/actions';
-import { requireMember } from '@/lib/auth';
+import { isAdmin, requireMember } from '@/lib/auth';
 import { db } from '@/lib/db';
 
 export default async function Workspace({ params }: PageProps<'/customers/[customer]'>) {
@@ -26,7 +26,7 @@ export default async function Workspace({ params }: PageProps<'/customers/[custo
           </li>
         ))}
       </ul>
-      {role !== 'member' && (
+      {isAdmin(role) && (
         <>
           <form action={invite}>
             <input type="hidden" name="customer" value={customer.id} />
