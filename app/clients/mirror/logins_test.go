@@ -1,4 +1,4 @@
-// These tests cover the mistakes that only Go permits. ../logins.json has the cases for the rules.
+// These tests cover what the cases in ../logins.json cannot express, such as the mistakes that only Go permits.
 
 package rollcall
 
@@ -79,4 +79,31 @@ func TestCheckLoginsNamesAMissingArgument(t *testing.T) {
 	requireError(t, CheckLogins(ctx, LoginsMirror{}, CheckOptions{}), "NewLoginsMirror")
 	requireError(t, CheckLogins(ctx, mirror, CheckOptions{Customers: [2]string{"oak", "oak"}}), "Customers")
 	requireError(t, CheckLogins(ctx, mirror, CheckOptions{Customers: [2]string{"maple", "oak"}}), "SignUp")
+}
+
+type storeWithNames struct {
+	LoginStore
+	name string
+}
+
+func (s *storeWithNames) Login(_ context.Context, _ Querier, org, id string) (*LoginRow, error) {
+	email := sql.NullString{String: "ann@maple.example", Valid: true}
+	return &LoginRow{ID: id, Email: email, Name: s.name, Roles: map[string][]string{org: {"member"}}}, nil
+}
+
+func (s *storeWithNames) SetName(_ context.Context, _ Querier, _, _, name string) error {
+	s.name = name
+	return nil
+}
+
+func TestAnEmptyNameIsNotWritten(t *testing.T) {
+	store := &storeWithNames{name: "Old"}
+	mirror, _ := mirrorWith(store)
+	ctx := WithDomains(context.Background(), "maple.example")
+	for _, name := range []string{"Ann", ""} {
+		err := mirror.App.Changed(ctx, nil, "maple", "1", &Person{Email: "ann@maple.example", Name: name})
+		if err != nil || store.name != "Ann" {
+			t.Errorf("after the name %q, the store has %q, error %v", name, store.name, err)
+		}
+	}
 }
