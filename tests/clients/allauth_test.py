@@ -1,4 +1,4 @@
-"""Runs allauth_app/cases.py on the Django guide's callbacks, with its code for allauth."""
+"""Runs allauth_app/cases.py on the Django guide's store, with its code for allauth."""
 import os
 import re
 import shutil
@@ -32,4 +32,4 @@ def test_the_cases_pass_on_postgresql(tmp_path: Path) -> None:
         done = subprocess.run([sys.executable, "-Bm", "django", "test", "--settings=settings",
                                "cases"], cwd=tmp_path, env=variables, text=True,
                               capture_output=True)
-    assert done.returncode == 0 and "Ran 7 tests" in done.stderr, done.stderr
+    assert done.returncode == 0 and "Ran 11 tests" in done.stderr, done.stderr

@@ -4,14 +4,13 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
 import express from 'express';
-import { Members, postgres } from 'rollcall-client';
+import { Members } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 import { pool } from './db.js';
-import { callbacks } from './members.js';
+import { store } from './members.js';
 
 const fake = new FakeServer();
-const open = options =>
-    new Members({ ...fake.options, database: postgres(pool), domains: true, ...callbacks, ...options });
+const open = options => new Members({ ...fake.options, ...store, ...options });
 const members = open();
 const count = async org => (await pool.query('SELECT FROM memberships WHERE org = $1', [org])).rowCount;
 after(() => pool.end());
@@ -50,11 +49,12 @@ for (const org of [0, 7, 2n ** 60n, randomUUID()]) {
 }
 
 test('`changed` only reads if nothing differs', async context => {
-    await start('same');
-    const [{ id, email }] = await callbacks.list(pool, 'same', null);
-    const query = context.mock.fn(pool.query.bind(pool));
-    await callbacks.changed({ query }, { customer: 'same', id, email: email.toUpperCase(), open: true, roles: [] });
-    assert.deepEqual(query.mock.calls.map(call => call.arguments[0].split(' ')[0]), ['SELECT']);
+    const ann = await start('same');
+    const methods = Object.keys(store.logins).map(name => [name, context.mock.fn(store.logins[name])]);
+    ann.change({ email: 'ANN@SAME.EXAMPLE', name: 'Ann Other' });
+    await fake.deliver(open({ logins: Object.fromEntries(methods) }).receive);
+    const calls = methods.flatMap(([name, method]) => method.mock.calls.map(() => name));
+    assert.deepEqual(calls.filter(name => name !== 'members'), ['login']);
 });
 
 test('`connect` names an unset URL and an unknown provider', async () => {

@@ -7,7 +7,7 @@ import socket
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack, chdir, closing, contextmanager
-from http.client import HTTPConnection
+from http.client import HTTPConnection, HTTPResponse
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -44,6 +44,7 @@ DJANGO_VIEWS = """
     ALTER TABLE shop_login ALTER password SET DEFAULT '';
     CREATE VIEW logins AS SELECT * FROM shop_login;
     CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership"""
+DJANGO_STAFF = "ALTER TABLE shop_login ALTER is_staff SET DEFAULT false"
 DJANGO_DOMAINS = "CREATE VIEW domains AS SELECT domain, org FROM shop_domain"
 
 
@@ -121,6 +122,8 @@ def _deploy_django(guide: Guide, creates_tables: bool) -> None:
     query(DJANGO_VIEWS)
     if guide.has_table_of_domains:
         query(DJANGO_DOMAINS)
+    if "is_staff" in guide.page:
+        query(DJANGO_STAFF)
 
 
 class _NotYetRunning(BaseHTTPRequestHandler):
@@ -141,8 +144,8 @@ def _is_listening(server: subprocess.Popen[bytes]) -> bool:
         return probe.connect_ex(("127.0.0.1", PORT)) == 0
 
 
-def request(method: str, path: str, form: str | None = None, csrf_header: bool = True) -> Any:
-    """Returns the target of a redirect, or else the JSON."""
+def send(method: str, path: str, form: str | None = None,
+         csrf_header: bool = True) -> tuple[HTTPResponse, bytes]:
     headers = {"Content-Type": "application/x-www-form-urlencoded",
                "Cookie": f"csrftoken={CSRF_SECRET}"}
     if csrf_header:
@@ -150,9 +153,14 @@ def request(method: str, path: str, form: str | None = None, csrf_header: bool =
     with closing(HTTPConnection("127.0.0.1", PORT, timeout=120)) as link:
         link.request(method, path, form, headers)
         answer = link.getresponse()
-        body = answer.read()
-        assert answer.status < 400, body[:1000]
-        return answer.getheader("Location") or json.loads(body)
+        return answer, answer.read()
+
+
+def request(method: str, path: str, form: str | None = None, csrf_header: bool = True) -> Any:
+    """Returns the target of a redirect, or else the JSON."""
+    answer, body = send(method, path, form, csrf_header)
+    assert answer.status < 400, body[:1000]
+    return answer.getheader("Location") or json.loads(body)
 
 
 def connect(guide: Guide, org: str) -> str:
@@ -169,7 +177,7 @@ def status(guide: Guide, org: str) -> Any:
     return request("GET", path)
 
 
-def add_login(email: str, verified: bool = True, **roles: str) -> int:
+def add_login(email: str | None, verified: bool = True, **roles: str) -> int:
     sql = "INSERT INTO logins (email, name, verified) VALUES (%s, 'Old', %s) RETURNING id"
     [login] = query(sql, email, verified)
     for org, role in roles.items():
@@ -190,27 +198,33 @@ def roles(org: str = "maple") -> dict[str, str]:
                       "WHERE org = %s", org))
 
 
+def deploy(guide: Guide, library: str, creates_tables: bool) -> None:
+    """Gives the library a folder with the application."""
+    install(guide.language, library, guide.release)
+    write = _deploy_django if guide.framework == "django" else _deploy_express
+    with chdir(library):
+        write(guide, creates_tables)
+
+
 @contextmanager
-def deployed(guide: Guide, *libraries: str) -> Iterator[None]:
-    """Gives each library a folder with the application. The first one creates the tables."""
-    with TemporaryDirectory() as folder, chdir(folder), postgres():
+def deployed(guide: Guide, *libraries: str, **settings: str) -> Iterator[None]:
+    """The first library creates the tables. The settings are PostgreSQL's."""
+    with TemporaryDirectory() as folder, chdir(folder), postgres(**settings):
         os.environ["PYTHONPATH"] = ""
         with HTTPServer(("127.0.0.1", PORT), _NotYetRunning) as placeholder:
             placeholder.pauses = guide.wakes_endpoint
             shell(guide.prepare)
             placeholder.handle_request()
-        deploy = _deploy_django if guide.framework == "django" else _deploy_express
         for library in libraries:
-            install(guide.language, library, guide.release)
-            with chdir(library):
-                deploy(guide, creates_tables=library == libraries[0])
+            deploy(guide, library, creates_tables=library == libraries[0])
         yield
 
 
 @contextmanager
 def serving(guide: Guide, library: str) -> Iterator[None]:
     with ExitStack() as stack:
-        errors = stack.enter_context(open("errors", "w"))
+        Path("errors").write_text("")
+        errors = stack.enter_context(open("errors", "a"))  # A test may empty the file meanwhile.
         stack.callback(lambda: print(Path("errors").read_text(), end=""))
         server = subprocess.Popen(SERVE[guide.framework], cwd=library, stdout=subprocess.DEVNULL,
                                   stderr=errors)

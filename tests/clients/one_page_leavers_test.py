@@ -1,95 +1,17 @@
 """Former employees try their passwords, sessions and invitations on the code of the guides.
 
 The tests of a framework share one application. Each has customers and a domain of its own."""
-import itertools
 from collections.abc import Iterator
-from datetime import datetime, timedelta, timezone
-from urllib.parse import urlencode
 
 import pytest
 
-from one_page_app import Guide, add_login, deployed, members, request, serving, status
+from one_page_app import Guide, add_login, deployed, members, send, serving, status
+from one_page_customers import Customer, Holder, live_customer, post
 from postgres import query
-from scim import patch_body, same
-from vendor import ask, bearer
+from scim import same
+from vendor import ask
 
 pytestmark = pytest.mark.needs("clients")
-
-_numbers = itertools.count(1)
-
-
-def _post(path: str, **fields: object) -> dict:
-    return request("POST", path, urlencode(fields))
-
-
-class Holder:
-    """A person who has chosen a password for a login, and has signed in."""
-
-    def __init__(self, email: str) -> None:
-        self.credentials = {"email": email, "password": f"secret-{next(_numbers)}"}
-        self.credentials |= _post("/choose-password", **self.credentials)
-        assert self.gets_in()
-
-    def gets_in(self) -> bool:
-        answer = _post("/sign-in", **self.credentials)
-        assert answer["password"] == answer["session"], f"only one has ended: {answer}"
-        return answer["password"]
-
-
-class Customer:
-    def __init__(self, domain: str | None = None) -> None:
-        self.org = f"org{next(_numbers)}"
-        self.domain = domain or f"{self.org}.example"
-        self.path = f"/directories/{self.org}"
-        self.ann = f"ann@{self.domain}"
-        self.consultant = f"consultant@agency-of-{self.domain}"
-
-    def connect(self) -> None:
-        _post(f"/orgs/{self.org}/provisioning", provider="entra")
-        ask(201, "POST", f"{self.path}/domains", {"name": self.domain})
-        ask(200, "PATCH", f"{self.path}/domains/{self.domain}", {"verified": True})
-        self.provider = bearer(None, "write", directory=self.org)
-        self.open_return_url()
-
-    def go_live(self) -> None:
-        ask(200, "PATCH", self.path, {"live": True})
-        self.members()
-
-    def open_return_url(self) -> None:
-        request("GET", f"/orgs/{self.org}/provisioning")
-
-    def members(self) -> list[str]:
-        return sorted(members(self.org))
-
-    def assign(self, email: str, key: str | None = None) -> str:
-        """Returns the user's path."""
-        body = {"userName": email, "externalId": key or f"key-{next(_numbers)}"}
-        user = ask(201, "POST", f"{self.path}/scim/v2/Users", body, self.provider)
-        self.members()
-        return f"{self.path}/scim/v2/Users/{user['id']}"
-
-    def change(self, user: str, attribute: str, value: object) -> None:
-        ask(200, "PATCH", user, patch_body(("replace", attribute, value)), self.provider)
-        self.members()
-
-    def delete(self, user: str) -> None:
-        ask(204, "DELETE", user, None, self.provider)
-        self.members()
-
-    def accepts(self, email: str, days_left: int = 7, **flags: bool) -> bool:
-        before = self.members()
-        expires = datetime.now(timezone.utc) + timedelta(days=days_left)
-        is_accepted = _post("/accept", org=self.org, email=email, expires=expires.isoformat(),
-                            **flags)["accepted"]
-        same(self.members(), sorted([*before, email.lower()]) if is_accepted else before)
-        return is_accepted
-
-
-def _live_customer(domain: str | None = None) -> Customer:
-    customer = Customer(domain)
-    customer.connect()
-    customer.go_live()
-    return customer
 
 
 class _Cases:
@@ -103,7 +25,7 @@ class _Cases:
             yield guide
 
     def test_a_successor_does_not_readmit_somebody_who_left_before_connect(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         add_login(customer.ann)
         former = Holder(customer.ann)
         customer.assign(customer.ann.title())
@@ -111,8 +33,8 @@ class _Cases:
         assert not former.gets_in()
 
     def test_a_successor_in_a_second_workspace_does_not_readmit_the_leaver(self) -> None:
-        first = _live_customer()
-        second = _live_customer(first.domain)
+        first = live_customer()
+        second = live_customer(first.domain)
         user = first.assign(first.ann)
         leaver = Holder(first.ann)
         first.delete(user)
@@ -121,7 +43,7 @@ class _Cases:
         assert not leaver.gets_in()
 
     def test_a_reused_external_id_does_not_readmit_the_leaver(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         user = customer.assign(customer.ann, key="E-1042")
         leaver = Holder(customer.ann)
         customer.delete(user)
@@ -130,13 +52,13 @@ class _Cases:
         assert not leaver.gets_in()
 
     def test_an_external_id_that_is_reused_during_a_pause_does_not_readmit_the_leaver(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         user = customer.assign(customer.ann, key="E-1042")
         leaver = Holder(customer.ann)
         customer.delete(user)
-        _post("/disconnect", org=customer.org)
+        post("/disconnect", org=customer.org)
         customer.assign(customer.ann, key="E-1042")
-        _post(f"/orgs/{customer.org}/provisioning", provider="entra")
+        post(f"/orgs/{customer.org}/provisioning", provider="entra")
         customer.open_return_url()
         same(customer.members(), [customer.ann])
         assert not leaver.gets_in()
@@ -155,7 +77,7 @@ class _Cases:
         assert ann.gets_in()
 
     def test_a_provider_ends_no_password_outside_its_domains(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         user = customer.assign(customer.consultant)
         assert customer.accepts(customer.consultant)
         consultant = Holder(customer.consultant)
@@ -166,13 +88,13 @@ class _Cases:
         assert consultant.gets_in()
 
     def test_the_invitation_of_a_deleted_person_is_void(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         customer.delete(customer.assign(customer.consultant))
         assert not customer.accepts(customer.consultant)
         assert not customer.accepts(customer.consultant, confirmed=True)
 
     def test_the_invitation_of_a_deactivated_person_is_void(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         customer.change(customer.assign(customer.consultant), "active", False)
         assert not customer.accepts(customer.consultant)
 
@@ -186,14 +108,14 @@ class _Cases:
         same(len(status(guide, customer.org)["unmanaged"]), 1)
 
     def test_an_invitation_expires(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         customer.assign(customer.consultant)
         assert not customer.accepts(customer.consultant, days_left=-1)
         assert not customer.accepts(customer.consultant, days_left=-1, guest=True)
         assert customer.accepts(customer.consultant.upper())
 
     def test_a_successor_needs_a_confirmation_and_locks_the_leaver_out(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         user = customer.assign(customer.ann)
         leaver = Holder(customer.ann)
         customer.delete(user)
@@ -204,7 +126,7 @@ class _Cases:
         assert not leaver.gets_in()
 
     def test_a_removed_member_needs_a_confirmation(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         customer.assign(customer.ann)
         query("DELETE FROM memberships WHERE org = %s", customer.org)
         assert not customer.accepts(customer.ann)
@@ -213,7 +135,7 @@ class _Cases:
         assert customer.accepts(customer.ann, confirmed=True)
 
     def test_accepting_locks_out_a_stranger_who_signed_up_with_the_email(self) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         add_login(customer.ann, verified=False)
         stranger = Holder(customer.ann)
         user = customer.assign(customer.ann)
@@ -223,7 +145,7 @@ class _Cases:
         same(customer.members(), [])
 
     def test_only_a_guest_joins_while_the_directory_cannot_be_read(self, guide: Guide) -> None:
-        customer = _live_customer()
+        customer = live_customer()
         customer.assign(customer.consultant)
         [endpoint] = ask(200, "GET", "/webhooks")
         ask(200, "PATCH", f"/webhooks/{endpoint['id']}", {"paused": True})
@@ -232,10 +154,45 @@ class _Cases:
             shown = status(guide, customer.org)
             same([shown["checked"], len(shown["waiting"])], [False, 1])
             invitation = {"org": customer.org, "expires": "2999-01-01T00:00:00+00:00"}
-            assert not _post("/accept", email=customer.consultant, **invitation)["accepted"]
-            assert _post("/accept", email=customer.ann, guest=True, **invitation)["accepted"]
+            assert not post("/accept", email=customer.consultant, **invitation)["accepted"]
+            assert post("/accept", email=customer.ann, guest=True, **invitation)["accepted"]
         finally:
             ask(200, "PATCH", f"/webhooks/{endpoint['id']}", {"paused": False})
+
+    def test_a_look_alike_does_not_get_the_login_of_another_person(self) -> None:
+        customer = live_customer()
+        add_login(f"kim@{customer.domain}")
+        kim = Holder(f"kim@{customer.domain}")
+        same(customer.refusal(f"\N{KELVIN SIGN}im@{customer.domain}", guest=True), "spelling")
+        same(customer.members(), [])
+        assert kim.gets_in()
+
+    def test_neither_a_provider_nor_an_invitation_gets_a_staff_login(self, guide: Guide) -> None:
+        customer = live_customer()
+        column = "is_staff" if guide.framework == "django" else "staff"
+        query(f"UPDATE logins SET {column} = true WHERE id = %s", add_login(customer.ann))
+        staff = Holder(customer.ann)
+        customer.assign(customer.ann)
+        same(customer.refusal(customer.ann), "conflict")
+        same(customer.members(), [])
+        assert staff.gets_in()
+
+    def test_a_member_without_an_email_does_not_keep_a_leaver_in(self) -> None:
+        customer = live_customer()
+        add_login(None, **{customer.org: "contractor"})
+        customer.open_return_url()
+        body = {"userName": customer.ann, "externalId": "ann"}
+        user = ask(201, "POST", f"{customer.path}/scim/v2/Users", body, customer.provider)
+        assert members(customer.org) == {None: "contractor", customer.ann: "member"}
+        ask(204, "DELETE", f"{customer.path}/scim/v2/Users/{user['id']}", None, customer.provider)
+        assert members(customer.org) == {None: "contractor"}
+
+    def test_the_route_answers_a_refusal_of_connect_with_its_message(self) -> None:
+        for org, provider, message in [("maple", "octa", b"The provider must be one of"),
+                                       ("Maple_Ltd", "okta", b"lower-case letters")]:
+            answer, body = send("POST", f"/orgs/{org}/provisioning", f"provider={provider}")
+            same([answer.status, answer.headers.get_content_type()], [400, "text/plain"])
+            assert message in body, body
 
 
 @pytest.mark.group("clients/the_django_guide_locks_former_employees_out")

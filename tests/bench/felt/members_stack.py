@@ -112,6 +112,8 @@ class MembersStack(Stack):
         for command in manage("migrate", "--run-syncdb", "-v0"), in_shell("migrate"):
             subprocess.run(command, cwd=folder, env=self.environment, check=True)
         self.query(DJANGO_VIEWS)
+        if "is_staff" in files["shop/models.py"]:
+            self.query("ALTER TABLE shop_login ALTER is_staff SET DEFAULT false")
 
 
 def manage(*words: str) -> list[Any]:

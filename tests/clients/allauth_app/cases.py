@@ -1,19 +1,24 @@
-"""People use allauth's own pages, while the guide's callbacks follow the provider."""
+"""People use allauth's own pages, while the guide's store follows the provider."""
 import re
+from datetime import timedelta
 
 from allauth.account.models import EmailAddress
+from allauth.mfa.models import Authenticator
 from allauth.socialaccount.models import SocialAccount
+from django.contrib.auth.hashers import make_password
 from django.core import mail
 from django.db import connection
-from django.test import Client, TestCase
-from rollcall_client import Members
-from rollcall_client.testing import FakeServer
-from shop.members import changed, create, list_members
+from django.test import Client, TransactionTestCase
+from django.utils import timezone
+from rollcall_client import Acceptance, Members
+from rollcall_client.testing import FakeServer, check_logins
+from shop.members import AllauthLogins, store
 from shop.models import Login, Membership
 
 ANN, ANNA = "ann@maple.example", "anna@maple.example"
 PRIVATE = "ann@mail.example"
 PASSWORD = "a long new password"
+SECOND_FACTORS = {"TOTP", "recovery codes", "security key", "unspecified key"}
 
 
 def add_login(*emails: str, verified: bool = True) -> Login:
@@ -22,6 +27,27 @@ def add_login(*emails: str, verified: bool = True) -> Login:
         EmailAddress.objects.create(user=login, email=email, verified=verified,
                                     primary=email == emails[0])
     return login
+
+
+def sign_up(email: str | None) -> int:
+    login = Login.objects.create(email=email and email.lower(), password=make_password(PASSWORD))
+    if email:
+        login.emailaddress_set.create(email=login.email, primary=True)
+    return login.pk
+
+
+def add_authenticators(login: Login) -> None:
+    """allauth stores a key's registration as the browser sent it. `rk` marks a passkey."""
+    login.authenticator_set.create(type="totp", data={"name": "TOTP"})
+    login.authenticator_set.create(type="recovery_codes", data={"name": "recovery codes"})
+    for name, results in [("passkey", {"credProps": {"rk": True}}),
+                          ("security key", {"credProps": {"rk": False}}), ("unspecified key", {})]:
+        data = {"name": name, "credential": {"clientExtensionResults": results}}
+        login.authenticator_set.create(type="webauthn", data=data)
+
+
+def authenticators() -> set[str]:
+    return {one.data["name"] for one in Authenticator.objects.all()}
 
 
 def sign_in(email: str) -> Client:
@@ -45,11 +71,11 @@ def opened_by_mailbox(email: str) -> str:
     return who(sign_in(email))
 
 
-class AllauthTest(TestCase):
+class AllauthTest(TransactionTestCase):
     def setUp(self) -> None:
         self.fake = FakeServer()
-        self.members = Members(**self.fake.options, domains=True, list=list_members, create=create,
-                               changed=changed, failed=lambda error, _: errors.append(error))
+        self.members = Members(**self.fake.options, **store | {"logins": AllauthLogins()},
+                               failed=lambda error, _: errors.append(error))
         errors = []
         self.addCleanup(self.assertEqual, errors, [])
         self.members.connect(connection, "maple", provider="okta")
@@ -68,6 +94,31 @@ class AllauthTest(TestCase):
         self.assertEqual(self.deliver(), [ANN])
         ann.change(email=ANNA.title())
         return self.deliver()
+
+    def accept_as_guest(self, email: str) -> Acceptance:
+        expires = timezone.now() + timedelta(days=7)
+        return self.members.accept(connection, "maple", email, expires=expires, guest=True)
+
+    def test_the_store_does_its_duties(self) -> None:
+        check_logins(self.members, connection, customers=("elm", "oak"), sign_up=sign_up,
+                     signs_in=lambda id: Login.objects.get(pk=id).check_password(PASSWORD))
+
+    def test_an_invitation_keeps_the_second_factors_of_another_customers_owner(self) -> None:
+        owner = add_login("owner@oak.example")
+        Membership.objects.create(org="oak", login=owner, role="owner")
+        add_authenticators(owner)
+        self.assertEqual(self.accept_as_guest(owner.email).login, str(owner.pk))
+        self.assertEqual(authenticators(), SECOND_FACTORS)
+
+    def test_a_provider_ends_passkeys_and_keeps_second_factors(self) -> None:
+        add_authenticators(add_login(ANN))
+        self.maple.join(email=ANN)
+        self.assertEqual(self.deliver(), [ANN])
+        self.assertEqual(authenticators(), SECOND_FACTORS)
+
+    def test_an_invitation_to_the_further_address_of_a_login_is_refused(self) -> None:
+        add_login(ANN, PRIVATE)
+        self.assertEqual(self.accept_as_guest(PRIVATE).refusal, "conflict")
 
     def test_a_new_login_is_opened_by_a_password_reset(self) -> None:
         self.maple.join(email=ANN)

@@ -5,7 +5,7 @@ DEFAULT_AUTO_FIELD = "django.db.models.AutoField"
 DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "shop_db",
                          "TEST": {"MIGRATE": False}}}
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "django.contrib.sessions",
-                  "allauth", "allauth.account", "allauth.socialaccount", "shop",
+                  "allauth", "allauth.account", "allauth.mfa", "allauth.socialaccount", "shop",
                   "rollcall_client.django"]
 MIDDLEWARE = ["django.contrib.sessions.middleware.SessionMiddleware",
               "django.contrib.auth.middleware.AuthenticationMiddleware",
@@ -17,6 +17,7 @@ AUTHENTICATION_BACKENDS = ["allauth.account.auth_backends.AuthenticationBackend"
 PASSWORD_HASHERS = ["django.contrib.auth.hashers.MD5PasswordHasher"]
 ROLLCALL_MEMBERS = "shop.members.members"
 
+ACCOUNT_ADAPTER = "adapter.Adapter"
 ACCOUNT_EMAIL_UNKNOWN_ACCOUNTS = False
 ACCOUNT_EMAIL_VERIFICATION = "mandatory"
 ACCOUNT_LOGIN_METHODS = {"email"}

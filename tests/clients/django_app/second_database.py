@@ -38,8 +38,7 @@ class SecondDatabaseTest(TransactionTestCase):
         """Connects a customer in this database, with the member Ann."""
         self.enterContext(self.settings(DATABASE_ROUTERS=[Router(*routed_apps)]))
         self.fake = FakeServer()
-        members = Members(**self.fake.options, list=guide.list_members, create=guide.create,
-                          changed=guide.changed, domains=True)
+        members = Members(**self.fake.options, **guide.store)
         self.enterContext(patch.object(guide, "members", members))
         urlpatterns[:] = [path("webhook", members.django_webhook)]
         clear_url_caches()

@@ -7,6 +7,7 @@ import django
 SECRET_KEY = "test"
 DEFAULT_AUTO_FIELD = "django.db.models.AutoField"
 INSTALLED_APPS = ["django.contrib.staticfiles", "shop"]
+PASSWORD_HASHERS = ["django.contrib.auth.hashers.MD5PasswordHasher"]
 STATIC_ROOT = "static"
 STATIC_URL = "/static/"
 DATABASES = {"default": {

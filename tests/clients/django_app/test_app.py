@@ -1,4 +1,4 @@
-"""The cases that run under Django's test runner, with the callbacks of the guide."""
+"""The cases that run under Django's test runner, with the store of the guide."""
 import os
 import re
 import signal
@@ -13,6 +13,7 @@ from django.core.management import CommandError, call_command
 from django.db import connection, connections
 from django.db.models.signals import post_delete
 from django.test import TransactionTestCase
+from django.test.utils import CaptureQueriesContext
 from rollcall_client import Members
 from rollcall_client.django.models import RollcallAccount
 from rollcall_client.testing import FakeServer
@@ -50,11 +51,12 @@ class AppTest(TransactionTestCase):
     def setUp(self):
         """One login is a member of two customers, so their rows differ only in `customer`."""
         self.fake = FakeServer()
-        self.changed = Mock(side_effect=guide.changed)
+        self.logins = guide.Logins()
+        self.logins.remove_member = Mock(wraps=self.logins.remove_member)
+        self.logins.login = Mock(wraps=self.logins.login)
         self.failed = Mock(return_value=None)
-        self.members = Members(**self.fake.options, list=guide.list_members, create=guide.create,
-                               changed=self.changed, failed=self.failed, group=lambda *_: None,
-                               domains=True)
+        self.members = Members(**self.fake.options, **guide.store | {"logins": self.logins},
+                               failed=self.failed, group=lambda *_: None)
         self.enterContext(patch.object(guide, "members", self.members))
         self.login = Login.objects.create(email="ann@maple.example", verified=True)
         for org in ORGS:
@@ -150,12 +152,12 @@ class AppTest(TransactionTestCase):
 
     def test_the_command_fails_until_the_callback_works(self):
         self.ann.leave()
-        self.changed.side_effect = ZeroDivisionError
+        self.logins.remove_member.side_effect = ZeroDivisionError
         self.deliver()
         for _ in range(2):
             with self.assertRaisesMessage(CommandError, f"ZeroDivisionError, for {ORGS[1]}"):
                 manage("rollcall_catch_up")
-        self.changed.side_effect = guide.changed
+        self.logins.remove_member.side_effect = None
         self.assertEqual(manage("rollcall_catch_up"), "")
         self.assert_orgs(7)
 
@@ -183,9 +185,15 @@ class AppTest(TransactionTestCase):
                 manage("rollcall_catch_up", "--every", seconds)
 
     def test_changed_only_reads_if_nothing_differs(self):
-        account = self.members.rollcall.get(connection, 7, self.login.pk)
+        self.logins.login.reset_mock()
+        self.ann.change(name="Ann Other")
+        with CaptureQueriesContext(connection) as queries:
+            self.deliver()
+        self.logins.login.assert_called_once()
+        verbs = {one["sql"].split()[0] for one in queries if "shop_" in one["sql"]}
+        self.assertEqual(verbs, {"SELECT"})
         with self.assertNumQueries(1):
-            guide.changed(connection, account, lambda email: True)
+            self.logins.login(connection, "7", str(self.login.pk))
 
     def test_a_database_of_another_vendor_is_dumped_without_the_tables(self):
         drop_tables()

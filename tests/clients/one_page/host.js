@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import express from 'express';
 import { pool } from './db.js';
-import * as guide from './members.js';
+import { accept, inviteWaiting } from './invitations.js';
+import { members } from './members.js';
 
 await pool.query(readFileSync('schema.sql', 'utf8'));
 
@@ -18,24 +19,26 @@ export const requireOwner = [
 ];
 
 app.post('/timer', async (request, response) => {
-    await guide.members.catchUp();
+    await members.catchUp();
     response.json(null);
 });
 app.post('/invite', async (request, response) => {
     const sent = [];
-    await guide.inviteWaiting('maple', (org, email) => sent.push(email));
-    response.json({ sent, due: await guide.due('maple') });
+    await inviteWaiting('maple', (org, email) => sent.push(email));
+    response.json({ sent, due: await members.due('maple') });
 });
 
 const form = express.urlencoded();
 
 app.post('/disconnect', form, async (request, response) => {
-    await guide.members.disconnect(request.body.org);
+    await members.disconnect(request.body.org);
     response.json(null);
 });
 app.post('/accept', form, async (request, response) => {
-    const { expires, ...invitation } = request.body;
-    response.json({ accepted: Boolean(await guide.accept({ ...invitation, expires: new Date(expires) })) });
+    const { org, email, expires, guest, confirmed } = request.body;
+    const flags = { guest: Boolean(guest), confirmed: Boolean(confirmed) };
+    const { login, refusal } = await accept({ org, email, expires: new Date(expires), ...flags });
+    response.json({ accepted: Boolean(login), refusal: refusal ?? null });
 });
 app.post('/choose-password', form, async (request, response) => {
     const { email, password } = request.body;

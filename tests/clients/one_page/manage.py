@@ -26,6 +26,7 @@ settings.configure(
     LOGGING={"version": 1, "disable_existing_loggers": False,
              "loggers": {"django.server": {"level": "ERROR"}}})
 django.setup()
+from shop import invitations  # noqa: E402
 from shop import members as guide  # noqa: E402
 
 
@@ -45,10 +46,11 @@ def disconnect(request: HttpRequest) -> JsonResponse:
     return JsonResponse({})
 
 
+@transaction.non_atomic_requests
 def invite(request: HttpRequest) -> JsonResponse:
     sent = []
-    guide.invite_waiting("maple", lambda org, email: sent.append(email))
-    return JsonResponse({"sent": sent, "due": guide.due("maple")})
+    invitations.invite_waiting("maple", lambda org, email: sent.append(email))
+    return JsonResponse({"sent": sent, "due": guide.members.due(connection, "maple")})
 
 
 @transaction.non_atomic_requests
@@ -57,7 +59,8 @@ def accept(request: HttpRequest) -> JsonResponse:
     invitation = SimpleNamespace(org=form["org"], email=form["email"],
                                  expires=datetime.fromisoformat(form["expires"]),
                                  guest="guest" in form, confirmed="confirmed" in form)
-    return JsonResponse({"accepted": bool(guide.accept(invitation))})
+    acceptance = invitations.accept(invitation)
+    return JsonResponse({"accepted": bool(acceptance.login), "refusal": acceptance.refusal})
 
 
 def choose_password(request: HttpRequest) -> JsonResponse:

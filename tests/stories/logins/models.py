@@ -6,6 +6,7 @@ class Login(models.Model):
     email = models.EmailField(unique=True)
     name = models.TextField()
     verified = models.BooleanField(default=False)
+    is_staff = models.BooleanField(default=False, db_column="staff")
     password = models.TextField()
 
     class Meta:
