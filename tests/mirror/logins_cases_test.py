@@ -290,6 +290,29 @@ def test_two_simultaneous_acceptances_give_one_membership(player: Player) -> Non
     same(player.tables.sql("SELECT org FROM memberships"), [(ORG,)])
 
 
+def test_a_disconnection_during_the_run_refuses_an_acceptance(player: Player) -> None:
+    def disconnect(tables: Tables, method: str, arguments: list) -> Any:
+        if method == "members":
+            player.tables.sql("UPDATE rollcall_directories SET directory = ''")
+        return plainly(tables, method, arguments)
+
+    answer = call(player.job, "accept", disconnect, invitation=invitation("eve@other.example"))
+    same([answer["refusal"], player.logins()], ["off", []])
+
+
+def test_a_member_without_the_customers_key_fails_the_run(player: Player) -> None:
+    def misspell(tables: Tables, method: str, arguments: list) -> Any:
+        if method == "members":
+            return [row | {"roles": {"Maple": ["owner"]}} for row in tables.members(ORG)]
+        return plainly(tables, method, arguments)
+
+    player.do_login("ann@maple.example", roles={ORG: ["owner"]})
+    player.do_live()
+    with raises(Refused, "(?i)members"):
+        call(player.job, "catch_up", misspell)
+    same(len(player.tables.members(ORG)), 1)
+
+
 def test_a_refusal_keeps_the_revision(player: Player) -> None:
     player.do_seats(0)
     before = player.tables.sql("SELECT revision FROM rollcall_directories")

@@ -218,6 +218,11 @@ def test_a_store_with_a_missing_or_wrong_method_is_refused(c: Customer) -> None:
         assert "lacks the method `set_roles(org, id, old, new)`" in output
 
 
+def test_a_role_needs_a_name(c: Customer) -> None:
+    for option in "roles: ['admin', '']", "guest: nil":
+        assert "empty name" in _ruby(c, f"Rollcall::LoginsMirror.new(**options.merge({option}))")
+
+
 def test_the_guides_call_accepts_an_invitation(c: Customer) -> None:
     c.begin()
     invitation = f"""

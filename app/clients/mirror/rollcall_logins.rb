@@ -101,6 +101,7 @@ module Rollcall
       raise Error, 'Rollcall: `roles` is empty; list what a provider may give, with the default last' if roles.empty?
       raise Error, "Rollcall: a provider must not name owners; remove 'owner' from `roles`" if roles.include?('owner')
       raise Error, "Rollcall: a guest must not be an 'owner'; set `guest` to another role" if guest == 'owner'
+      raise Error, 'Rollcall: a role has an empty name; correct `roles` or `guest`' if [*roles, guest].include?('')
     end
 
     def self.check_store(store)
@@ -128,6 +129,7 @@ module Rollcall
     # Anybody can sign up with another person's email, so only a verified email may match a member to a person.
     def list(org)
       @store.members(org).to_h do |login|
+        require_member(org, login)
         email = login.email if login.verified
         keep = login.owner?(org) || login.role?(org, @guest)
         [login.id, Member.new(email:, name: login.name, keep:)]
@@ -177,6 +179,14 @@ module Rollcall
     def holders(org, email) = @store.holders(org, email).map(&:to_s).uniq
 
     private
+
+    # A row with a misspelt customer would hide the role 'owner', and going live would then remove that owner.
+    def require_member(org, login)
+      return if login.member?(org)
+
+      raise Error, "Rollcall: `members` has returned the login '#{login.id}' without the customer's key; " \
+                   "add the key '#{org}' to its `roles`"
+    end
 
     def seat?(org) = !@store.respond_to?(:seat?) || @store.seat?(org)
     def call_optional(name, *arguments) = (@store.public_send(name, *arguments) if @store.respond_to?(name))
