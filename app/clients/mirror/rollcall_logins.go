@@ -198,6 +198,10 @@ func (r loginRules) List(ctx context.Context, db *sql.DB, org string) (map[strin
 	}
 	members := make(map[string]Member, len(logins))
 	for _, login := range logins {
+		// Without the customer's roles, an owner would look like any member, and going live could remove them.
+		if !login.isMemberOf(org) {
+			return nil, fmt.Errorf("Members must give login %q the key %q in Roles, even without a role", login.ID, org)
+		}
 		member := Member{Name: login.Name, Keep: login.isOwnerOf(org) || includes(login.Roles[org], r.guest)}
 		if login.Verified {
 			member.Email = login.email()
