@@ -68,12 +68,14 @@ export function refusalOfInvitation(email: string, options: AcceptOptions): Refu
 
 /** Returns the refusal that follows from the customer's status for a lower-case email, if any. */
 export function refusalOfStatus(
-  status: Status,
+  { status, isDirectoryLive }: { status: Status; isDirectoryLive: boolean },
   email: string,
   { guest, confirmed }: AcceptOptions,
 ): Refusal | null {
   if (status.state === 'off') return 'off';
-  if (status.state === 'rehearsal') return null;
+  // The directory may be live while its webhook is late. Going live has then already removed the
+  // unassigned people, and so would miss this one.
+  if (status.state === 'rehearsal') return isDirectoryLive ? 'unavailable' : null;
   const hasEmail = (person: Outsider): boolean => person.email?.toLowerCase() === email;
   // The library has not yet decided about a pending person, who may be a leaver's successor.
   if (status.pending.some(hasEmail)) return 'unavailable';
@@ -81,13 +83,18 @@ export function refusalOfStatus(
   if (waiting.some(isDoubtful) && !confirmed) return 'unconfirmed';
   if (guest) return null;
   if (!status.checked) return 'unavailable';
-  return waiting.length > 0 ? null : 'unassigned';
+  return waiting.some(canBeMatched) ? null : 'unassigned';
 }
 
 /** Returns the lower-case emails that may be invited without asking an administrator. */
 export function dueEmails({ waiting }: Status): string[] {
-  const due = waiting.filter((person) => !isDoubtful(person));
+  const due = waiting.filter((person) => canBeMatched(person) && !isDoubtful(person));
   return due.flatMap(({ email }) => (email ? [email.toLowerCase()] : []));
+}
+
+/** The library matches emails only within ASCII, so the login åsa@ would never follow Åsa@. */
+function canBeMatched({ email }: Outsider): boolean {
+  return email?.toLowerCase() === fold(email);
 }
 
 function isDoubtful({ former, removed }: Outsider): boolean {

@@ -70,8 +70,8 @@ export interface LoginStore<Db> {
   setRoles: (db: Db, org: string, id: string, old: string[], wanted: string[]) => unknown;
   /**
    * Ends the membership, which may already be gone, and the member's API keys at this customer.
-   * Afterwards `members` and `login` must omit the membership. If you cannot remove an owner, both
-   * must still report it.
+   * Afterwards `members` and `login` must omit the membership. If you store the owner elsewhere, end
+   * that too. An owner whom you cannot remove stays in both reads.
    */
   removeMember: (db: Db, org: string, id: string) => unknown;
   /** Returns true if the customer may have one more member. By default there is no limit. */

@@ -64,13 +64,19 @@ export type MembersStatus = {
   checked?: boolean;
 };
 
+type Reading = {
+  status: MembersStatus;
+  /** True if the directory is live. `status.state` follows only when the webhook has arrived. */
+  isDirectoryLive: boolean;
+};
+
 type Tables = { copied: CopiedUser[]; pairs: Pair[]; queued: string[] };
 
 export async function readStatus<C>(
   engine: Engine<C>,
   name: string,
   reader: DirectoryReader,
-): Promise<MembersStatus> {
+): Promise<Reading> {
   const status: Required<MembersStatus> = {
     state: 'off',
     provider: null,
@@ -83,7 +89,7 @@ export async function readStatus<C>(
     checked: false,
   };
   const customer = await engine.read(name, (store) => store.customer());
-  if (!customer.connected) return status;
+  if (!customer.connected) return { status, isDirectoryLive: false };
   // Read the local tables before the directory. In the other order, a person who joins between the
   // two reads would seem to be missing from the directory.
   const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
@@ -99,13 +105,13 @@ export async function readStatus<C>(
   status.checked = listing !== null;
   status.warnings = warningsOf(customer, directory, tables);
   for (const pair of tables.pairs) addMember(status, pair, directory);
-  if (!directory.live) return status;
+  if (!directory.live) return { status, isDirectoryLive: false };
   const decided = findDecided(customer, tables);
   for (const [user, person] of findOutside(customer, directory, tables)) {
     const needsInvitation = person.removed || isDeepStrictEqual(decided.get(user.id), user);
     (needsInvitation ? status.waiting : status.pending).push(person);
   }
-  return status;
+  return { status, isDirectoryLive: true };
 }
 
 async function readTables<C>(
