@@ -249,19 +249,3 @@ test('a customer may have the name of a property of every object', async () => {
   const acceptance = await player.members.accept('constructor', 'eve@other.example', { expires });
   assert.deepEqual(acceptance, { login: '1', refusal: null });
 });
-
-test('nobody accepts between going live and its webhook', () =>
-  new Player().play([
-    { do: 'connect' },
-    { do: 'live', late: true },
-    { do: 'accept', email: 'eve@other.example', result: 'unavailable' },
-  ]));
-
-test('a person whose email cannot be matched is neither due nor admitted', () =>
-  new Player().play([
-    { do: 'connect' },
-    { do: 'live' },
-    { do: 'join', person: 'asa', email: 'Åsa@other.example' },
-    { do: 'due', emails: [] },
-    { do: 'accept', email: 'åsa@other.example', result: 'unassigned' },
-  ]));

@@ -23,9 +23,10 @@ def refusal_by_status(
     status = reading.status
     if status.state == "off":
         return "off"
-    if status.state == "rehearsal":
-        # Going live has already removed the unassigned people, so it would miss this one.
-        return "unavailable" if reading.is_directory_live else None
+    # The directory may be live while its webhook is late. Going live has then already removed the
+    # unassigned people, and so would miss this one.
+    if status.state == "rehearsal" and not reading.is_directory_live:
+        return None
     # A pending person may turn out to be a leaver's successor.
     if _with_email(status.pending, email):
         return "unavailable"

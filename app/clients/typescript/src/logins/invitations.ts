@@ -75,7 +75,7 @@ export function refusalOfStatus(
   if (status.state === 'off') return 'off';
   // The directory may be live while its webhook is late. Going live has then already removed the
   // unassigned people, and so would miss this one.
-  if (status.state === 'rehearsal') return isDirectoryLive ? 'unavailable' : null;
+  if (status.state === 'rehearsal' && !isDirectoryLive) return null;
   const hasEmail = (person: Outsider): boolean => person.email?.toLowerCase() === email;
   // The library has not yet decided about a pending person, who may be a leaver's successor.
   if (status.pending.some(hasEmail)) return 'unavailable';
