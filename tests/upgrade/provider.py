@@ -8,6 +8,7 @@ what it was told, and ends. Any unexpected answer ends it with an error. With `w
 counts only when two endpoints have got all its events, in order. With `roles`, a group is mapped,
 so that each user is created without a role and then gets one. With `warnings`, the directories
 "warned" and "moved" keep theirs throughout, while those of others begin, end and are dismissed.
+At the end, the PUT of each user in the other directories is repeated, and must change nothing.
 """
 import functools
 import http.client
@@ -21,6 +22,7 @@ from typing import Any
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "formats"))
 import warned  # noqa: E402
+from unusual import UNUSUAL_USERS  # noqa: E402
 
 CORE = "urn:ietf:params:scim:schemas:core:2.0:"
 PATCH = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
@@ -98,6 +100,31 @@ class Directory:
         last = list(self.names)[-1]
         assert self.rename(last, f"first {last}")["name"] == f"first {last}"
         assert self.scim(200, "GET", f"Users/{last}")["displayName"] == self.names[last]
+        self.repeat({user: self.scim(200, "GET", f"Users/{user}") for user in self.names})
+
+    def repeat(self, documents: dict[str, Any]) -> None:
+        """Some providers write every user again at each sync."""
+        feed = "events" if "webhooks" in sys.argv[3:] else "changes"
+        since = ask(200, "GET", f"{self.path}/{feed}?since=now")["next"]
+        users = ask(200, "GET", f"{self.path}/users")
+        for user, document in documents.items():
+            meta = self.scim(200, "GET", f"Users/{user}")["meta"]
+            assert self.scim(200, "PUT", f"Users/{user}", document)["meta"] == meta, document
+        assert ask(200, "GET", f"{self.path}/users") == users
+        found = ask(200, "GET", f"{self.path}/{feed}?since={since}")[feed]
+        assert [one for one in found if "warning" not in one.get("type", "")] == []
+
+
+class UnusualDirectory(Directory):
+    """The old release writes these users once."""
+
+    def __init__(self) -> None:
+        super().__init__("unusual", 1 << 30)
+        self.documents = {self.create("User", **user): {"schemas": [CORE + "User"], **user}
+                          for user in UNUSUAL_USERS}
+
+    def verify(self) -> None:
+        self.repeat(self.documents)
 
 
 class Warnings:
@@ -182,6 +209,7 @@ def main() -> None:
     if "warnings" in sys.argv[3:]:
         directories.append(Warnings())
     receivers = [Receiver("large", batch) for batch in (1, 50) if "webhooks" in sys.argv[3:]]
+    unusual = UnusualDirectory()
     rounds = delivered = 0
     last = sys.maxsize  # the rounds before the stop
     while folder.exists() and delivered < last:
@@ -196,7 +224,7 @@ def main() -> None:
             last = min(last, rounds)
         (folder / "rounds.new").write_text(str(delivered))
         (folder / "rounds.new").replace(folder / "rounds")
-    for part in *directories, *receivers:
+    for part in *directories, unusual, *receivers:
         part.verify()
 
 

@@ -289,6 +289,17 @@ static void change_user(struct writing *w, struct row old)
         members_follow_deactivation(w->entry, w->ref);
 }
 
+/* A user who was stored before FORMAT_FULL_NAMES may get another name from the same document. From
+ * FORMAT_KEPT_NAMES on, that alone is no change, because applications act on each event. */
+static bool changes_nothing(const struct writing *w, const struct user_row *old)
+{
+    const struct user_row *user = &w->row.user;
+    if (!bytes_equal(w->now, w->old) || !bytes_equal(user->email, old->email))
+        return false;
+    return w->entry->view->counters.format >= FORMAT_KEPT_NAMES || old->document.len == 0 ||
+           bytes_equal(user->name, old->name);
+}
+
 static struct users_answer store_user(struct writing *w)
 {
     struct applying *entry = w->entry;
@@ -298,8 +309,7 @@ static struct users_answer store_user(struct writing *w)
     user->document = w->now;
     user->announcer.len = 0;
     person_derive_after(entry->view->counters.format, &old, user, texts);
-    bool is_same = bytes_equal(w->now, w->old) && bytes_equal(user->email, old.email) &&
-                   (old.document.len == 0 || bytes_equal(user->name, old.name));
+    bool is_same = changes_nothing(w, &old);
     uint64_t old_bytes = old.version != 0 ? change_user_bytes(&old) : 0;
     if (is_same && old.document.len == 0) {
         if (entry->view->counters.format >= FORMAT_PLAIN_QUOTA &&

@@ -30,7 +30,7 @@ struct user person_simple(const struct user_row *user);
 /*
  * Derives the row's name, email and flags from its document. The strings borrow from `texts`. A row
  * from before FORMAT_WORK_EMAIL keeps its email until the user is written again, and one from
- * before FORMAT_FULL_NAMES keeps its name.
+ * before FORMAT_FULL_NAMES keeps its name until the user changes.
  */
 void person_derive_in(uint64_t format, struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
 /* Like person_derive_in, but chooses the email by the rules before FORMAT_WORK_EMAIL. */

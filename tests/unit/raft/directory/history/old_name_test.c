@@ -1,5 +1,4 @@
-/* A user whose displayName repeats the email keeps that name from format 11 until its next write.
- */
+/* A user whose displayName repeats the email keeps that name from format 11 until it changes. */
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/store_private.h"
 #include "tests/unit/raft/directory/history/events_support.h"
@@ -46,4 +45,13 @@ Test(old_name, changes_with_one_event_even_if_no_attribute_does)
     expect_names("aaA");
     (void)delete_user(&s, 1);
     expect_names("aaAA");
+}
+
+Test(old_name, stays_from_format_13_until_an_attribute_changes)
+{
+    state_skip(s.state, s.view->index + 1, FORMAT_KEPT_NAMES);
+    (void)put_user(&s, 1, ANN(""));
+    expect_names("aa");
+    (void)put_user(&s, 1, ANN(",'title':'chief'"));
+    expect_names("aaA");
 }
