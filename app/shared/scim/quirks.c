@@ -53,9 +53,29 @@ struct bytes quirk_path(enum item_type type, struct bytes path)
                                                                       : path;
 }
 
-static bool contains(struct bytes text, const char *part)
+/* If the text begins with blanks and then this word, in any case, both are consumed. */
+static bool take_word(struct bytes *text, const char *word)
 {
-    return text.len > 0 && memmem(text.at, text.len, part, strlen(part)) != NULL;
+    struct bytes rest = *text;
+    while (rest.len > 0 && rest.at[0] <= ' ')
+        rest = bytes_from(rest, 1);
+    size_t len = strlen(word);
+    if (rest.len <= len || rest.at[len] > ' ' || !attribute_name_is(bytes_of(rest.at, len), word))
+        return false;
+    *text = bytes_from(rest, len);
+    return true;
+}
+
+/* Returns true if a second comparison follows a quote, as in `"A" or value eq "B"`. */
+static bool joins_comparisons(struct bytes text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        struct bytes rest = bytes_from(text, i + 1);
+        if (text.at[i] == '"' && (take_word(&rest, "or") || take_word(&rest, "and")) &&
+            take_word(&rest, "value"))
+            return true;
+    }
+    return false;
 }
 
 /* ConnId removes a single value as it would remove an element: `title[value eq "Chief"]`. It does
@@ -77,7 +97,7 @@ bool quirk_valued_path(struct bytes path, struct writer *texts, struct quirk_val
     struct reader in = reader_of(quoted);
     json_get_string(&in, texts);
     bool is_json = reader_done(&in);
-    if (!is_json && (contains(quoted, "\" or value ") || contains(quoted, "\" and value ")))
+    if (!is_json && joins_comparisons(quoted))
         return false;
     struct bytes raw = bytes_of(quoted.at + 1, quoted.len - 2);
     *ret_parts = (struct quirk_valued){attribute, raw, is_json ? writer_since(texts, start) : raw};
