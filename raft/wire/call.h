@@ -245,9 +245,11 @@
  * for each type that is wanted, and whose links are. With `ref`, only that resource is wanted. The
  * page begins after the reference `after`, leaves out `skip` matches, and has at most `limit`.
  * If `ref` is a user, the answer's `changed` is 0 unless links_may_have_left holds for it.
- * With CALL_SEES_ALL in `links`, a provider's token finds what any other does.
+ * With CALL_SEES_ALL in `links`, a provider's token finds what any other does. With
+ * CALL_KEEPS_TIMES, no provider's list omits the time of change (directory/protocol/senders.h).
  */
-#define CALL_SEES_ALL 0x80u
+#define CALL_SEES_ALL    0x80u
+#define CALL_KEEPS_TIMES 0x40u
 #define CALL_QUERY_FIELDS(F) \
     F(u64, call) F(u8, consistency) F(u64, min_index) F(u8, types) F(u8, links) F(u64, ref) \
     F(u64, after) F(u64, skip) F(u32, limit) F(bytes, user_filter) F(bytes, group_filter) \

@@ -15,7 +15,7 @@ static void begin(struct open_call *open, const struct directory_row *directory)
     bool is_of_provider = open->token_role == TOKEN_WRITE && open->token_directory[0] != '\0' &&
                           (ask->links & CALL_SEES_ALL) == 0;
     bool omits_modified =
-        is_of_provider && ask->ref == 0 &&
+        is_of_provider && ask->ref == 0 && (ask->links & CALL_KEEPS_TIMES) == 0 &&
         senders_skips_by_time(directory_profile(workers_view(open), directory->number).provider);
     open->directory = directory->number;
     open->query.changed = directory->changed;

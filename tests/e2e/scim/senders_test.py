@@ -94,6 +94,42 @@ def test_only_the_lists_of_pocket_id_lack_the_time():
     assert is_dated(other, bearer(other, "write", name="pocket-watch"))
 
 
+@pytest.mark.parametrize("connect", [_by_provider, _by_token("pocket-id")])
+def test_a_list_has_the_time_if_attributes_names_it(connect):
+    d = connect()
+    d.group(hire(d, "ann"))
+
+    def is_dated(page):
+        return "lastModified" in page["Resources"][0].get("meta", {})
+
+    for names in "meta.lastModified", "id,META", f"{USER}:meta.lastmodified":
+        assert is_dated(d.read(f"/Users?attributes={names}"))
+    assert is_dated(d.read("/Groups?attributes=members,meta.lastModified"))
+    assert is_dated(d.send(200, "POST", "/.search", {"attributes": ["meta.lastModified"]}).json)
+    for query in "attributes=meta.created", "attributes=", "excludedAttributes=groups":
+        assert not is_dated(d.read(f"/Users?{query}"))
+
+
+# --- Providers that send back what they have read ---
+
+def test_a_deactivation_with_the_former_groups_is_no_failed_request():
+    d = new_directory(leavers_lose_groups=True)
+    ann, bob, cy = (hire(d, name) for name in ("ann", "bob", "cy"))
+    group = d.group(ann)
+    leaver = d.get(ann) | {"active": False}
+    d.put(ann, leaver)
+    d.put(ann, leaver)
+    d.patch(cy, ("remove", "externalId"), ("replace", "active", False))
+    await_notes()
+    d.holds(group)
+    same(ask(200, "GET", d.root + "/refusals"), [])
+
+    d.put(bob, d.get(bob) | {"groups": refs(group)})
+    hire(d, "di", active=False, groups=refs(group))
+    await_notes()
+    same(sorted(one["status"] for one in ask(200, "GET", d.root + "/refusals")), [200, 201])
+
+
 # --- Canaille ---
 
 def test_the_schemas_declare_a_password_and_a_members_display_but_neither_is_kept(d):
@@ -119,6 +155,15 @@ def test_the_schemas_declare_a_password_and_a_members_display_but_neither_is_kep
 
 
 # --- ConnId ---
+
+@pytest.mark.parametrize("joint", [" or value", " OR value", " And VALUE", "  oR\tValue"])
+def test_two_comparisons_are_not_taken_for_one_unescaped_value(d, joint):
+    ann = d.user(title='"A" OR "B"')
+    body = patch_body(("remove", f'title[value eq "A"{joint} eq "B"]'))
+    d.send(400, "PATCH", f"/Users/{ann}", body)
+    d.patch(ann, ("remove", 'title[VALUE EQ ""A" OR "B""]'))
+    d.shows(ann, title=None)
+
 
 @pytest.mark.parametrize("operation", [
     ("replace", "__ENABLE__", "false"), ("add", "__enable__", [False]),

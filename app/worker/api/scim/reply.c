@@ -168,7 +168,28 @@ static bool put_item(struct scim_reply *r)
     r->ref = item.resource.ref;
     r->version = item.resource.version;
     r->keeps_key = r->drops_key && document_member(item.resource.document, "externalId").len > 2;
+    r->is_leaver = r->of_write && r->status != 201 &&
+                   bytes_begin(document_member(item.resource.document, "active"), "false");
     return !r->text.bad;
+}
+
+/* Lists a write among the failed requests if a part of it was ignored. A provider may deactivate a
+ * user by sending back what it has read, with groups that the deactivation ends. That write has
+ * done what the provider wanted. */
+static void note_ignored(struct exchange *x)
+{
+    struct scim_reply *r = x->scim;
+    if (r->replayed || r->is_leaver)
+        return;
+    pass_groups(r, UINT64_MAX);
+    if (r->unjoined > 0)
+        notes_explain(&x->noted, r->status, NULL,
+                      "groups: ignored, and the user is not in all of them; have the provider send "
+                      "memberships as `members` of /Groups");
+    if (r->keeps_key)
+        notes_explain(&x->noted, r->status, NULL,
+                      "externalId: its removal was ignored, and ends no access; have the provider "
+                      "deactivate or delete the user (in Rauthy, set `sync_delete_users`)");
 }
 
 static void put_end(struct exchange *x)
@@ -176,15 +197,7 @@ static void put_end(struct exchange *x)
     struct scim_reply *r = x->scim;
     struct writer *out = &r->text;
     r->ended = true;
-    pass_groups(r, UINT64_MAX);
-    if (r->unjoined > 0 && !r->replayed)
-        notes_explain(&x->noted, r->status, NULL,
-                      "groups: ignored, and the user is not in all of them; have the provider send "
-                      "memberships as `members` of /Groups");
-    if (r->keeps_key && !r->replayed)
-        notes_explain(&x->noted, r->status, NULL,
-                      "externalId: its removal was ignored, and ends no access; have the provider "
-                      "deactivate or delete the user (in Rauthy, set `sync_delete_users`)");
+    note_ignored(x);
     if (is_inside_resource(r))
         render_close(out, &r->rendering);
     if (!is_list(x))
@@ -387,6 +400,12 @@ static void go_on(struct exchange *x)
 
 /* --- asking ----------------------------------------------------------------------------------- */
 
+/* Returns true if the request has `attributes`, which then decides alone what a list shows. */
+static bool names_attributes(const struct scim_reply *r)
+{
+    return r->rendering.projection.wanted > 0;
+}
+
 static void on_answer(struct node_call *call, const struct node_answer *answer)
 {
     static const struct scim_fault too_costly = {
@@ -405,7 +424,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
         r->may_have_left = answer->users->changed != 0;
         r->total = answer->users->total;
         /* The node does the same if the directory's `provider` is such a sender. */
-        r->omits_modified = is_list(x) && x->scope.role != TOKEN_READ &&
+        r->omits_modified = is_list(x) && !names_attributes(r) && x->scope.role != TOKEN_READ &&
                             senders_skips_by_time(bytes_of_text(x->scope.name));
         go_on(x);
     } else if (answer->kind == NODE_DENIED) {
@@ -427,6 +446,8 @@ void reply_to_query(struct exchange *x)
     for (enum item_type type = ITEM_USER; type <= ITEM_GROUP; type++)
         if (projection_shows_links(&x->scim->rendering.projection, type))
             x->call.ask.query.links |= (uint8_t)(x->call.ask.query.types & 1u << type);
+    if (names_attributes(x->scim))
+        x->call.ask.query.links |= CALL_KEEPS_TIMES;
     exchange_ask(x, on_answer);
 }
 

@@ -41,6 +41,7 @@ struct scim_reply {
     bool of_write, replayed;
     bool last, begun, ended; /* last chunk received; headers written; end of body rendered */
     bool may_have_left;      /* The user may have left a group since its version last changed. */
+    bool is_leaver;          /* A PUT or PATCH has left the user inactive. */
     bool omits_modified;     /* The list has no `meta.lastModified` (protocol/senders.h). */
     uint64_t index;          /* the log index of the write, or of the state that is read */
     uint64_t total;          /* the number of matches, as of the latest chunk */
