@@ -110,6 +110,7 @@ allows_directives_beside_the_include() {
         charset koi8-r; index index.php; expires 1d; autoindex on; limit_rate 1m; gzip_vary on;\
         fastcgi_buffering on; fastcgi_busy_buffers_size 64k; fastcgi_temp_file_write_size 8k;' \
         /etc/nginx/sites-enabled/users
+    /usr/local/share/rollcall/deploy/site /etc/nginx/rollcall /run/users-1.sock
     nginx -s reload
     prints '' eval "curl -si $users/1 | grep -iE 'max-age|expires|koi8'"
     prints 200 status localhost:8080/console/
