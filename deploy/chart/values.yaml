@@ -42,6 +42,11 @@ backup:
   # One claim for all nodes; three need ReadWriteMany.
   existingClaim: ''
 
+service:
+  # ClientIP keeps each client address at one pod, so that a page loads from one release during an upgrade.
+  # None spreads a client's connections over all pods.
+  sessionAffinity: ClientIP
+
 ingress:
   # A host switches the Ingress on, and makes https://HOST the default of ROLLCALL_PUBLIC_URL.
   host: ''

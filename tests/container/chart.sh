@@ -141,6 +141,9 @@ three_nodes() {
     step 'a backup is fetched' within 30 typed 'rollcallctl backup'
     step 'and so are the values' typed 'get values'
 
+    step "an upgrade switches the Service's affinity off" upgrade --set service.sessionAffinity=None
+    step 'the Service then has none' field_is service/rollcall .spec.sessionAffinity None
+
     step 'another number of nodes is refused' fails_with 'made with nodes=3' upgrade --set nodes=1
     step 'so is a misspelt value' fails_with replicas upgrade --set replicas=1
     step 'and a setting of the chart' fails_with 'the chart sets it' upgrade --set settings.ROLLCALL_PEER_TLS=off

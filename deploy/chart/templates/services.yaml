@@ -1,4 +1,6 @@
 {{- $name := include "rollcall.name" . }}
+{{- /* With --reuse-values, the values of an older chart have no `service`. */}}
+{{- $affinity := (.Values.service).sessionAffinity | default "ClientIP" }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -6,9 +8,10 @@ metadata:
   labels: {{ include "rollcall.labels" . }}
 spec:
   selector: {{ include "rollcall.labels" . }}
-  # During an upgrade, a browser must get all files of a page from one release.
-  sessionAffinity: ClientIP
+  sessionAffinity: {{ $affinity }}
+  {{- if eq $affinity "ClientIP" }}
   sessionAffinityConfig: {clientIP: {timeoutSeconds: 60}}
+  {{- end }}
   ports:
     - {name: http, port: 8080, targetPort: http}
 ---
