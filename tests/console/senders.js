@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {act, button, copy, get, has, isAccessible, lacks, open, openLink, provider, replace, send} from './browser.js';
 import {isForCustomers} from './connection.js';
-import {choose, openStep} from './steps.js';
+import {choose, isAt, openStep, ticks} from './steps.js';
 
 const ACME = '/directories/acme';
 const newLink = async () => openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'acme', may_map: true})).url);
@@ -60,6 +60,44 @@ export async function pocketIdToken() {
   await act(staff, 'Create directory', {Name: 'birch'}, 'Create the directory');
   await staff.getByText('Steps for Pocket ID').click();
   await has(staff, 'From a token with the role write and the name pocket-id.');
+}
+
+export async function unnamedProvider() {
+  await send('POST', '/directories', {name: 'acme', match: 'externalId', live: false, provider: 'okta'});
+  const page = await newLink(), steps = page.locator('#steps');
+  await has(page, 'Steps for Okta');
+  for (const name of ['scim', 'other']) {
+    await send('PATCH', ACME, {provider: name});
+    await page.reload();
+    await has(page.locator('#position'), 'Step');
+    assert.deepEqual(await ticks(page), []);
+    await isAt(page, 'Choose your provider');
+    assert.equal(await page.getByRole('radio', {checked: true}).count(), 0);
+  }
+
+  await choose(page, 'Other');
+  await page.reload();
+  await isAt(page, 'Connect');
+  await has(steps, 'If you use Pocket ID, choose it as your provider');
+
+  await choose(page, 'Pocket ID');
+  await has(steps, 'Enable User Signups');
+  await button(page, 'Create a token').click();
+  const token = await copy(page, 'SCIM Token'), users = `${ACME}/scim/v2/Users`;
+  await openStep(page, 'Provision people');
+  await has(page, 'sends none of that person’s groups');
+  await send('POST', users, {userName: 'ann', externalId: 'ann'}, token);
+  const {Resources: [ann]} = await send('GET', users, undefined, token);
+  assert.equal(ann.meta.lastModified, undefined);
+  assert.equal((await get(ACME)).provider, 'other');
+
+  // A customer whose provider already sends requests is not asked.
+  await send('POST', '/directories', {name: 'birch', provider: 'other'});
+  const {token: own} = await send('POST', '/tokens', {name: 'sync', role: 'write', directory: 'birch'});
+  await send('POST', '/directories/birch/scim/v2/Users', {userName: 'bob'}, own);
+  const connected = await openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'birch'})).url);
+  await openStep(connected, 'Choose your provider');
+  await connected.getByRole('radio', {name: 'Other', checked: true}).waitFor();
 }
 
 export async function clues() {
