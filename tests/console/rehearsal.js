@@ -32,6 +32,7 @@ async function giveRole(page, group, role) {
   await has(dialog(page), 'Roles take effect once the connection has gone live.');
   await dialog(page).getByRole('checkbox', {name: role}).check();
   await button(page, 'Save').click();
+  await dialog(page).waitFor({state: 'hidden'});   // Until then, no key reaches the page behind it.
 }
 
 async function confirm(page, accounts, {hasSignedIn = true} = {}) {
