@@ -3,6 +3,7 @@ from typing import Any
 
 import pytest
 
+import server
 from customer import Customer, Install
 from harness import STACK
 from job import Refused, raises
@@ -47,6 +48,18 @@ def test_the_guides_job_removes_leavers_and_raises_if_one_stays(c: Customer) -> 
     c.leave("owner")
     with raises(Refused, c.org):
         ruby(c, f"RollcallJob.perform_now('{c.org}')", quirk="abort")
+
+
+def test_the_guides_job_caches_an_overtaken_status_without_an_alarm(c: Customer) -> None:
+    login = c.begin("ann")["ann"].login
+    c.leave("ann")
+    code = f"""
+        Rails.cache = ActiveSupport::Cache::MemoryStore.new
+        RollcallJob.perform_now('{c.org}')
+        Rails.cache.read('rollcall/{c.org}').then {{ |one| [one.failing, one.overtaken, one.size] }}
+    """
+    with server.before("/events", lambda: c.jobs[1].call("catch_up", c.org)) as url:
+        same(ruby(c, code, url=url), [[login], True, 7])
 
 
 def test_the_guides_test_and_a_whole_run_pass_in_a_transaction(c: Customer) -> None:

@@ -18,8 +18,10 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand"
 	"net/http"
 	"net/url"
+	"regexp"
 	"sort"
 	"strings"
 	"sync"
@@ -70,6 +72,7 @@ type Status struct {
 	Unmanaged []string          `json:"unmanaged"` // Members whom the provider has not assigned.
 	Failing   []string          `json:"failing"`   // Members whose removal or update is unfinished.
 	Differing map[string]string `json:"differing"` // Maps a login to the provider's email, if the two emails differ.
+	Overtaken bool              `json:"overtaken"` // Another job took over, and may have finished Pending and Failing.
 }
 
 type domainsKey struct{}
@@ -650,7 +653,10 @@ type Mirror struct {
 	Report  bool          // If true, runs confirm removals, and withdraw placeholders. For one application only.
 }
 
-const defaultTimeout = 10 * time.Second
+const (
+	defaultTimeout = 10 * time.Second
+	defaultBudget  = 30 * time.Second
+)
 
 // Options holds the customer's details for the method Connect. Only Provider is required.
 type Options struct {
@@ -786,7 +792,6 @@ type run struct {
 	org         string
 	status      Status
 	deadline    time.Time
-	isOvertaken bool
 	timeLost    time.Duration   // The time that failed steps have taken.
 	saved       map[string]bool // The logins whose links this run has committed.
 	lastReport  report
@@ -890,7 +895,7 @@ func (r *run) listMembers(ctx context.Context) (map[string]Member, error) {
 func (r *run) carryOut(ctx context.Context, p plan) error {
 	r.status.Waiting = p.waiting
 	r.status.Unmanaged = p.unmanaged
-	r.deadline = time.Now().Add(orDefault(r.Budget, 30*time.Second))
+	r.deadline = time.Now().Add(orDefault(r.Budget, defaultBudget))
 
 	if err := r.removeLeavers(ctx, p.steps); err != nil {
 		return err
@@ -902,18 +907,59 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 		p = decide(r.factsWithDomains(ctx))
 	}
 	r.status.Differing = p.differing
-	for _, next := range p.steps {
-		// Rule 10: skip the remaining steps once the time budget is spent, because a long run would delay the next
-		// run's removals.
-		if next.action != actionRemove && (r.isLate() || !r.attempt(ctx, next)) {
-			r.noteUnfinished(next)
-		}
-	}
+	r.applyChanges(ctx, p.steps)
 	// Rule 15: delete the outdated placeholder users. Only log a failure, because the next run tries again.
 	if err := r.withdrawAll(ctx, outdated(r.facts, p)); err != nil {
 		log.Print(err)
 	}
 	return r.announceAll(ctx, p.announce)
+}
+
+// Rule 10: applyChanges runs the steps other than removals. It skips the rest once the time budget is spent, because a
+// long run would delay the next run's removals.
+func (r *run) applyChanges(ctx context.Context, steps []step) {
+	var wasted time.Duration
+	for i, next := range steps {
+		if next.action == actionRemove {
+			continue
+		}
+		if r.isLate() {
+			r.noteUnfinished(next)
+			continue
+		}
+		start := time.Now()
+		if !r.apply(ctx, next) {
+			wasted += time.Since(start)
+		}
+		if wasted > orDefault(r.Budget, defaultBudget)/10 {
+			r.applyShuffled(ctx, steps[i+1:])
+			return
+		}
+	}
+}
+
+// Rule 10: declined and failed steps recur in each run, and in a fixed order they could always use up the budget before
+// the same people. So applyShuffled takes a random order, with members before joiners, and tries at least one step.
+func (r *run) applyShuffled(ctx context.Context, steps []step) {
+	// Before Go 1.20, the global generator gives each process the same numbers.
+	order := rand.New(rand.NewSource(time.Now().UnixNano())).Perm(len(steps))
+	sort.SliceStable(order, func(i, j int) bool { return !r.isJoining(steps[order[i]]) && r.isJoining(steps[order[j]]) })
+	for position, i := range order {
+		if position > 0 && r.isLate() {
+			r.noteUnfinished(steps[i])
+		} else {
+			r.apply(ctx, steps[i])
+		}
+	}
+}
+
+// apply runs a step, and returns true if it has committed.
+func (r *run) apply(ctx context.Context, s step) bool {
+	revision := r.revision
+	if !r.attempt(ctx, s) {
+		r.noteUnfinished(s)
+	}
+	return r.revision != revision
 }
 
 func (p plan) needsDomains() bool {
@@ -950,7 +996,7 @@ func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
 // who would lose access. It skips any user that was added under another token name. Another application may rely on
 // a placeholder, so only the one application with the option Report deletes any.
 func (r *run) withdrawAll(ctx context.Context, ids []string) error {
-	if !r.Report || len(ids) == 0 || r.isOvertaken || r.isLate() {
+	if !r.Report || len(ids) == 0 || r.status.Overtaken || r.isLate() {
 		return nil
 	}
 	announced, err := r.readAnnouncedIDs(ctx, r.org)
@@ -972,7 +1018,7 @@ func (r *run) withdrawAll(ctx context.Context, ids []string) error {
 // them as losing access. If the directory is frozen (read-only) or full, a later run adds the rest.
 func (r *run) announceAll(ctx context.Context, logins []string) error {
 	for _, login := range logins {
-		if r.isOvertaken || r.isLate() {
+		if r.status.Overtaken || r.isLate() {
 			break
 		}
 		err := r.announce(ctx, r.org, r.Members[login])
@@ -1056,7 +1102,7 @@ func (r *run) isListed(active user) bool {
 // Rule 10: attempt runs a step, and only logs a failure, so that the other steps still run. The result is false
 // if the step is left to the next run.
 func (r *run) attempt(ctx context.Context, s step) bool {
-	if r.isOvertaken || (r.isJoining(s) && r.DomainsUnknown) {
+	if r.status.Overtaken || (r.isJoining(s) && r.DomainsUnknown) {
 		return false
 	}
 	start := time.Now()
@@ -1066,7 +1112,7 @@ func (r *run) attempt(ctx context.Context, s step) bool {
 		r.status.Waiting = append(r.status.Waiting, *s.person)
 		return true
 	case errors.Is(err, errOvertaken):
-		r.isOvertaken = true
+		r.status.Overtaken = true
 	case err != nil:
 		r.timeLost += time.Since(start)
 		log.Printf("rollcall: %s: %s of login %q, user %q: %v", r.org, s.action, s.login, s.link.ID, err)

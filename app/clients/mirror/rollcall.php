@@ -22,6 +22,7 @@ use DateTimeImmutable;
 use PDO;
 use PDOException;
 use PDOStatement;
+use Random\Randomizer;
 use RuntimeException;
 use SensitiveParameter;
 use SensitiveParameterValue;
@@ -133,6 +134,8 @@ final class Status
     public array $failing = [];
     /** @var array<string> maps a member's login to the provider's email, if the member has another email */
     public array $differing = [];
+    /** True if another job took over, and may have finished what is `pending` or `failing` here. */
+    public bool $overtaken = false;
 }
 
 /**
@@ -1014,7 +1017,6 @@ final class Run
     private readonly Facts $facts;
     private ?Facts $factsWithDomains = null;
     private readonly float $deadlineNs;
-    private bool $isOvertaken = false;
 
     public function __construct(
         private readonly string $org,
@@ -1041,7 +1043,7 @@ final class Run
         $this->status->waiting = $plan->waiting;
         $this->status->unmanaged = $plan->unmanaged;
         $this->deadlineNs = hrtime(true) + $budget * 1e9;
-        $this->carryOut($plan);
+        $this->carryOut($plan, $budget);
         return $this->status;
     }
 
@@ -1129,7 +1131,7 @@ final class Run
         return $this->db->read(fn (): array => $this->app->list($this->db->pdo(), $this->org));
     }
 
-    private function carryOut(Plan $plan): void
+    private function carryOut(Plan $plan, float $budget): void
     {
         $removals = array_filter($plan->steps, fn (Step $step): bool => $step->action === Action::Remove);
         $this->removeLeavers($removals);
@@ -1138,15 +1140,63 @@ final class Run
             $plan = decide($this->factsWithDomains());
         }
         $this->status->differing = $plan->differing;
-        foreach (array_diff_key($plan->steps, $removals) as $step) {
-            // Rule 10: skip the remaining steps once the time budget is spent, because a long run would delay the
-            // next run's removals.
-            if ($this->isLate() || !$this->attempt($step)) {
-                $this->noteUnfinished($step);
-            }
-        }
+        $this->applyChanges(array_values(array_diff_key($plan->steps, $removals)), $budget);
         $this->withdraw(outdated($this->facts, $plan));
         $this->announce($plan->announce);
+    }
+
+    /**
+     * Rule 10: runs the steps other than removals. It skips the rest once the time budget is spent, because a long
+     * run would delay the next run's removals.
+     *
+     * @param list<Step> $steps
+     */
+    private function applyChanges(array $steps, float $budget): void
+    {
+        $wastedNs = 0;
+        foreach ($steps as $index => $step) {
+            if ($this->isLate()) {
+                $this->noteUnfinished($step);
+                continue;
+            }
+            $startNs = hrtime(true);
+            if (!$this->apply($step)) {
+                $wastedNs += hrtime(true) - $startNs;
+            }
+            if ($wastedNs > $budget * 1e9 / 10) {
+                $this->applyShuffled(array_slice($steps, $index + 1));
+                return;
+            }
+        }
+    }
+
+    /**
+     * Rule 10: declined and failed steps recur in each run, and in a fixed order they could always use up the budget
+     * before the same people. So take a random order, with members before joiners, and try at least one step.
+     *
+     * @param list<Step> $steps
+     */
+    private function applyShuffled(array $steps): void
+    {
+        $steps = (new Randomizer())->shuffleArray($steps);
+        usort($steps, fn (Step $first, Step $second): int => $this->isJoining($first) <=> $this->isJoining($second));
+        foreach ($steps as $position => $step) {
+            if ($position > 0 && $this->isLate()) {
+                $this->noteUnfinished($step);
+            } else {
+                $this->apply($step);
+            }
+        }
+    }
+
+    /** Runs a step, and returns true if it has committed. */
+    private function apply(Step $step): bool
+    {
+        $revision = $this->store->revision();
+        if (!$this->attempt($step)) {
+            $this->noteUnfinished($step);
+        }
+        return $this->store->revision() !== $revision;
     }
 
     /**
@@ -1158,7 +1208,7 @@ final class Run
      */
     private function withdraw(array $ids): void
     {
-        if ($this->report === null || $ids === [] || $this->isOvertaken || $this->isLate()) {
+        if ($this->report === null || $ids === [] || $this->status->overtaken || $this->isLate()) {
             return;
         }
         try {
@@ -1183,7 +1233,7 @@ final class Run
     {
         try {
             foreach ($logins as $login) {
-                if ($this->isOvertaken || $this->isLate()) {
+                if ($this->status->overtaken || $this->isLate()) {
                     break;
                 }
                 $this->directory->announce($this->facts->members[$login]);
@@ -1259,7 +1309,7 @@ final class Run
      */
     private function attempt(Step $step): bool
     {
-        if ($this->isOvertaken || ($this->isJoining($step) && $this->factsWithDomains()->domainsUnknown)) {
+        if ($this->status->overtaken || ($this->isJoining($step) && $this->factsWithDomains()->domainsUnknown)) {
             return false;
         }
         try {
@@ -1272,7 +1322,7 @@ final class Run
             $this->status->waiting[] = $step->person;
             return true;
         } catch (Overtaken) {
-            $this->isOvertaken = true;
+            $this->status->overtaken = true;
             return false;
         } catch (Throwable $error) {
             $this->logStep($step, $error);
@@ -1376,6 +1426,11 @@ final class Store
             $this->links[$login] = new Link($id, $key, $state);
         }
         return $this->links;
+    }
+
+    public function revision(): int
+    {
+        return $this->revision;
     }
 
     public function isOvertaken(): bool

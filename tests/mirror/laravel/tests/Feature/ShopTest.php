@@ -135,5 +135,8 @@ class ShopTest extends TestCase
         $output = app(Kernel::class)->output();
         $this->assertStringContainsString('first has failing members', $output);
         $this->assertStringContainsString('second has failing members', $output);
+
+        $status->overtaken = true;
+        $this->assertSame(0, app(Kernel::class)->call('rollcall:catch-up'));
     }
 }
