@@ -698,7 +698,7 @@ func (m Mirror) Connect(ctx context.Context, org string, options Options) (strin
 // only if the directory has never been live and has no leavers. With a used directory, the next run could remove
 // members who merely share an email with its leavers.
 func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
-	known, err := m.readCustomer(ctx, org)
+	known, err := m.customerIn(ctx, m.DB, org)
 	if err != nil {
 		return err
 	}
@@ -792,7 +792,7 @@ type run struct {
 	org         string
 	status      Status
 	deadline    time.Time
-	timeLost    time.Duration   // The time that failed steps have taken.
+	timeLost    time.Duration   // The time of the steps that have ended in a lock timeout.
 	saved       map[string]bool // The logins whose links this run has committed.
 	lastReport  report
 	domainsOnce sync.Once
@@ -1114,7 +1114,9 @@ func (r *run) attempt(ctx context.Context, s step) bool {
 	case errors.Is(err, errOvertaken):
 		r.status.Overtaken = true
 	case err != nil:
-		r.timeLost += time.Since(start)
+		if isLockTimeout(err) {
+			r.timeLost += time.Since(start)
+		}
 		log.Printf("rollcall: %s: %s of login %q, user %q: %v", r.org, s.action, s.login, s.link.ID, err)
 	}
 	return err == nil
@@ -1269,9 +1271,18 @@ type customer struct {
 }
 
 func (m Mirror) readCustomer(ctx context.Context, org string) (customer, error) {
+	db, end, err := m.beginReading(ctx)
+	if err != nil {
+		return customer{}, fmt.Errorf("rollcall: check Dialect, and the database's connection: %w", err)
+	}
+	defer end()
+	return m.customerIn(ctx, db, org)
+}
+
+func (m Mirror) customerIn(ctx context.Context, db reader, org string) (customer, error) {
 	var known customer
 	query := m.Dialect.Bind("SELECT directory, revision FROM rollcall_directories WHERE customer = ?")
-	err := m.DB.QueryRowContext(ctx, query, org).Scan(&known.directory, &known.revision)
+	err := db.QueryRowContext(ctx, query, org).Scan(&known.directory, &known.revision)
 	if err != nil && !errors.Is(err, sql.ErrNoRows) {
 		return known, fmt.Errorf("rollcall: check Dialect, and that the guide's tables exist: %w", err)
 	}
@@ -1319,11 +1330,47 @@ func (m Mirror) settleDisconnection(ctx context.Context, org string, calledMs in
 	}
 }
 
-// lockPatience is the time for which a run waits for locks. The steps that fail use it up.
+// lockPatience is the time for which a run waits for locks. The steps that end in a lock timeout use it up.
 const lockPatience = 5 * time.Second
 
-// Rule 17: beginLimited begins a transaction that waits for a lock no longer than the limit, so that a locked row
-// does not hold up the customers whom the job serves next. The function "end" rolls back unless there was a commit.
+// MySQL's driver has no method for an error's number, and a callback may pass on only the text of an error.
+var lockTimeoutText = regexp.MustCompile(`^Error 1205( \(HY000\))?: |Lock wait timeout exceeded|due to lock timeout`)
+
+// Rule 17: isLockTimeout looks for PostgreSQL's state 55P03 or MySQL's error 1205, in an error and all that it wraps.
+func isLockTimeout(err error) bool {
+	if err == nil {
+		return false
+	}
+	if coded, ok := err.(interface{ SQLState() string }); ok && coded.SQLState() == "55P03" {
+		return true
+	}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, one := range joined.Unwrap() {
+			if isLockTimeout(one) {
+				return true
+			}
+		}
+	}
+	return lockTimeoutText.MatchString(err.Error()) || isLockTimeout(errors.Unwrap(err))
+}
+
+// A reader is a *sql.DB or a *sql.Tx.
+type reader interface {
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
+}
+
+// Rule 17: beginReading limits the wait for a locked table. It begins no transaction in SQLite, where that may lock
+// the whole database.
+func (m Mirror) beginReading(ctx context.Context) (db reader, end func(), err error) {
+	if m.Dialect == SQLite {
+		return m.DB, func() {}, nil
+	}
+	return m.beginLimited(ctx, lockPatience)
+}
+
+// Rule 17: beginLimited begins a transaction that waits for a lock no longer than the limit, so that a locked row or
+// table does not hold up the job's next customers. The function "end" rolls back unless there was a commit.
 func (m Mirror) beginLimited(ctx context.Context, limit time.Duration) (tx *sql.Tx, end func(), err error) {
 	if limit < time.Millisecond {
 		limit = time.Millisecond // To PostgreSQL, 0 means no limit.
@@ -1345,17 +1392,17 @@ func (m Mirror) beginLimited(ctx context.Context, limit time.Duration) (tx *sql.
 	return tx, func() { tx.Rollback() }, nil
 }
 
-// MySQL's limit outlasts the transaction. So beginInMySQL keeps the connection until "end" has restored the setting,
-// even if the context is cancelled. Only MariaDB accepts a limit of 0.
+// MySQL has one limit for rows and one for tables, and both outlast the transaction. So beginInMySQL keeps the
+// connection until "end" has restored them, even if the context is cancelled. Only MariaDB accepts a limit of 0.
 func (m Mirror) beginInMySQL(ctx context.Context, seconds int64) (tx *sql.Tx, end func(), err error) {
-	const set = "SET SESSION innodb_lock_wait_timeout = %d"
+	const set = "SET SESSION innodb_lock_wait_timeout = %d, lock_wait_timeout = %d"
 	conn, err := m.DB.Conn(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	var old, lowest int64
-	query := "SELECT @@innodb_lock_wait_timeout, VERSION() NOT LIKE '%MariaDB%'"
-	if err := conn.QueryRowContext(ctx, query).Scan(&old, &lowest); err != nil {
+	var forRows, forTables, lowest int64
+	query := "SELECT @@innodb_lock_wait_timeout, @@lock_wait_timeout, VERSION() NOT LIKE '%MariaDB%'"
+	if err := conn.QueryRowContext(ctx, query).Scan(&forRows, &forTables, &lowest); err != nil {
 		conn.Close()
 		return nil, nil, err
 	}
@@ -1363,7 +1410,7 @@ func (m Mirror) beginInMySQL(ctx context.Context, seconds int64) (tx *sql.Tx, en
 		if tx != nil {
 			tx.Rollback()
 		}
-		if _, err := conn.ExecContext(context.Background(), fmt.Sprintf(set, old)); err != nil {
+		if _, err := conn.ExecContext(context.Background(), fmt.Sprintf(set, forRows, forTables)); err != nil {
 			conn.Raw(func(any) error { return driver.ErrBadConn }) // This keeps the connection out of the pool.
 		}
 		conn.Close()
@@ -1371,9 +1418,7 @@ func (m Mirror) beginInMySQL(ctx context.Context, seconds int64) (tx *sql.Tx, en
 	if seconds < lowest {
 		seconds = lowest
 	}
-	if seconds < old {
-		_, err = conn.ExecContext(ctx, fmt.Sprintf(set, seconds))
-	}
+	_, err = conn.ExecContext(ctx, fmt.Sprintf(set, least(seconds, forRows), least(seconds, forTables)))
 	if err == nil {
 		tx, err = conn.BeginTx(ctx, nil)
 	}
@@ -1384,9 +1429,21 @@ func (m Mirror) beginInMySQL(ctx context.Context, seconds int64) (tx *sql.Tx, en
 	return tx, end, nil
 }
 
+func least(first, second int64) int64 {
+	if first < second {
+		return first
+	}
+	return second
+}
+
 func (m Mirror) readLinks(ctx context.Context, org string) (map[string]link, error) {
+	db, end, err := m.beginReading(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
 	query := "SELECT login, user_id, user_key, state FROM rollcall_links WHERE customer = ?"
-	rows, err := m.DB.QueryContext(ctx, m.Dialect.Bind(query), org)
+	rows, err := db.QueryContext(ctx, m.Dialect.Bind(query), org)
 	if err != nil {
 		return nil, err
 	}

@@ -822,7 +822,7 @@ class Mirror
         if ($this->domains) {
             $directory->domains(); // This throws if the cluster is too old to verify domains.
         }
-        $store = new Store($this->db, $org);
+        $store = new Store($this->db, $org, limitsReads: false);
         $this->reportTo($directory)?->repeatDisconnect($store);
         self::adopt($directory, $store);
         $link = $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
@@ -832,7 +832,7 @@ class Mirror
     /** Stops provisioning for the customer. Its members stay, and later runs do nothing. */
     public function disconnect(string $org): void
     {
-        $store = new Store($this->db, $org);
+        $store = new Store($this->db, $org, limitsReads: false);
         $store->follow('');
         $this->reportTo(new Directory(clone $this->http, $org))?->disconnect($store);
     }
@@ -1409,8 +1409,12 @@ final class Store
     private array $links = [];
     private readonly Locks $locks;
 
-    public function __construct(private readonly Database $db, private readonly string $org)
-    {
+    /** @param bool $limitsReads false if reads wait for a locked table without the limit of rule 17 */
+    public function __construct(
+        private readonly Database $db,
+        private readonly string $org,
+        private readonly bool $limitsReads = true,
+    ) {
         $this->locks = new Locks($db);
         $found = $this->select('SELECT directory, revision FROM rollcall_directories WHERE customer = ?');
         [$directory, $revision] = $found[0] ?? ['', 0];
@@ -1563,18 +1567,21 @@ final class Store
     /** @return list<list<mixed>> */
     private function select(string $sql): array
     {
-        return $this->db->read(fn (): array => $this->db->query($sql, $this->org)->fetchAll(PDO::FETCH_NUM));
+        $read = fn (): array => $this->db->query($sql, $this->org)->fetchAll(PDO::FETCH_NUM);
+        return $this->limitsReads ? Locks::read($this->db, $read) : $this->db->read($read);
     }
 }
 
 /**
- * @internal Rule 17: limits a run's wait for locks, so that a locked row does not hold up the customers whom the job
- * serves next. The connection's own setting holds if it is stricter, and is restored after each transaction.
+ * @internal Rule 17: limits a run's wait for locks, so that a locked row or table does not hold up the job's next
+ * customers. The connection's own setting holds if it is stricter, and is restored after each transaction.
  */
 final class Locks
 {
-    /** The time for which a run waits for locks. The transactions that fail use it up. */
+    /** The time for which a run waits for locks. The transactions that end in a lock timeout use it up. */
     private const PATIENCE_MS = 5000;
+    /** A callback may pass on only the text of an error. */
+    private const TIMEOUT_TEXT = '/Lock wait timeout exceeded|due to lock timeout/';
 
     private int $leftMs = self::PATIENCE_MS;
 
@@ -1582,18 +1589,26 @@ final class Locks
     {
     }
 
-    public function transaction(Closure $work): void
+    /** Limits a read's wait for a locked table. */
+    public static function read(Database $db, Closure $work): mixed
+    {
+        return (new self($db))->transaction($work);
+    }
+
+    public function transaction(Closure $work): mixed
     {
         $startNs = hrtime(true);
         $undo = null;
         try {
-            $this->db->transaction(function () use ($work, &$undo): void {
+            return $this->db->transaction(function () use ($work, &$undo): mixed {
                 $limit = self::limit($this->db->pdo(), max($this->leftMs, 1));
                 $undo ??= $limit; // A framework may repeat this closure, but only the first call sees the old setting.
-                $work();
+                return $work();
             });
         } catch (Throwable $error) {
-            $this->leftMs -= (int) ((hrtime(true) - $startNs) / 1e6);
+            if (self::isTimeout($error)) {
+                $this->leftMs -= (int) ((hrtime(true) - $startNs) / 1e6);
+            }
             throw $error;
         } finally {
             try {
@@ -1602,6 +1617,19 @@ final class Locks
                 // The connection is lost, and the setting with it.
             }
         }
+    }
+
+    /** Looks for PostgreSQL's state 55P03 or MySQL's error 1205, in an error and all that it wraps. */
+    private static function isTimeout(?Throwable $error): bool
+    {
+        if ($error === null) {
+            return false;
+        }
+        $codes = $error instanceof PDOException ? $error->errorInfo : null;
+        if (($codes[0] ?? null) === '55P03' || ($codes[1] ?? null) === 1205) {
+            return true;
+        }
+        return preg_match(self::TIMEOUT_TEXT, $error->getMessage()) === 1 || self::isTimeout($error->getPrevious());
     }
 
     /** Returns a function that restores the setting. */
@@ -1626,14 +1654,16 @@ final class Locks
         };
     }
 
-    /** Only MariaDB accepts a limit of 0. */
+    /** MySQL has one limit for rows and one for tables. Only MariaDB accepts a limit of 0. */
     private static function limitMySql(PDO $db, int $seconds): Closure
     {
-        $sql = "SELECT @@innodb_lock_wait_timeout, VERSION() NOT LIKE '%MariaDB%'";
-        [[$old, $lowest]] = $db->query($sql)->fetchAll(PDO::FETCH_NUM);
-        $set = fn (int $value) => $db->exec("SET SESSION innodb_lock_wait_timeout = $value");
-        $set(min(max($seconds, (int) $lowest), (int) $old));
-        return fn () => $set((int) $old);
+        $sql = "SELECT @@innodb_lock_wait_timeout, @@lock_wait_timeout, VERSION() NOT LIKE '%MariaDB%'";
+        [$forRows, $forTables, $lowest] = array_map(intval(...), $db->query($sql)->fetchAll(PDO::FETCH_NUM)[0]);
+        $set = fn (int $rows, int $tables) =>
+            $db->exec("SET SESSION innodb_lock_wait_timeout = $rows, lock_wait_timeout = $tables");
+        $limit = max($seconds, $lowest);
+        $set(min($limit, $forRows), min($limit, $forTables));
+        return fn () => $set($forRows, $forTables);
     }
 }
 

@@ -173,6 +173,7 @@ func NewLoginsMirror(base Mirror, options LoginOptions) (LoginsMirror, error) {
 		return LoginsMirror{}, err
 	}
 	rules := loginRules{store: options.Logins, roles: append([]string{}, options.Roles...), guest: options.Guest}
+	rules.dialect = base.Dialect
 	if rules.guest == "" {
 		rules.guest = "guest"
 	}
@@ -185,14 +186,16 @@ func NewLoginsMirror(base Mirror, options LoginOptions) (LoginsMirror, error) {
 
 // loginRules implements App over a LoginStore.
 type loginRules struct {
-	store LoginStore
-	roles []string
-	guest string
+	store   LoginStore
+	roles   []string
+	guest   string
+	dialect Dialect
 }
 
 // List omits each unverified email. Anybody can sign up with a colleague's email, and must not be matched by it.
 func (r loginRules) List(ctx context.Context, db *sql.DB, org string) (map[string]Member, error) {
-	logins, err := readOnPrimary(ctx, db, func(tx Querier) ([]LoginRow, error) { return r.store.Members(ctx, tx, org) })
+	m := Mirror{DB: db, Dialect: r.dialect}
+	logins, err := readOnPrimary(ctx, m, func(tx Querier) ([]LoginRow, error) { return r.store.Members(ctx, tx, org) })
 	if err != nil {
 		return nil, err
 	}
@@ -212,13 +215,13 @@ func (r loginRules) List(ctx context.Context, db *sql.DB, org string) (map[strin
 }
 
 // readOnPrimary reads in a transaction, because an ORM may send other reads to a replica that lags behind.
-func readOnPrimary[T any](ctx context.Context, db *sql.DB, read func(Querier) (T, error)) (T, error) {
-	tx, err := db.BeginTx(ctx, nil)
+func readOnPrimary[T any](ctx context.Context, m Mirror, read func(Querier) (T, error)) (T, error) {
+	tx, end, err := m.beginLimited(ctx, lockPatience)
 	if err != nil {
 		var nothing T
 		return nothing, err
 	}
-	defer tx.Rollback()
+	defer end()
 	return read(tx)
 }
 
@@ -594,7 +597,7 @@ func (m LoginsMirror) isRemovedByNextRun(ctx context.Context, org, id string) bo
 	if _, err := m.CatchUp(ctx, org); err != nil {
 		log.Printf("rollcall: %s: the run after an acceptance: %v", org, err)
 	}
-	login, err := readOnPrimary(ctx, m.DB, func(tx Querier) (*LoginRow, error) { return m.rules.store.Login(ctx, tx, org, id) })
+	login, err := readOnPrimary(ctx, m.Mirror, func(tx Querier) (*LoginRow, error) { return m.rules.store.Login(ctx, tx, org, id) })
 	if err != nil {
 		log.Printf("rollcall: %s: reading login %q after its acceptance: %v", org, id, err)
 		return false

@@ -263,7 +263,7 @@ class LoginsMirror extends Mirror
     {
         $id = null;
         try {
-            $this->database->transaction(function () use ($admission, &$id): void {
+            (new Locks($this->database))->transaction(function () use ($admission, &$id): void {
                 $id = null; // A framework may repeat this closure after a rollback.
                 $id = $admission->call($this->database);
             });
@@ -323,8 +323,9 @@ final class LoginRules implements App
 
     public function list(PDO $db, string $org): array
     {
+        $logins = Locks::read(new Database($db, null), fn (): array => $this->members($db, $org));
         $members = [];
-        foreach ($this->members($db, $org) as $login) {
+        foreach ($logins as $login) {
             // Anybody can type a colleague's email, so an unverified one is never matched to a person.
             $email = $login->verified ? $login->email : null;
             $keep = $login->hasRole($org, self::OWNER) || $login->hasRole($org, $this->guest);

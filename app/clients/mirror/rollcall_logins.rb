@@ -128,7 +128,7 @@ module Rollcall
 
     # Anybody can sign up with another person's email, so only a verified email may match a member to a person.
     def list(org)
-      @store.members(org).to_h do |login|
+      Locks.read { @store.members(org).to_a }.to_h do |login|
         require_member(org, login)
         email = login.email if login.verified
         keep = login.owner?(org) || login.role?(org, @guest)

@@ -58,8 +58,20 @@ func watch[T any](callback, login, key string, call func() (T, error)) (T, error
 	case "fail":
 		return empty, errors.New("the test makes this callback fail")
 	}
+	if err != nil && verdict == "wrap" {
+		return empty, wrapped{err}
+	}
+	if err != nil && verdict == "quote" {
+		return empty, errors.New("the shop has failed: " + err.Error())
+	}
 	return result, err
 }
+
+type wrapped struct{ cause error }
+
+func (w wrapped) Error() string { return "the shop has failed" }
+
+func (w wrapped) Unwrap() error { return w.cause }
 
 // watched asks the test for a verdict before each callback.
 type watched struct {

@@ -39,7 +39,15 @@ final class WatchedShop implements App
     {
         echo json_encode(['callback' => $callback, 'login' => $login, 'key' => $person->key ?? '']), "\n";
         $verdict = json_decode(fgets(STDIN));
-        $result = $verdict === 'skip' ? null : $this->shop->$callback(...$arguments);
+        try {
+            $result = $verdict === 'skip' ? null : $this->shop->$callback(...$arguments);
+        } catch (\Exception $error) {
+            throw match ($verdict) {
+                'wrap' => new \RuntimeException('the shop has failed', previous: $error),
+                'quote' => new \RuntimeException("the shop has failed: {$error->getMessage()}"),
+                default => $error,
+            };
+        }
         return match ($verdict) {
             'crash' => exit(1),
             'fail' => throw new \RuntimeException('the test makes this callback fail'),
