@@ -1573,15 +1573,26 @@ func (m Mirror) createSetupLink(ctx context.Context, org string, options Options
 	return token.URL, err
 }
 
-// announce adds a placeholder user to Rollcall for the member, so that the set-up page lists the member as losing
-// access. If Rollcall rejects the email as taken or invalid, the member is not listed.
+// maxNameBytes is the length of the longest name that Rollcall accepts.
+const maxNameBytes = 1024
+
+// Rule 9: announce adds a placeholder user to Rollcall for the member, so that the set-up page lists the member as
+// losing access. Members choose their own names, so the email replaces a name that Rollcall refuses. If Rollcall
+// rejects the email as taken or invalid, the member is not listed.
 func (m Mirror) announce(ctx context.Context, org string, member Member) error {
+	path := pathOf(org) + "/users"
 	body := map[string]any{"name": member.Name, "email": member.Email}
-	if strings.TrimSpace(member.Name) == "" {
-		body["name"] = member.Email
+	if strings.TrimSpace(member.Name) != "" && len(member.Name) <= maxNameBytes {
+		var answer struct{ Status int }
+		err := m.request(ctx, "POST", path, body, &answer,
+			http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity)
+		isRefused := answer.Status == http.StatusBadRequest || answer.Status == http.StatusUnprocessableEntity
+		if !isRefused {
+			return err
+		}
 	}
-	return m.request(ctx, "POST", pathOf(org)+"/users", body, new(any),
-		http.StatusConflict, http.StatusUnprocessableEntity)
+	body["name"] = member.Email
+	return m.request(ctx, "POST", path, body, new(any), http.StatusConflict, http.StatusUnprocessableEntity)
 }
 
 // readAnnouncedIDs returns the ids of the placeholder users that the method announce has added, or none if the

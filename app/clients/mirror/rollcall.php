@@ -1771,6 +1771,9 @@ final class Database
 /** @internal One customer's directory in Rollcall. */
 final class Directory
 {
+    /** The length of the longest name that Rollcall accepts. */
+    private const MAX_NAME_BYTES = 1024;
+
     private readonly string $path;
 
     public function __construct(private readonly Http $http, private readonly string $org)
@@ -1802,11 +1805,19 @@ final class Directory
 
     /**
      * Adds a placeholder user to Rollcall for the member, so that the set-up page lists the member as losing access.
-     * If Rollcall rejects the email as taken or invalid, the member is not listed.
+     * Members choose their own names, so the email replaces a name that Rollcall refuses. If Rollcall rejects the
+     * email as taken or invalid, the member is not listed.
      */
     public function announce(Member $member): void
     {
-        $body = ['name' => trim($member->name) === '' ? $member->email : $member->name, 'email' => $member->email];
+        $body = ['name' => $member->name, 'email' => $member->email];
+        if (trim($member->name) !== '' && strlen($member->name) <= self::MAX_NAME_BYTES) {
+            $answer = $this->http->request('POST', "{$this->path}/users", $body, tolerated: [400, 409, 422]);
+            if (!in_array($answer['status'] ?? null, [400, 422], true)) {
+                return;
+            }
+        }
+        $body['name'] = $member->email;
         $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422]);
     }
 
