@@ -1495,6 +1495,15 @@ type directory struct {
 	Warnings []struct{ Kind, Message string }
 }
 
+func (d directory) isComplete() bool {
+	for _, warning := range d.Warnings {
+		if warning.Kind == "" {
+			return false
+		}
+	}
+	return d.Created != "" && d.Warnings != nil
+}
+
 func (d directory) isRestored() bool {
 	for _, warning := range d.Warnings {
 		if warning.Kind == "restored" {
@@ -1514,6 +1523,15 @@ type access struct {
 	Allowed   *bool
 	Reason    string // Reason and Status are set if access is denied.
 	Status    int
+}
+
+func (a access) isComplete() bool {
+	for _, role := range a.Roles {
+		if role == "" {
+			return false
+		}
+	}
+	return a.User.ID != ""
 }
 
 func (a access) person() Person {
@@ -1604,11 +1622,14 @@ func (m Mirror) readAnnouncedIDs(ctx context.Context, org string) (map[string]bo
 		return nil, err
 	}
 	var users []struct{ ID json.Number }
-	if json.Unmarshal(answer, &users) != nil {
+	if json.Unmarshal(answer, &users) != nil || users == nil {
 		return nil, errIncomplete
 	}
 	ids := map[string]bool{}
 	for _, one := range users {
+		if one.ID == "" {
+			return nil, errIncomplete
+		}
 		ids[one.ID.String()] = true
 	}
 	return ids, nil
@@ -1668,7 +1689,7 @@ func (m Mirror) requestReport(ctx context.Context, method, org string, body map[
 func (m Mirror) readDirectory(ctx context.Context, org string) (directory, error) {
 	var found directory
 	err := m.request(ctx, "GET", pathOf(org), nil, &found)
-	if err == nil && (found.Created == "" || found.Warnings == nil) {
+	if err == nil && !found.isComplete() {
 		err = errIncomplete
 	}
 	return found, err
@@ -1717,7 +1738,7 @@ func (m Mirror) readPeople(ctx context.Context, org string) ([]Person, error) {
 	}
 	var people []Person
 	for _, answer := range answers {
-		if answer.User.ID == "" {
+		if !answer.isComplete() {
 			return nil, errIncomplete
 		}
 		people = append(people, answer.person())
@@ -1727,6 +1748,7 @@ func (m Mirror) readPeople(ctx context.Context, org string) ([]Person, error) {
 
 func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	type event struct {
+		Type string
 		Data struct {
 			User      *user
 			Withdrawn bool
@@ -1743,15 +1765,28 @@ func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
 	if err := m.request(ctx, "GET", pathOf(org)+"/users?active=false", nil, &inactive); err != nil {
 		return nil, err
 	}
+	if inactive == nil {
+		return nil, errIncomplete
+	}
 	var leavers []leaver
 	for _, one := range events {
-		// Skip placeholder users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also
-		// skip the notice that older events have expired, which has no user.
-		if deleted := one.Data.User; deleted != nil && !one.Data.Withdrawn {
+		// Skip other events, such as the notice that older events have expired.
+		if one.Type != "" && one.Type != "user.deleted" {
+			continue
+		}
+		deleted := one.Data.User
+		if deleted == nil || deleted.ID == "" {
+			return nil, errIncomplete
+		}
+		// Skip placeholder users that the mirror itself has deleted ("withdrawn"), because they are not leavers.
+		if !one.Data.Withdrawn {
 			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email), deleted.ExternalID, false})
 		}
 	}
 	for _, one := range inactive {
+		if one.ID == "" {
+			return nil, errIncomplete
+		}
 		leavers = append(leavers, leaver{one.ID.String(), lower(one.Email), "", true})
 	}
 	return leavers, nil

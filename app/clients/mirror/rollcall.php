@@ -1828,7 +1828,7 @@ final class Directory
         if (($users['status'] ?? null) === 404) {
             return [];
         }
-        self::expect(array_is_list($users));
+        self::expectList($users, self::isUser(...));
         return array_map(strval(...), array_column($users, 'id'));
     }
 
@@ -1858,6 +1858,7 @@ final class Directory
     {
         $found = $this->http->request('GET', $this->path);
         self::expect(isset($found['created'], $found['warnings']));
+        self::expectList($found['warnings'], fn (mixed $warning): bool => is_string($warning['kind'] ?? null));
         return $found;
     }
 
@@ -1885,13 +1886,10 @@ final class Directory
     /** @return list<Leaver> */
     public function leavers(): array
     {
-        // Skip placeholder users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also
-        // skip the notice that older events have expired, which has no user.
-        $userOf = fn (array $event): ?array =>
-            empty($event['data']['withdrawn']) ? $event['data']['user'] ?? null : null;
-        $deleted = array_filter($this->readPages("{$this->path}/events?type=user.deleted", 'events', $userOf));
+        $path = "{$this->path}/events?type=user.deleted";
+        $deleted = array_filter($this->readPages($path, 'events', self::leaverIn(...)));
         $inactive = $this->http->request('GET', "{$this->path}/users?active=false");
-        self::expect(array_is_list($inactive));
+        self::expectList($inactive, self::isUser(...));
         $inactiveIds = array_column($inactive, 'id', 'id');
         return array_map(
             fn (array $user): Leaver => new Leaver(
@@ -1927,6 +1925,28 @@ final class Directory
         return $answer['allowed'] ? self::personFrom($answer) : null;
     }
 
+    /**
+     * Skips placeholder users that the mirror itself has deleted ("withdrawn"), because they are not leavers. Also
+     * skips other events, such as the notice that older events have expired.
+     *
+     * @param array<string, mixed> $event
+     * @return ?array<string, mixed>
+     */
+    private static function leaverIn(array $event): ?array
+    {
+        if (is_string($event['type'] ?? null) && !in_array($event['type'], ['', 'user.deleted'], true)) {
+            return null;
+        }
+        self::expect(self::isUser($event['data']['user'] ?? null));
+        return empty($event['data']['withdrawn']) ? $event['data']['user'] : null;
+    }
+
+    private static function isUser(mixed $user): bool
+    {
+        $id = $user['id'] ?? '';
+        return (is_int($id) || is_string($id)) && $id !== '' && is_string($user['email'] ?? '');
+    }
+
     /** @param array<string, mixed> $answer */
     private static function personFrom(array $answer): Person
     {
@@ -1934,6 +1954,7 @@ final class Directory
         $user = $answer['user'];
         $fields = [$user['name'], $user['email'] ?? '', $user['userName']];
         if ($answer['roles'] !== null) {
+            self::expectList($answer['roles'], is_string(...));
             $fields[] = implode("\n", $answer['roles']);
         }
         return new Person(
@@ -1961,13 +1982,23 @@ final class Directory
         $cursor = null;
         while (true) {
             $page = $this->http->request('GET', $cursor === null ? $path : "$path&since=" . rawurlencode($cursor));
-            self::expect(is_array($page[$field] ?? null) && is_bool($page['more'] ?? null));
+            self::expectList($page[$field] ?? null, is_array(...));
+            self::expect(is_bool($page['more'] ?? null));
             array_push($items, ...array_map($convert, $page[$field]));
             if (!$page['more']) {
                 return $items;
             }
             self::expect(is_string($page['next'] ?? null) && $page['next'] !== $cursor);
             $cursor = $page['next'];
+        }
+    }
+
+    /** @param callable(mixed): bool $isItem */
+    private static function expectList(mixed $items, callable $isItem): void
+    {
+        self::expect(is_array($items) && array_is_list($items));
+        foreach ($items as $item) {
+            self::expect($isItem($item));
         }
     }
 
@@ -2047,7 +2078,7 @@ final class Http
             throw $this->failure($method, $path, curl_error($this->curl));
         }
         $status = curl_getinfo($this->curl, CURLINFO_RESPONSE_CODE);
-        $answer = json_decode($text, true);
+        $answer = self::toArrays(json_decode($text));
         if (intdiv($status, 100) !== 2 && !in_array($status, $tolerated, true)) {
             throw $this->failure($method, $path, "status $status " . ($answer['detail'] ?? ''), $status);
         }
@@ -2055,6 +2086,27 @@ final class Http
             return ['status' => 204];
         }
         return is_array($answer) ? $answer : throw new RuntimeException(INCOMPLETE);
+    }
+
+    /**
+     * Turns decoded objects into arrays. As an array, `{}` or `{"0":1}` would pass for a list, so such an object gets
+     * a further key.
+     */
+    private static function toArrays(mixed $value): mixed
+    {
+        if (is_object($value)) {
+            $value = (array) $value;
+            if (array_is_list($value)) {
+                $value[''] = null;
+            }
+        }
+        if (is_array($value)) {
+            // A loop over the values would keep a second copy of a long list in memory.
+            foreach (array_keys($value) as $key) {
+                $value[$key] = self::toArrays($value[$key]);
+            }
+        }
+        return $value;
     }
 
     private function open(): void
