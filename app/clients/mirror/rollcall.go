@@ -731,7 +731,10 @@ func (m Mirror) reportDisconnection(ctx context.Context, org string) error {
 	if !m.Report {
 		return nil
 	}
-	calledMs := time.Now().UnixMilli()
+	calledMs, err := m.nowMs(ctx)
+	if err != nil {
+		return err
+	}
 	query := m.Dialect.Bind("UPDATE rollcall_directories SET revision = ? WHERE customer = ? AND directory = ''")
 	if _, err := m.DB.ExecContext(ctx, query, -calledMs, org); err != nil {
 		return err
@@ -744,15 +747,37 @@ func (m Mirror) reportDisconnection(ctx context.Context, org string) error {
 // report, the customer's row may come from a backup, and repeating the call would silence a true alarm.
 func (m Mirror) repeatDisconnection(ctx context.Context, org string, known customer) {
 	calledMs := -known.revision
-	if known.directory != "" || calledMs <= 0 {
+	if known.directory != "" || calledMs <= 0 || !m.Report {
+		return
+	}
+	askedMs, err := m.nowMs(ctx)
+	if err != nil {
+		log.Printf("rollcall: %s: %v", org, err)
 		return
 	}
 	stored := m.requestReport(ctx, "GET", org, nil)
-	if stored.Status == http.StatusNotFound || stored.Received.UnixMilli() > calledMs {
+	answeredMs, err := m.nowMs(ctx)
+	if err != nil {
+		log.Printf("rollcall: %s: %v", org, err)
+		return
+	}
+	receivedMs := stored.Received.UnixMilli() - skewMs(stored.date, askedMs, answeredMs)
+	isNewer := calledMs < receivedMs && receivedMs <= answeredMs
+	if stored.Status == http.StatusNotFound || isNewer {
 		m.settleDisconnection(ctx, org, calledMs)
 	} else if stored.Newest != nil {
 		m.sendDisconnection(ctx, org, calledMs)
 	}
+}
+
+// Rule 16: skewMs returns the most by which Rollcall's clock can be ahead of the database's, or 0 if they may agree.
+// The date is an answer's header, which has whole seconds.
+func skewMs(date time.Time, askedMs, answeredMs int64) int64 {
+	most := date.UnixMilli() + 1000 - askedMs
+	if date.IsZero() || (date.UnixMilli() <= answeredMs && most >= 0) {
+		return 0
+	}
+	return most
 }
 
 func (m Mirror) sendDisconnection(ctx context.Context, org string, calledMs int64) {
@@ -1314,6 +1339,19 @@ func (m Mirror) follow(ctx context.Context, org, created string) error {
 	return tx.Commit()
 }
 
+// nowMs reads the database's clock, which all hosts of the application share.
+func (m Mirror) nowMs(ctx context.Context) (ms int64, err error) {
+	if m.Dialect == SQLite {
+		return time.Now().UnixMilli(), nil
+	}
+	query := "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000"
+	if m.Dialect == PostgreSQL {
+		query = "SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint"
+	}
+	err = m.DB.QueryRowContext(ctx, query).Scan(&ms)
+	return ms, err
+}
+
 // settleDisconnection makes the revision positive again. A failure is only logged, because the next run tries again.
 func (m Mirror) settleDisconnection(ctx context.Context, org string, calledMs int64) {
 	tx, end, err := m.beginLimited(ctx, lockPatience)
@@ -1659,7 +1697,8 @@ type report struct {
 	outcome
 	Newest   *int64 // The sequence number of the directory's newest event, or nil if it is unknown.
 	Received time.Time
-	Status   int // The status of an answer that has no report.
+	Status   int       // The status of an answer that has no report.
+	date     time.Time // The answer's header Date, or the zero time.
 }
 
 // impatient returns a copy with a fifth of the timeout. A run uses the copy for requests to /report, so that a slow
@@ -1873,10 +1912,14 @@ func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, e
 // request decodes a successful answer, or one with a tolerated status, into result.
 func (m Mirror) request(ctx context.Context, method, path string, body map[string]any, result any, tolerated ...int) error {
 	route, _, _ := strings.Cut(path, "?") // Keep the query out of errors, because it may hold an email.
-	status, text, err := m.send(ctx, method, path, body)
+	response, text, err := m.send(ctx, method, path, body)
 	if err != nil {
 		return fmt.Errorf("rollcall: %s %s: %w; %s", method, route, err, adviceFor(0))
 	}
+	if answer, isReport := result.(*report); isReport {
+		answer.date, _ = http.ParseTime(response.Header.Get("Date")) // A proxy may omit the header.
+	}
+	status := response.StatusCode
 	isAccepted := status/100 == 2
 	for _, other := range tolerated {
 		isAccepted = isAccepted || status == other
@@ -1899,16 +1942,16 @@ func (m Mirror) request(ctx context.Context, method, path string, body map[strin
 	return nil
 }
 
-func (m Mirror) send(ctx context.Context, method, path string, body map[string]any) (int, []byte, error) {
+func (m Mirror) send(ctx context.Context, method, path string, body map[string]any) (*http.Response, []byte, error) {
 	var content bytes.Buffer
 	if body != nil {
 		if err := json.NewEncoder(&content).Encode(body); err != nil {
-			return 0, nil, err
+			return nil, nil, err
 		}
 	}
 	request, err := http.NewRequestWithContext(ctx, method, strings.TrimRight(m.URL, "/")+path, &content)
 	if err != nil {
-		return 0, nil, err
+		return nil, nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(m.Token))
 	request.Header.Set("Content-Type", "application/json")
@@ -1920,11 +1963,11 @@ func (m Mirror) send(ctx context.Context, method, path string, body map[string]a
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return 0, nil, errors.Unwrap(err) // Drop the URL from the error, because it may hold an email.
+		return nil, nil, errors.Unwrap(err) // Drop the URL from the error, because it may hold an email.
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	return response.StatusCode, text, err
+	return response, text, err
 }
 
 func adviceFor(status int) string {

@@ -933,7 +933,7 @@ final class Report
     /** Stores the time of the call, and then tells Rollcall. If that request is lost, a later run repeats it. */
     public function disconnect(Store $store): void
     {
-        $calledMs = self::millisecondsAt('now');
+        $calledMs = $store->nowMs();
         $store->noteDisconnect($calledMs);
         $this->sendDisconnect($store, $calledMs);
     }
@@ -948,8 +948,9 @@ final class Report
         if ($calledMs === null) {
             return;
         }
+        $askedMs = $store->nowMs();
         $stored = $this->request('GET', patience: 1);
-        $isNewer = isset($stored['received']) && self::millisecondsAt($stored['received']) > $calledMs;
+        $isNewer = $this->isNewer($stored['received'] ?? null, $calledMs, $askedMs, $store->nowMs());
         if ($isNewer || ($stored['status'] ?? null) === 404) {
             $this->settle($store, $calledMs);
         } elseif (is_int($stored['newest'] ?? null)) {
@@ -990,9 +991,26 @@ final class Report
         }
     }
 
-    private static function millisecondsAt(string $time): int
+    private function isNewer(?string $received, int $calledMs, int $askedMs, int $answeredMs): bool
     {
-        return (int) (new DateTimeImmutable($time))->format('Uv');
+        if ($received === null) {
+            return false;
+        }
+        $skewMs = self::skewMs($this->directory->dateMs(), $askedMs, $answeredMs);
+        $receivedMs = (int) (new DateTimeImmutable($received))->format('Uv') - $skewMs;
+        return $calledMs < $receivedMs && $receivedMs <= $answeredMs;
+    }
+
+    /**
+     * Returns the most by which Rollcall's clock can be ahead of the database's, or 0 if they may agree. The date is
+     * an answer's header, which has whole seconds.
+     */
+    private static function skewMs(?int $dateMs, int $askedMs, int $answeredMs): int
+    {
+        if ($dateMs === null || ($askedMs - 1000 <= $dateMs && $dateMs <= $answeredMs)) {
+            return 0;
+        }
+        return $dateMs + 1000 - $askedMs;
     }
 
     /**
@@ -1456,6 +1474,19 @@ final class Store
         return $this->directory === '' && $this->revision < 0 ? -$this->revision : null;
     }
 
+    /** Reads the database's clock, which all hosts of the application share. */
+    public function nowMs(): int
+    {
+        return $this->db->read(function (): int {
+            $sql = match ($this->db->pdo()->getAttribute(PDO::ATTR_DRIVER_NAME)) {
+                'pgsql' => 'SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint',
+                'mysql' => "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000",
+                default => null,
+            };
+            return (int) ($sql === null ? microtime(true) * 1000 : $this->db->query($sql)->fetchColumn());
+        });
+    }
+
     /** This object keeps the revision that it has read, so that a run's later steps fail by rule 13. */
     public function noteDisconnect(int $calledMs): void
     {
@@ -1853,6 +1884,11 @@ final class Directory
         return $this->http->request($method, "{$this->path}/report", $body, [403, 404, 409], $patience);
     }
 
+    public function dateMs(): ?int
+    {
+        return $this->http->dateMs();
+    }
+
     /** @return array<string, mixed> */
     public function read(): array
     {
@@ -2017,6 +2053,7 @@ final class Http
     private const UNTRUSTED = [CURLE_SSL_CACERT, CURLE_SSL_CACERT_BADFILE];
 
     private CurlHandle $curl;
+    private string $lastHeaders = '';
     /** @var array<int, string> the options that replace libcurl's default certificate authorities */
     private array $authorities = [];
 
@@ -2062,12 +2099,19 @@ final class Http
         $content = $body === []
             ? [CURLOPT_HTTPGET => true]
             : [CURLOPT_POSTFIELDS => json_encode($body, JSON_THROW_ON_ERROR | JSON_INVALID_UTF8_SUBSTITUTE)];
+        $headers = '';
         curl_setopt_array($this->curl, $content + [
             CURLOPT_CUSTOMREQUEST => $method,
+            // The closure is static, because a reference to this object would keep the connection open after the call.
+            CURLOPT_HEADERFUNCTION => static function (CurlHandle $curl, string $line) use (&$headers): int {
+                $headers = str_starts_with($line, 'HTTP/') ? '' : $headers . $line;
+                return strlen($line);
+            },
             CURLOPT_TIMEOUT_MS => (int) ceil($this->timeout * $patience * 1000),
             CURLOPT_URL => $this->url . $path,
         ]);
         $text = curl_exec($this->curl);
+        $this->lastHeaders = $headers;
         // The environment's authorities may be meant for other requests. So if they fail, try libcurl's defaults.
         if ($this->authorities !== [] && in_array(curl_errno($this->curl), self::UNTRUSTED, true)) {
             $this->authorities = [];
@@ -2086,6 +2130,13 @@ final class Http
             return ['status' => 204];
         }
         return is_array($answer) ? $answer : throw new RuntimeException(INCOMPLETE);
+    }
+
+    /** Returns the header Date of the last answer, in milliseconds since 1970. */
+    public function dateMs(): ?int
+    {
+        $seconds = preg_match('/^Date:(.+GMT)/mi', $this->lastHeaders, $found) === 1 ? strtotime($found[1]) : false;
+        return $seconds === false ? null : $seconds * 1000;
     }
 
     /**
