@@ -6,6 +6,10 @@ import type { Account, Step } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import type { Parameter } from '../rules/steps.js';
 
+/** Rollcall refuses every longer name. Sending a huge one could break the connection. */
+const NAME_LENGTH_MAX = 1024;
+const INVALID_BODY = [400, 422];
+
 /** The API clients whose token is not allowed to add users to a directory that has been live. */
 const refused = new WeakSet<Api>();
 
@@ -68,14 +72,30 @@ export class Enrolment<C> {
     return (await this.#offer(id, 'userName', account.email)).user_id ? null : obstacle;
   }
 
-  async #addUser({ id, name, email }: Account): Promise<string | null> {
-    const { api } = this.engine;
-    const path = `${pathOf(this.customer)}/users`;
-    const user = await api.request<{ id: number }>('POST', path, { name: name || email, email });
+  async #addUser(account: Account): Promise<string | null> {
+    const { id } = account;
+    const user = await this.#announce(account);
     const offered = await this.#offer(id, 'id', String(user.id));
     if (offered.erased) return `it was erased meanwhile, so erase the user ${user.id} too`;
     if (offered.user_id || !(await this.#readIfInNeed(id))) return null;
     return "its user is another person's";
+  }
+
+  /**
+   * Adds a placeholder user. If Rollcall refuses the account's name, the email replaces it. People
+   * choose their own names, and a member without a placeholder survives going live.
+   */
+  async #announce({ name, email }: Account): Promise<{ id: number }> {
+    const { api } = this.engine;
+    const path = `${pathOf(this.customer)}/users`;
+    if (name && name.length <= NAME_LENGTH_MAX) {
+      try {
+        return await api.request('POST', path, { name, email });
+      } catch (error) {
+        if (!(error instanceof ApiError) || !INVALID_BODY.includes(error.status)) throw error;
+      }
+    }
+    return api.request('POST', path, { name: email, email });
   }
 
   #readIfInNeed(id: string): Promise<Account | null> {
