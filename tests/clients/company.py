@@ -60,10 +60,11 @@ class Gateway:
 
     `before(path)` runs before the node is asked. If it returns a status, that is the answer.
     `after(path)` runs before the answer is passed on. `route(path)` is what the node is asked for.
+    If `forge(path)` returns bytes, they are the answer, with the status 200.
     """
 
     def __init__(self, before=lambda path: None, after=lambda path: None, route=lambda path: path,
-                 **options):
+                 forge=lambda path: None, **options):
         self.paths = paths = []
 
         class Handler(BaseHTTPRequestHandler):
@@ -75,6 +76,8 @@ class Gateway:
                     headers = {name: self.headers[name] for name in ("Authorization", "Accept")}
                     answer = request(self.command, route(self.path), body or None, headers | CLOSE)
                     status, content = answer.status, answer.body
+                if forged := forge(self.path):
+                    status, content = 200, forged
                 after(self.path)
                 with suppress(ConnectionError):
                     self.wfile.write(f"HTTP/1.0 {status} X\r\n\r\n".encode() + content)

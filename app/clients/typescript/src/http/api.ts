@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { ApiError, Unavailable } from '../errors.js';
 import type { Answer } from '../records.js';
+import { isMalformedList } from './lists.js';
 import { parseJson } from './parse.js';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
@@ -116,7 +117,11 @@ export class Api {
     if (result.kind === 'failure') {
       throw new Unavailable('Rollcall did not answer.', { cause: safeCause(result.cause, token) });
     }
-    return interpret(result, token) as T;
+    const answer = interpret(result, token);
+    if (method === 'GET' && isMalformedList(path, answer)) {
+      throw new Unavailable(describeMalformed(path));
+    }
+    return answer as T;
   }
 
   /** Looks up a user. The answer has either `user`, or the `reason` why there is none. */
@@ -153,7 +158,7 @@ export class Api {
     const attribute = by === 'email' ? 'active eq true and emails.value' : by;
     const filter = encodeURIComponent(`${attribute} eq ${JSON.stringify(value)}`);
     const path = `${pathOf(customer)}/scim/v2/Users?attributes=id&count=2&filter=${filter}`;
-    const list = await this.request<{ Resources?: { id: string }[] }>('GET', path).catch(
+    const list = await this.request<{ Resources: { id: string }[] }>('GET', path).catch(
       unlessMissing,
     );
     const users = list?.Resources ?? [];
@@ -290,6 +295,11 @@ function parseObject(body: string): object | null {
 
 function isRedirect(reply: Reply): boolean {
   return reply.status >= 300 && reply.status < 400;
+}
+
+function describeMalformed(path: string): string {
+  const [route] = path.split('?'); // The query may hold a person's email.
+  return `The answer to GET ${route} is malformed. Check \`url\`, and any proxy before Rollcall.`;
 }
 
 /** Builds the error message for a response from a proxy or a site other than Rollcall. */

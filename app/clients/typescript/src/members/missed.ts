@@ -6,6 +6,7 @@
 // the webhook endpoint may be down, or may not have `sync` enabled.
 import { sequenceOf } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
+import { ApiError } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
 import type { Copy } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
@@ -64,9 +65,15 @@ async function isAllDelivered(api: Api, name: string): Promise<boolean> {
   return (await endpointsOf(api, name)).some(({ sync, paused }) => sync && !paused);
 }
 
+/** Throws `Unavailable` without a usable answer, because a guess could remove a member. */
 async function hasExpired(api: Api, name: string, sequence: number): Promise<boolean> {
-  const oldest = await api.tryRequest<EventPage>('GET', `${pathOf(name)}/events?limit=1`);
-  return oldest !== null && oldest.events.every((event) => event.sequence > sequence);
+  try {
+    const oldest = await api.hasty().request<EventPage>('GET', `${pathOf(name)}/events?limit=1`);
+    return oldest.events.every((event) => event.sequence > sequence);
+  } catch (error) {
+    if (error instanceof ApiError) return false;
+    throw error;
+  }
 }
 
 /** Returns true if the events are missing only because an endpoint filters them out. */
