@@ -6,7 +6,6 @@ database may have lost a `connect`. Rollcall's warning is then true, and must st
 """
 import time
 from dataclasses import asdict, dataclass
-from datetime import datetime
 
 from ..engine.engine import Engine
 from ..errors import ApiError, Unavailable
@@ -15,6 +14,7 @@ from ..rules.messages import Json
 from ..storage.items import NO_CUSTOMER, Items
 from ..storage.sql import Sql
 from ..storage.store import Store
+from .last_report import is_unknown_report
 
 
 @dataclass(frozen=True)
@@ -72,9 +72,9 @@ def deliver_disconnection(engine: Engine, is_repeat: bool) -> bool:
 def _has_newer_report(engine: Engine, call: _Call) -> bool:
     """Returns True if a report arrived after the call, which a restore may have brought back."""
     report = engine.api.hasty().request("GET", f"{path_of(engine.customer)}/report")
-    if not report.get("received"):
-        return False
-    return round(datetime.fromisoformat(report["received"]).timestamp() * 1000) > call.time_ms
+    if "received" not in report:
+        raise Unavailable("The answer is not Rollcall's.")
+    return is_unknown_report(engine, report, call.time_ms)
 
 
 def _calls(sql: Sql) -> Items[_Call]:

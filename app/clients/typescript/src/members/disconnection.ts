@@ -4,11 +4,12 @@
 // repeats only such stored calls. That a customer is not connected proves no call, because a
 // restored database may have lost a `connect`. Rollcall's warning is then true, and must stay.
 import type { Engine } from '../engine/engine.js';
-import { ApiError } from '../errors.js';
+import { ApiError, Unavailable } from '../errors.js';
 import { pathOf, unlessMissing, type Api } from '../http/api.js';
 import { Items, NO_CUSTOMER } from '../storage/items.js';
 import type { Sql } from '../storage/sql.js';
 import { Store } from '../storage/store.js';
+import { isUnknownReport, type Receipt } from './last-report.js';
 
 type Call = { customer: string; time_ms: number };
 
@@ -43,7 +44,7 @@ export async function deliverDisconnection<C>(
   if (!call) return true;
   const { connected } = await engine.read(customer, (store) => store.customer());
   try {
-    if (!connected && !(isRepeat && (await hasNewerReport(engine.api, call)))) {
+    if (!connected && !(isRepeat && (await hasNewerReport(engine, call)))) {
       await sendDisconnection(engine.api, customer);
     }
   } catch (error) {
@@ -58,10 +59,11 @@ export async function deliverDisconnection<C>(
 }
 
 /** Returns true if a report arrived after the call, which a restore may have brought back. */
-async function hasNewerReport(api: Api, { customer, time_ms }: Call): Promise<boolean> {
+async function hasNewerReport<C>(engine: Engine<C>, { customer, time_ms }: Call): Promise<boolean> {
   const path = `${pathOf(customer)}/report`;
-  const { received } = await api.hasty().request<{ received: string | null }>('GET', path);
-  return received ? Date.parse(received) > time_ms : false;
+  const report = await engine.api.hasty().request<Receipt>('GET', path);
+  if (report.received === undefined) throw new Unavailable("The answer is not Rollcall's.");
+  return isUnknownReport(engine, customer, report, time_ms);
 }
 
 function callsOf<C>(sql: Sql<C>): Items<C, Call> {

@@ -16,6 +16,7 @@ import { isMember, type Pair } from '../storage/rows.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
 import { deliverDisconnection, noteDisconnection } from './disconnection.js';
+import { noteReceived, noteSending } from './last-report.js';
 
 /** Limits a run's time for preparing and sending reports, so that the next run is not delayed. */
 const REPORTING_MS_PER_CALL = 60_000;
@@ -34,6 +35,7 @@ export type StoredReport = {
   sequence: number | null;
   remaining: number | null;
   unmanaged: number | null;
+  received: string | null;
 };
 
 type Counts = { remaining: number; unmanaged: number };
@@ -95,6 +97,7 @@ export class Reports<C> {
   async send(turn: Turn): Promise<void> {
     const { engine } = this;
     const { name, stored } = turn;
+    await noteReceived(engine, name, stored);
     let people = null;
     if (needsList(stored)) {
       people = await this.#list(name);
@@ -113,7 +116,10 @@ export class Reports<C> {
     if (isStored(counts, stored) || !comparison.customer.connected) return;
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
     const report = { connected: true, sequence: stored.newest, ...counts };
-    await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report);
+    await noteSending(engine, name, stored.newest);
+    if (await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report)) {
+      await noteReceived(engine, name, await readReport(engine.api, name));
+    }
     // A concurrent `disconnect` may have told Rollcall that the customer is disconnected. The
     // request above may have overwritten that message, so send it again.
     if (await this.#isConnected(name)) return;
