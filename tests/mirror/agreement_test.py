@@ -1,0 +1,72 @@
+"""All mirrors make the same plan from the same random facts. SEED chooses the facts.
+
+In a copy of app/clients/mirror, Ruby's plans replace cases.json. Each language's own test of the
+cases must then pass, so a further mirror needs only a row in COMMANDS.
+"""
+import json
+import os
+import re
+import shutil
+import subprocess
+from random import Random
+
+import pytest
+
+from job import GO_VARIABLES, MIRROR, ROOT
+from random_facts import draw_facts
+
+pytestmark = [pytest.mark.group("mirror/agree_on_random_inputs"), pytest.mark.needs("mirror")]
+
+COUNT = 10_000
+#: Each command reads cases.json, names the cases that differ, and prints "N of M cases agree".
+COMMANDS = {
+    "go": "go test -v -run ^TestCases$",
+    "php": "php -d memory_limit=1G cases_test.php",
+    "ruby": "ruby cases_test.rb",
+}
+
+
+def _run(language, folder, cases):
+    (folder / "cases.json").write_text(json.dumps(cases))
+    return subprocess.run(COMMANDS[language].split(), cwd=folder, env=os.environ | GO_VARIABLES,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8")
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    return shutil.copytree(ROOT / MIRROR, tmp_path_factory.mktemp("agreement") / "mirror")
+
+
+@pytest.fixture(scope="module")
+def cases(folder):
+    """Ruby's test prints what it got for each case, because none has the field "expect" yet."""
+    seed = int(os.environ.get("SEED", 1))
+    random = Random(seed)
+    drawn = [{"name": f"seed {seed}, case {number}", "facts": draw_facts(random), "outdated": []}
+             for number in range(COUNT)]
+    output = _run("ruby", folder, drawn).stdout
+    results = re.findall(r"case \d+: got (.*)", output)
+    assert len(results) == COUNT, output[-2000:]
+    for case, result in zip(drawn, results):
+        case["expect"], case["outdated"] = json.loads(result)
+    return drawn
+
+
+def _kinds_of_results(cases):
+    actions = {step["action"] for case in cases for step in case["expect"]["steps"]}
+    return actions | {field for case in cases for field, value in case["expect"].items() if value}
+
+
+def test_the_random_facts_reach_each_action_and_field_of_the_written_cases(cases):
+    written = json.loads((ROOT / MIRROR / "cases.json").read_text())
+    assert _kinds_of_results(cases) >= _kinds_of_results(written)
+    assert any(case["outdated"] for case in cases)
+
+
+@pytest.mark.parametrize("language", [one for one in COMMANDS if one != "ruby"])
+def test_the_plans_equal_those_of_ruby(folder, cases, language):
+    result = _run(language, folder, cases)
+    if first := re.search(r"case (\d+): .*", result.stdout):
+        pytest.fail(f"{language}, {first[0]}\nRuby's case: {json.dumps(cases[int(first[1])])}")
+    assert result.returncode == 0, result.stdout[-2000:]
+    assert f"{COUNT} of {COUNT} cases agree" in result.stdout
