@@ -83,14 +83,24 @@ static bool take_entry(struct raft *raft, raft_index index, raft_term term, uint
     return true;
 }
 
+/* A snapshot does not say in which term its entries were committed. If that was a later term, the
+ * leader is deposed, and its uncommitted entries may differ (Figure 8). */
+static bool may_be_deposed(const struct raft *raft, const struct raft_append_entries *a,
+                           raft_index differing)
+{
+    return index_equal(raft->commit, raft->snapshot_commit) && index_less(a->commit, differing);
+}
+
 /* What is committed here must be the leader's, too, as far as the log still knows (raft.h). */
-static bool contradicts(struct raft *raft, raft_index index, raft_term term,
-                        struct raft_output *out)
+static bool contradicts(struct raft *raft, const struct raft_append_entries *a, raft_index index,
+                        raft_term term, struct raft_output *out)
 {
     bool comparable = !index_less(raft->commit, index) && !index_less(index, raft->log.start) &&
                       !index_less(raft->log.last, index);
     if (!comparable || term_equal(log_term(&raft->log, index), term))
         return false;
+    if (may_be_deposed(raft, a, index))
+        return true; /* The append is dropped, but this node may be healthy. */
     raft->diverged = true;
     struct raft_result *result = raft_add_result(out, RAFT_DIVERGED);
     result->diverged.node = raft->options.self;
@@ -105,12 +115,12 @@ static bool append_contradicts(struct raft *raft, const struct raft_append_entri
                                struct raft_output *out)
 {
     raft_index index = a->prev;
-    if (contradicts(raft, index, a->prev_term, out))
+    if (contradicts(raft, a, index, a->prev_term, out))
         return true;
     for (uint32_t i = 0; i < a->entries.runs && index_less(index, raft->commit); i++) {
         for (uint32_t j = 0; j < a->entries.at[i].count; j++) {
             index = index_next(index);
-            if (contradicts(raft, index, a->entries.at[i].term, out))
+            if (contradicts(raft, a, index, a->entries.at[i].term, out))
                 return true;
         }
     }
@@ -243,7 +253,7 @@ void raft_follower_persisted(struct raft *raft, struct raft_output *out)
  */
 static void keep_after(struct raft *raft, raft_index index, struct raft_output *out)
 {
-    raft->commit = index;
+    raft->commit = raft->snapshot_commit = index;
     if (raft->role != RAFT_FOLLOWER)
         return;
     raft->follower.verified = index_max(raft->follower.verified, index);
@@ -260,7 +270,7 @@ static void begin_after(struct raft *raft, const struct raft_snapshot_installed 
     raft->configured[0].implied = installed->implied;
     raft->epoch++;
     raft->durable = (raft_index){0}; /* the snapshot is; but not yet that the log begins after it */
-    raft->commit = installed->index;
+    raft->commit = raft->snapshot_commit = installed->index;
     if (raft->role == RAFT_FOLLOWER) {
         raft->follower.verified = installed->index;
         raft->follower.acked = (raft_index){0};

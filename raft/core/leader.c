@@ -186,18 +186,24 @@ static void push_transfer(struct raft *raft, struct raft_output *out)
  * It verified more than this log has: what it verified without being sent it, it has committed. An
  * answer is of this term, in which this log only grew.
  */
-static void has_committed_more(struct raft *raft, struct raft_progress *peer, raft_index index,
-                               struct raft_output *out)
+static void has_committed_more(struct raft *raft, struct raft_progress *peer, raft_index index)
 {
     peer->diverged = peer->recovering = true;
     peer->claimed = index_min(index, (raft_index){RAFT_INDEX_MAX - 1}); /* The next one exists. */
     peer->diverged_at = raft->log.last;
     peer->match = peer->counted = (raft_index){0};
     progress_probe(peer);
+}
+
+static void report_diverged(struct raft *raft, struct raft_progress *peer, struct raft_output *out)
+{
+    if (peer->is_reported)
+        return;
+    peer->is_reported = true;
     struct raft_result *result = raft_add_result(out, RAFT_DIVERGED);
     result->diverged.node = peer->id;
     result->diverged.other = raft->options.self;
-    result->diverged.index = index;
+    result->diverged.index = peer->claimed;
     result->diverged.term = result->diverged.other_term = (raft_term){0};
 }
 
@@ -212,15 +218,18 @@ static bool lacks_claimed_entry(const struct raft_progress *peer,
 struct term_check {
     struct raft *raft;
     const struct raft_progress *marked;
+    bool is_marked_recovering;
 };
 
-/* Returns 1 if the node has been in this term since the marked peer made its claim. */
+/* Returns 1 if the node has been in this term since the marked peer made its claim. A recovering
+ * node may have forgotten a later term, so it is no witness: take_answer leaves its round alone. */
 static uint64_t confirmed_of(const void *context, raft_node_id id)
 {
     const struct term_check *of = context;
     const struct raft_progress *peer = raft_find_progress(raft_as_leader(of->raft), id);
-    return node_id_equal(id, of->raft->options.self) || peer == of->marked ||
-           peer->round >= of->marked->believed_from;
+    if (peer == of->marked)
+        return !of->is_marked_recovering;
+    return node_id_equal(id, of->raft->options.self) || peer->round >= of->marked->believed_from;
 }
 
 /* Rules 1 and 4 of DIVERGED NODES in raft.h. The new round makes all earlier answers of the peer,
@@ -231,12 +240,15 @@ static void answer_diverged(struct raft *raft, struct raft_progress *peer,
 {
     struct raft_leader *leader = raft_as_leader(raft);
     if (lacks_claimed_entry(peer, response)) {
-        peer->diverged = false;
+        peer->diverged = peer->is_reported = false;
         peer->believed_from = ++leader->round;
         return;
     }
-    struct term_check check = {raft, peer};
-    if (quorum_reached(raft_configuration(raft), confirmed_of, &check) != 0)
+    struct term_check check = {raft, peer, response->recovering || peer->forgot};
+    bool is_confirmed = quorum_reached(raft_configuration(raft), confirmed_of, &check) != 0;
+    if (is_confirmed || raft_leader_is_settled(raft))
+        report_diverged(raft, peer, out);
+    if (is_confirmed)
         raft_add_send(raft, peer->id, RAFT_DIVERGENCE, out)->divergence =
             (struct raft_divergence){peer->diverged_at, leader->round};
 }
@@ -267,7 +279,7 @@ void raft_on_append_entries_response(struct raft *raft, const struct raft_messag
     if (response->accepted && index_less(raft->log.last, response->match) && !peer->diverged) {
         if (!is_fresh)
             return;
-        has_committed_more(raft, peer, response->match, out);
+        has_committed_more(raft, peer, response->match);
         peer->believed_from = ++leader->round;
     }
     if (peer->diverged) {

@@ -57,7 +57,7 @@ int raft_init(void *memory, const struct raft_options *options, const struct raf
     raft->damaged = saved->damaged;
     raft->durable_term = saved->hard.term;
     raft->durable_vote = saved->hard.voted;
-    raft->commit = saved->snapshot_index;
+    raft->commit = raft->snapshot_commit = saved->snapshot_index;
     raft->durable = saved->log_start;
     raft->random = options->seed ^ options->self.n;
     log_reset(&raft->log, saved->log_start, saved->log_start_term);
@@ -471,6 +471,7 @@ static void check_leader(const struct raft *raft, const struct raft_leader *lead
         assert(!peer->forgot || (peer->recovering && peer->counted.n == 0));
         assert(!peer->diverged || (peer->recovering && peer->counted.n == 0 && peer->next.n == 1));
         assert(!peer->diverged || !index_less(raft->log.last, peer->diverged_at));
+        assert(!peer->is_reported || peer->diverged);
     }
     uint64_t bytes = 0;
     for (uint32_t i = 0; i < leader->batches; i++) {
@@ -493,6 +494,7 @@ void raft_check(const struct raft *raft)
     assert(!index_less(raft->log.last, raft->durable));
     assert(!index_less(raft->log.last, raft->commit) || raft->log.runs == 0);
     assert(!index_less(raft->commit, raft->log.start));
+    assert(!index_less(raft->commit, raft->snapshot_commit));
     assert(raft->configurations > 0);
     for (uint32_t i = 0; i < raft->configurations; i++) {
         const struct raft_configured *configured = &raft->configured[i];

@@ -86,20 +86,30 @@
  * another term at or below this node's commit index, promises were broken, for example by restored
  * disks. It reports DIVERGED. Until its process ends, it accepts nothing and gives no vote or read.
  *
+ * No healthy node may be disabled. Such a node can have a snapshot of what was committed in a term
+ * that it never saw or has forgotten, and can still follow a deposed leader. So while its commit
+ * index comes from a snapshot, it only drops a contradicting entry, until the leader commits it.
+ *
  * If two leaders shared a term, equal terms hide the difference. A leader can still notice that a
- * follower has committed more than the leader's log holds. That follower must never count or serve
- * a read again, even once the log has grown or another node leads:
- *   1. The leader reports DIVERGED and marks the peer. It counts none of its answers, grants it no
- *      read, and only asks it where its log ends. It replies to each answer with DIVERGENCE, once
- *      a majority has been in its term since the claim. Otherwise it may be deposed, and a healthy
- *      peer may have fetched a snapshot of what a later leader has committed.
+ * follower has committed more than the leader's log holds. Once it has been told, that follower
+ * must never count or serve a read again, even when the log has grown or another node leads:
+ *   1. The leader marks the peer. It counts none of its answers, grants it no read, and only asks
+ *      it where its log ends. Once a majority has been in its term since the claim, it reports
+ *      DIVERGED and replies to each answer with DIVERGENCE. Until then it may be deposed. No
+ *      recovering node is part of that majority, not even the marked peer, because it may have
+ *      forgotten a later term. A settled leader reports at once: all later leaders have its first
+ *      entry, so whatever they commit beyond its log has a term that its followers have not seen.
  *   2. The follower obeys only its current leader, and only if its commit index exceeds the end of
- *      the log that the message states. It ignores a message from before its latest round. So no
- *      late or repeated message can disable a healthy node.
+ *      the log that the message states. It ignores a message from before its latest round, but it
+ *      forgets that round when it loses its leader. So an emptied node is safe from an old
+ *      DIVERGENCE only because TCP delivers no message to a later process of its receiver.
  *   3. The follower is then diverged, and stores that as `is_fenced` in its hard state. If it
  *      restarts before that, it forgets its commit index, and only this leader keeps it out.
  *   4. The leader removes its mark when the peer's log ends before the entry that it had claimed.
  *      Then the peer has been emptied, or the claim was false. A restart shortens no log.
+ * If the leader's log is already as long as what the follower has committed, the core notices
+ * nothing, and the follower goes on counting and serving. Only the comparison of digests reports
+ * that case (raft/replica/snapshot/digests.c), and it disables no node.
  *
  * The core cannot fail. It refuses what it cannot do, and a refusal is data.
  */
@@ -379,7 +389,7 @@ struct raft_result {
         struct {
             raft_node_id node, other; /* who has committed it, and who has something else */
             raft_index index;
-            raft_term term, other_term; /* 0: it has no such entry */
+            raft_term term, other_term; /* both 0: the log of `other` ended before `index` */
         } diverged;
     };
 };

@@ -6,8 +6,9 @@
  *   recovering damaged, or diverged: a follower, always; who is none of them has no floor, and was
  *              not rolled back
  *   forgot     a peer that forgot is not counted; a peer that is counted has what it is counted for
- *   diverged   a fenced node is diverged; a diverged peer is not counted, and is sent no entries
- *   marks      durable ≤ last; log.start ≤ commit ≤ last
+ *   diverged   a fenced node is diverged; a diverged peer is not counted, and is sent no entries;
+ *              only a diverged peer is reported
+ *   marks      durable ≤ last; log.start ≤ commit ≤ last; snapshot_commit ≤ commit
  *   durability a leader's own match is what its storage has
  *   leader     its entry `first` opens its term: below it terms are less; it voted for itself
  *   progress   match < next; a stream's window is within its limits
@@ -81,6 +82,7 @@ struct raft_progress {
     bool diverged;          /* see raft.h, DIVERGED NODES */
     raft_index claimed;     /* while it is diverged: the entry that it said it had committed */
     raft_index diverged_at; /* while it is diverged: where the log ended when that was found */
+    bool is_reported;       /* It is diverged for certain, and DIVERGED has been output. */
 };
 
 /* Proposals that are not committed: entries up to `last` (after the batch before), of `bytes`. */
@@ -146,7 +148,8 @@ struct raft {
     bool durable_vote;
     raft_index durable; /* the log that storage has */
 
-    raft_index commit; /* Figure 2, volatile state; handed out to apply up to here */
+    raft_index commit;          /* Figure 2, volatile state; handed out to apply up to here */
+    raft_index snapshot_commit; /* the last commit index that came from a snapshot, not a leader */
 
     enum raft_role role;
     union {

@@ -136,6 +136,8 @@ static void hook_log_event(void *context, const char *fact, const char *text)
          strcmp(fact, "state_diverged") != 0 || machine->world->may_diverge ||
              machine->world->hostile.lied,
          "node %u has another state than a node that applied the same: %s", machine->id, text);
+    RULE(machine->world, strcmp(fact, "log_diverged") != 0,
+         "node %u takes a healthy node for diverged: %s", machine->id, text);
     machine->world->counts.installs += strcmp(fact, "snapshot_installed") == 0;
 }
 

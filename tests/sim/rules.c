@@ -424,6 +424,7 @@ void rules_step(struct world *world, uint32_t node)
     uint64_t applied = replica_view(machine->replica)->index;
     if (applied != known->applied || machine->turn_work != 0) /* also between two slices */
         rules_state(world, node, fsm);
+    RULE(world, !raft->diverged, "node %u is healthy, and takes itself for diverged", node);
     RULE(world, raft->term.n >= known->term, "node %u goes from term %llu back to %llu", node,
          LLU(known->term), LLU(raft->term.n));
     RULE(world, raft->commit.n >= known->commit, "node %u takes back commits, from %llu to %llu",

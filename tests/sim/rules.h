@@ -9,6 +9,7 @@
  *   commits       an entry that was committed is never another one      (§5.3, log matching)
  *   states        the entry applied at an index, and the state after it, are the same everywhere,
  *                 after crashes and snapshots too (digest)              (§5.4.3)
+ *   healthy       no node is disabled as diverged, or reports that another log has diverged
  *   forward       term, commit and applied never go back within a life, the term never at all
  *   durable       what a node said its disk has, it finds again; what is acknowledged to a client
  *                 is on a majority's disks

@@ -38,6 +38,7 @@
  *     rot N                         a sector of its log is not what it was
  *     rot N INDEX                   this entry's payload is not
  *     clock N jump MS | drift PERCENT
+ *     clock N crawls                at a hundredth of its speed, as in a suspended machine
  *     options N true | alone | fewer | more | reversed | other
  *                                   what they say of the members, from the next start on
  *     folder N strange              while it is down, its disk and its store are those of node N

@@ -153,6 +153,8 @@ void scenario_clock(struct scenario *scenario, struct words *words)
         machine_jump(machine, scenario_number(scenario, words) * 1000);
     else if (words_take(words, "drift"))
         machine_drift(machine, (int64_t)scenario_number(scenario, words) * 10000);
+    else if (words_take(words, "crawls"))
+        machine_drift(machine, -990000);
     else
         scenario_fail(scenario, "clock how?");
 }

@@ -91,6 +91,60 @@ Test(diverged, a_leader_that_may_be_deposed_tells_nobody)
     node_free(&node);
 }
 
+static struct raft_message while_recovering(struct raft_message answer)
+{
+    answer.append_entries_response.recovering = true;
+    return answer;
+}
+
+Test(diverged, a_recovering_peer_is_no_witness_against_itself)
+{
+    for (uint64_t witness = 2; witness <= 3; witness++) {
+        struct node node = node_elected(3, 1, TERMS(1));
+        for (int i = 0; i < 2; i++) {
+            node_hear(&node, while_recovering(accepted(2, 2, 9, round_of(&node))));
+            cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+            cr_assert(eq(u32, node.out.results.count, 0), "it raises no alarm either");
+        }
+        if (witness == 3)
+            node_hear(&node, accepted(3, 2, 1, round_of(&node)));
+        struct raft_message claim = accepted(2, 2, 9, round_of(&node));
+        node_hear(&node, witness == 3 ? while_recovering(claim) : claim);
+        cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) != NULL);
+        cr_assert(eq(int, node_result(&node)->kind, RAFT_DIVERGED));
+        node_free(&node);
+    }
+}
+
+Test(diverged, a_recovering_peer_is_no_witness_against_another)
+{
+    struct node node = node_elected(5, 1, TERMS(1));
+    node_hear(&node, accepted(2, 2, 9, round_of(&node)));
+    cr_assert(eq(u32, node.out.results.count, 0));
+    node_hear(&node, while_recovering(accepted(3, 2, 1, round_of(&node))));
+    node_hear(&node, accepted(2, 2, 9, round_of(&node)));
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+    node_free(&node);
+}
+
+Test(diverged, a_rolled_back_peer_is_no_witness_even_before_it_knows)
+{
+    struct node node = node_elected(3, 1, TERMS(1));
+    node_step(&node, (struct raft_event){.kind = RAFT_PEER_ROLLED_BACK, .peer_rolled_back = {{2}}});
+    node_hear(&node, accepted(2, 2, 9, round_of(&node)));
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+    node_free(&node);
+}
+
+Test(diverged, a_settled_leader_reports_without_a_witness)
+{
+    struct node node = node_settled(3, 1, TERMS(1));
+    node_hear(&node, while_recovering(accepted(2, 2, 9, round_of(&node))));
+    cr_assert(eq(int, node_result(&node)->kind, RAFT_DIVERGED));
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+    node_free(&node);
+}
+
 /* Returns a follower of node 2 in term 2, which has committed entry 2 and has seen round 5. */
 static struct node follower(void)
 {
@@ -156,6 +210,44 @@ Test(diverged, no_message_disables_a_healthy_follower)
         struct node node = follower();
         node_hear(&node, harmless[i]);
         cr_expect(not(raft_status(node.raft).diverged), "message %zu", i);
+        node_free(&node);
+    }
+}
+
+enum snapshot_origin { FOUND_AT_START, REPLACES_THE_LOG, WITHIN_THE_LOG, SNAPSHOT_ORIGINS };
+
+/* Returns a node in term 2 that knows only from a snapshot that entry 3 of term 1 is committed. */
+static struct node node_with_snapshot(enum snapshot_origin origin)
+{
+    if (origin == FOUND_AT_START) {
+        struct raft_saved saved = {.hard = {.term = {2}, .recovering = true},
+                                   .snapshot_index = {3},
+                                   .log_start = {3},
+                                   .log_start_term = {1},
+                                   .configuration = voters(3, 1, 2, 3)};
+        return node_start(&saved, NO_TERMS);
+    }
+    struct node node =
+        origin == WITHIN_THE_LOG ? node_among(3, 2, TERMS(1, 1, 1)) : node_among(3, 2, TERMS(1));
+    node_install(&node, 3, 1, voters(3, 1, 2, 3));
+    node_all_durable(&node);
+    return node;
+}
+
+Test(diverged, only_a_committed_entry_disproves_a_snapshot)
+{
+    for (enum snapshot_origin origin = 0; origin < SNAPSHOT_ORIGINS; origin++) {
+        struct node node = node_with_snapshot(origin);
+        const struct raft_message uncommitted[] = {append_after(2, 2, 1, 1, 1, TERMS(2, 2, 2)),
+                                                   append_after(2, 2, 3, 2, 1, TERMS(2))};
+        for (size_t i = 0; i < ARRAY_LEN(uncommitted); i++) {
+            node_hear(&node, uncommitted[i]);
+            cr_assert(not(raft_status(node.raft).diverged), "origin %d, append %zu", origin, i);
+            cr_assert(eq(u64, raft_status(node.raft).last.n, 3));
+            cr_assert(eq(u32, node.out.sends.count, 0), "it acknowledges nothing");
+        }
+        node_hear(&node, append_after(2, 2, 3, 2, 3, NO_TERMS));
+        cr_assert(raft_status(node.raft).diverged);
         node_free(&node);
     }
 }
