@@ -49,6 +49,15 @@ static void log_rolled_back(struct replica *replica, const struct raft_result *r
 static void log_diverged(struct replica *replica, const struct raft_result *result)
 {
     replica->measures.diverged++;
+    if (result->diverged.term.n == 0) {
+        driver_log(&replica->driver, "log_diverged",
+                   "entry %" PRIu64 " is committed at node %" PRIu64
+                   ", but the log of its leader, node %" PRIu64
+                   ", ended before that entry: the two have different histories; see "
+                   "docs/operate/repair.md",
+                   result->diverged.index.n, result->diverged.node.n, result->diverged.other.n);
+        return;
+    }
     driver_log(&replica->driver, "log_diverged",
                "entry %" PRIu64 " is committed at node %" PRIu64 " (term %" PRIu64
                "), but node %" PRIu64 " has another entry there (term %" PRIu64
