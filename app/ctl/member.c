@@ -147,6 +147,11 @@ static bool is_stuck(const struct change_member *member)
     return member->reachable == CHANGE_REACHABLE_STUCK;
 }
 
+static bool is_diverged(const struct change_member *member)
+{
+    return (member->roles & CHANGE_ROLES_DIVERGED) != 0;
+}
+
 static void print_table(const struct talk *talk)
 {
     uint64_t now_s = clock_wall_ms() / 1000;
@@ -166,14 +171,15 @@ static void print_table(const struct talk *talk)
         char replaces[40] = "";
         if (member->replaces != 0)
             snprintf(replaces, sizeof(replaces), "  replaces %" PRIu64, member->replaces);
-        printf(
-            "%-4" PRIu64 " %-24.*s %-8s %-12s %10" PRIu64 " %-9s %-8.*s %s%s%s%s%s\n", member->id,
-            (int)member->address.len, (const char *)member->address.at, role_of(member),
-            state_of(member), lag_of(talk, member), member->reachable ? "yes" : "no",
-            member->version.len > 0 ? (int)member->version.len : 1,
-            member->version.len > 0 ? (const char *)member->version.at : "-", days,
-            member->id == talk->said.leader ? "  leads" : "", member->draining ? "  drained" : "",
-            is_stuck(member) ? "  cannot append" : "", replaces);
+        printf("%-4" PRIu64 " %-24.*s %-8s %-12s %10" PRIu64 " %-9s %-8.*s %s%s%s%s%s%s\n",
+               member->id, (int)member->address.len, (const char *)member->address.at,
+               role_of(member), state_of(member), lag_of(talk, member),
+               member->reachable ? "yes" : "no",
+               member->version.len > 0 ? (int)member->version.len : 1,
+               member->version.len > 0 ? (const char *)member->version.at : "-", days,
+               member->id == talk->said.leader ? "  leads" : "",
+               member->draining ? "  drained" : "", is_stuck(member) ? "  cannot append" : "",
+               replaces, is_diverged(member) ? "  diverged" : "");
     }
     if (talk->said.outcome != CHANGE_DONE)
         printf("the leader did not answer: this is what the asked node remembers\n");
@@ -212,6 +218,8 @@ static void print_json(const struct talk *talk)
         json_add_bool(&out, "draining", member->draining != 0);
         if (is_stuck(member))
             json_add_bool(&out, "stuck", true);
+        if (is_diverged(member))
+            json_add_bool(&out, "diverged", true);
         if (member->replaces != 0)
             json_add_u64(&out, "replaces", member->replaces);
         if (member->certificate_ends != 0)

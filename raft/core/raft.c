@@ -438,6 +438,7 @@ bool raft_peer_status(const struct raft *raft, raft_node_id peer, struct raft_pe
         ret->reachable = self || raft->now_ms - progress->heard_ms < raft->options.election_ms;
         ret->alive_ms = self ? raft->now_ms : progress->alive_ms;
         ret->recovering = progress->recovering || progress->forgot;
+        ret->diverged = progress->is_reported;
         return true;
     }
     return false;

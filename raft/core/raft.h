@@ -451,6 +451,7 @@ struct raft_peer_status {
     uint64_t alive_ms;    /* it was alive at this time or later, because it answered a message sent
                              then. (The answer may arrive long after its sender died.) */
     bool recovering;      /* what it acknowledges does not count yet: see RECOVERING NODES */
+    bool diverged;        /* This leader has reported it: see DIVERGED NODES. */
 };
 bool raft_peer_status(const struct raft *raft, raft_node_id peer, struct raft_peer_status *ret);
 

@@ -69,7 +69,10 @@ void fitness_tick(struct fitness *fitness, const struct driver *driver, uint64_t
     if (own->disk == before.disk && own->stuck == before.stuck && now_ms < fitness->report_ms)
         return;
     fitness->report_ms = now_ms + REPORT_MS;
-    fitness_broadcast(driver, &(struct peer_control){.kind = PEER_FITNESS, .fitness = *own});
+    struct peer_control report = {.kind = PEER_FITNESS, .fitness = *own};
+    if (raft_status(driver->raft).diverged)
+        report.fitness.disk = PEER_DISK_DIVERGED;
+    fitness_broadcast(driver, &report);
 }
 
 void fitness_received(const struct driver *driver, raft_node_id from,

@@ -6,7 +6,8 @@
  *  2. A node with a sick disk is stuck once it has lacked a committed entry, or the first entry of
  *     its leader, for FITNESS_MS. It stays stuck until it has those entries, or its disk recovers.
  *  3. Each node reports whether it is sick or stuck to the peers that support FORMAT_FITNESS: at a
- *     change, and every second.
+ *     change, and every second. A diverged node reports that instead of its disk's health. It
+ *     answers no append, so a later leader could not otherwise tell it from a dead node.
  *
  * So if all disks fill up under one leader, the majority that has every committed entry is not
  * stuck, and serves reads. Safety depends on none of this.

@@ -42,6 +42,9 @@ enum change_kind {
     F(u8, reachable) F(u64, disk) F(bytes, version) F(u64, certificate_ends) F(u8, draining)
 /* `reachable` has this value, instead of 1, for a node that is stuck (replica/fitness.h). */
 #define CHANGE_REACHABLE_STUCK 2u
+/* `roles` has this bit, beside enum member_role, for a node that is kept out as diverged. Older
+ * programs ignore it, whereas they would refuse a further field. */
+#define CHANGE_ROLES_DIVERGED 128u
 
 #define CHANGE_STATES(S) \
     S(CHANGE_INVITED,     1, "invited")     /* it has not started yet */ \

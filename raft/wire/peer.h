@@ -113,7 +113,13 @@
     M(PEER_FITNESS,                 peer_fitness,                 fitness,                88) \
     M(PEER_HANDOVER,                peer_handover,                handover,               89)
 
-enum peer_disk { PEER_DISK_UNKNOWN, PEER_DISK_WELL, PEER_DISK_FULL, PEER_DISK_STALLED };
+enum peer_disk {
+    PEER_DISK_UNKNOWN,
+    PEER_DISK_WELL,
+    PEER_DISK_FULL,
+    PEER_DISK_STALLED,
+    PEER_DISK_DIVERGED, /* It holds another history. Releases before 0.13.0 treat it as UNKNOWN. */
+};
 #define PEER_FITNESS_FIELDS(F)  F(u8, disk) F(u8, stuck)
 /* `reason`: enum leader_change (replica/replica.h). */
 #define PEER_HANDOVER_FIELDS(F) F(u64, term) F(u8, reason)

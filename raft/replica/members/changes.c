@@ -50,6 +50,8 @@ static void put_member(const struct changes *changes, const struct driver *drive
         .certificate_ends = self ? driver->options.certificate_ends_s : peer->certificate_ends_s,
         .draining = self ? driver->membership->draining : peer->draining,
     };
+    if (self ? status.diverged : seen.diverged || peer->fitness.disk == PEER_DISK_DIVERGED)
+        row.roles |= CHANGE_ROLES_DIVERGED;
     if (row.reachable && fitness_of(driver, member->id).stuck)
         row.reachable = CHANGE_REACHABLE_STUCK;
     change_member_encode(out, &row);

@@ -15,7 +15,7 @@ static uint64_t now_ms(void *context)
 static void on_log_event(void *context, const char *fact, const char *text)
 {
     struct member_rig *member = context;
-    (void)text;
+    (void)snprintf(member->logged, sizeof(member->logged), "%s", text);
     member->notes++;
     member->fact = fact;
     size_t len = strlen(member->events);
@@ -85,6 +85,13 @@ static void on_changed(void *context, struct replica_client client, struct bytes
     member->outcome = (enum change_outcome)said.outcome;
     memcpy(member->text, said.text.at, said.text.len);
     member->text[said.text.len] = '\0';
+    member->listed_diverged = 0;
+    for (struct reader in = reader_of(said.members); reader_left(&in) > 0;) {
+        struct change_member row = change_member_read(&in);
+        must(!in.bad);
+        if ((row.roles & CHANGE_ROLES_DIVERGED) != 0)
+            member->listed_diverged |= 1u << row.id;
+    }
 }
 
 static const struct replica_hooks hooks = {
@@ -117,6 +124,8 @@ static void on_sent(struct network *network, raft_node_id to, struct bytes frame
     struct peer_control control;
     if (frame.kind == PEER_LIFE && peer_control_decode(frame, &control) == 0)
         member->life = control.life;
+    if (frame.kind == PEER_FITNESS && peer_control_decode(frame, &control) == 0)
+        member->reported_disk = control.fitness.disk;
     if (frame.kind == PEER_SNAPSHOT_CHUNK && member->copy != NULL) {
         must(peer_control_decode(frame, &control) == 0);
         load_chunk(member, &control.snapshot_chunk);

@@ -22,6 +22,7 @@ struct member_rig {
     bool new_to_all;       /* nobody has told it its cluster */
     uint32_t said[256];    /* frames, by kind */
     struct peer_life life; /* the last that it said */
+    uint8_t reported_disk; /* in its last FITNESS */
     uint32_t appends[4];   /* by the receiver's id */
     char events[4096];     /* the names of the first events, each after a blank */
     uint64_t round;        /* of its last append, where it leads */
@@ -33,7 +34,9 @@ struct member_rig {
     uint32_t readable;           /* reads that may be answered; why the last was not: */
     enum call_reason refused;
     const char *fact;            /* the last of them */
+    char logged[512];            /* the text of the last event */
     enum change_outcome outcome; /* of the last membership command; 0: none has an answer */
+    uint32_t listed_diverged;    /* the members that its answer marks, as bits by id */
     char text[CHANGE_TEXT_BYTES_MAX + 1];
     uint8_t bytes[PEER_MESSAGE_BYTES_MAX];
     struct peer_entry entry;
