@@ -174,7 +174,7 @@ static int load(struct fsm *fsm, struct map_row stored)
     int result = row_decode(stored, &row);
     if (result != 0)
         return result;
-    return row_is_well_formed(&row) ? state_load(state_of(fsm), &row) : -EBADMSG;
+    return row_is_well_formed(&row) ? state_load_decoded(state_of(fsm), &row, stored) : -EBADMSG;
 }
 
 static int loaded(struct fsm *fsm, const struct fsm_summary *summary)
