@@ -102,6 +102,19 @@ describe_cluster() { # id
     echo "Cluster $name (id $1) $state:"
 }
 
+lacks_base() { is_changes "$1" && [[ $backups != *"$(bases_of <<<"$1")"* ]]; } # CLUSTER/FILE
+
+# Prints CLUSTER/FILE, with a remark if it lacks its base. A remote that is `unlisted` may still have that base.
+describe_backup() { # CLUSTER/FILE
+    if ! lacks_base "$1"; then
+        echo "$1"
+    elif [[ -n $remote && -n ${unlisted-} ]]; then
+        echo "$1 (its base is missing from the volume)"
+    else
+        echo "$1 (unusable: its base is missing)"
+    fi
+}
+
 show_backups() {
     local id file files places
     for id in $(printf '%s\n' "$backups" "$records" | cluster_ids); do
@@ -112,7 +125,7 @@ show_backups() {
             places=''
             [ ! -f "$backup_dir/${file#*/}" ] || places=local
             [[ $remote_backups != *"$file"* ]] || places+="${places:+, }remote"
-            printf '    %s  %-13s  %s\n' "$(time_of "$file")" "$places" "$file"
+            printf '    %s  %-13s  %s\n' "$(time_of "$file")" "$places" "$(describe_backup "$file")"
         done
     done
 }

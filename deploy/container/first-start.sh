@@ -20,9 +20,10 @@ unused_name() { # a cluster's name
 
 # Each setting has a line of its own, so that it can be pasted.
 show_settings() { # id
-    local files cluster
+    local file files cluster
     files=$(newest_candidates "$(with_id "$1" <<<"$backups")")
     cluster=${files%%/*}
+    files=$(for file in $files; do describe_backup "$file"; done)
     describe_cluster "$1"
     echo "  Its newest backup is ${files//$'\n'/ or }"
     echo "    ROLLCALL_RESTORE=$cluster"
@@ -40,8 +41,9 @@ refuse_with_clusters() { # reason
 }
 
 refuse_with_files() { # reason
-    local files
-    files=$(in_folder "${wanted%/*}" <<<"$backups")
+    local file files
+    files=$(for file in $(in_folder "${wanted%/*}" <<<"$backups"); do lacks_base "$file" || echo "$file"; done)
+    [ -n "$files" ] || fail "$1. Nothing was restored, and that cluster has no full backup in $remote_label"
     say "${1/#the key/ROLLCALL_RESTORE_KEY}. Nothing was restored. To choose a file yourself, set one of these:"
     { tail -n 5 <<<"$files" && grep -vF .since_ <<<"$files" | tail -n 2 && newest_candidates "$files"; } |
         sort_by_time | grep -vFx -- "$wanted" | sed 's/^/    ROLLCALL_RESTORE=/'
