@@ -25,7 +25,9 @@ has_rival() { grep -qsE '^(backup_foreign|cluster_replaced) ' "$findings"; }
 first_few() { awk 'NR <= 2 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } NR == 3 { printf " and more" }'; }
 
 # Puts rclone's output and errors into `answer`. It also succeeds if the folder is missing (code 3) or forbidden.
+# The lock of copies is held meanwhile, so a listing that hangs gets less time than an upload.
 inspect_remote() { # arguments of rclone…
+    local copy_s=$((10#$copy_s < 60 ? 10#$copy_s : 60))
     ask_rclone "$@" --log-file /dev/stdout 2>/dev/null
     [[ $? == [03] || ${answer,,} == *@(denied|forbidden|unauthorized|not authorized)* ]]
 }
