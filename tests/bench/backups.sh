@@ -51,28 +51,11 @@ backups_minutes() {
     }' "$TMP/backups.time")"
 }
 
-# backups_restore KEY FILE: checks and restores a file of `saved`, with the functions of `restore --from-remote`
-backups_restore() {
-    rm -rf "$TMP/restored" "$TMP/backups.time"
-    # shellcheck disable=SC2016 # the inner shell expands these
-    backups_timed bash -c '. deploy/backups/lineage.sh && . deploy/backups/fetch.sh &&
-        PATH=${ROLLCALL_BIN:-build/release}:$PATH backup_dir=$1/saved secret_key=$(< "$1/key") && open_backup "$2" &&
-        with_full_backup "$2" "$path" rollcallctl restore - --dir "$1/restored" --cluster second' - "$TMP" "$2" || return
-    record "$1" "$(awk '{ print "ms=" $1 * 1000, "cpu_ms=" ($2 + $3) * 1000 }' "$TMP/backups.time")"
-}
-
 # backups_grow SIDE FIRST LAST: adds these directories, each with a five-hundredth of --users, and measures
 backups_grow() {
-    local round saved
     "$BENCH/growth_fill.py" "${url##*:}" "$2" "$3" $((million / 500)) || { fail "backups: $1 was not filled"; return 1; }
     backups_tokens || { fail 'backups: a token was not made'; return 1; }
-    backups_minutes "backups.$1.changes" 60 3600 59 && rm -rf "$TMP/saved" && mv "$TMP/near" "$TMP/saved" || return
-    saved=("$TMP"/saved/rollcall-*)
-    for ((round = 0; round < rounds; round++)); do
-        backups_restore "backups.$1.base_restore" "${saved[0]##*/}" &&
-            backups_restore "backups.$1.changes_restore" "${saved[-1]##*/}" || return
-    done
-    backups_minutes "backups.$1.full" "$rounds" 0 1
+    backups_minutes "backups.$1.changes" 60 3600 59 && backups_minutes "backups.$1.full" "$rounds" 0 1
 }
 
 part_backups() {
@@ -87,9 +70,5 @@ part_backups() {
         row row '  GB a day' backups.{small,large}.$kind.daily_gb
         row row '  CPU ms a minute' backups.{small,large}.$kind.cpu_ms
         row row '    the node' backups.{small,large}.$kind.node_ms
-    done
-    for kind in base changes; do
-        row row "restore of the $kind: ms" backups.{small,large}.${kind}_restore.ms
-        row row '  CPU ms' backups.{small,large}.${kind}_restore.cpu_ms
     done
 }

@@ -2,7 +2,7 @@
 # configuration and deploy/ of its own version; sourced by run.
 # shellcheck shell=bash disable=SC2154,SC2034
 
-RELEASED=$PWD/build/bench/released # from tests/upgrade/build --optimised
+RELEASED=${RELEASED_TREE:-$PWD/build/bench/released} # from tests/upgrade/build --optimised
 RELEASED_VERSION=$(sed -n '$s/ .*//p' tests/upgrade/releases)
 declare -A release_urls release_acknowledged release_unknown release_tokens
 
@@ -76,7 +76,8 @@ release_rows() {
 }
 
 release_is_built() {
-    [ -e "$RELEASED/commit" ] || { row text "  skipped: release $RELEASED_VERSION is not in this clone's history"; return 1; }
+    [[ -n ${RELEASED_TREE-} || -e $RELEASED/commit ]] ||
+        { row text "  skipped: release $RELEASED_VERSION is not in this clone's history"; return 1; }
 }
 
 # release_compare MODE…: a target of 0.9 means "not slower", because equal builds differ by almost that much
