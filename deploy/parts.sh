@@ -386,7 +386,8 @@ check_restore_place() { # 1 at a first start, the folders of logs…
 # Into `name` the cluster that a node's folder was restored for; false if no restore waits there.
 read_restored_name() { # the node's folder
     [ -f "$1/wal/restore" ] &&
-        [[ $("$bin/rollcallctl" check "$1/wal/restore" 2>&1) =~ \ cluster=\"?([^\ \"]+) ]] && name=${BASH_REMATCH[1]}
+        [[ $("$bin/rollcallctl" check "$1/wal/restore" --checksums 2>&1) =~ \ cluster=\"?([^\ \"]+) ]] &&
+        name=${BASH_REMATCH[1]}
 }
 
 # --- folders of release f6ed74a ------------------------------------------------------------------

@@ -31,6 +31,8 @@ const struct setting ctl_options[CTL_OPTIONS] = {
                "save only the changes since the base with this index; 0: save a new base"},
     [CHANGES] = {"changes", NULL, NULL, NULL, SETTING_YES_NO, AT(changes), 0, 0,
                  "check only the checksums of a file of changes, without its base"},
+    [CHECKSUMS] = {"checksums", NULL, NULL, NULL, SETTING_YES_NO, AT(checksums), 0, 0,
+                   "check only the checksums of a full backup, and not its rows"},
     [IGNORE_CLOCK] = {"ignore-clock", NULL, NULL, NULL, SETTING_YES_NO, AT(ignore_clock), 0, 0,
                       "accept a backup that is ahead of this host's clock"},
     [TRIAL] = {"trial", NULL, "ROLLCALL_RESTORE_TRIAL", NULL, SETTING_YES_NO, AT(trial), 0, 0,

@@ -17,6 +17,7 @@ enum option_row {
     BOUNDED,
     SINCE,
     CHANGES,
+    CHECKSUMS,
     IGNORE_CLOCK,
     TRIAL,
     ROLE,

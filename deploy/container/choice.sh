@@ -9,6 +9,8 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # the entry's files share the variables
 
 downloaded=$dir/tmp/download
+# Checksums suffice to choose a file and an undamaged copy of it. `stage_choice` then validates its rows.
+check_option=--checksums
 
 # Other text is never repeated in a message, because it may be a misplaced key.
 is_choice() { [[ $1 =~ ^$CLUSTER_NAME(/[A-Za-z0-9._-]+)?$ && ${1^^} != *SECRET-KEY* && ${1%/*} != @(.|..) ]]; }

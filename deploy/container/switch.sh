@@ -80,6 +80,8 @@ stage_restore() { # the new cluster's name, what the report calls the backup, co
     if [ $code -ne 0 ]; then
         echo "${events/give --ignore-clock/${clock_advice:-give --ignore-clock}}" >&2
         discard_staged
+        # Code 3 blames the backup. A caller that chose it from the catalog shows the other choices.
+        [[ $code -ne 3 || -z ${refuse-} ]] || "$refuse" "$2 is damaged, or from a newer release"
         exit $code
     fi
     add_predecessors && make_aside "$1" && report "$1" "$2" "$events" "$aside" >"$staged/restore-report" && return

@@ -42,11 +42,11 @@ cluster_is_restored() {
     expect 'the last host serves nobody' within 30 status_is 503 1 /readyz
     expect 'a new machine gets the package' typed 2 upgrade 'apt install ./'
     expect 'a scheduled backup is decrypted' typed 1 restore FILE.age FILE.age '$(ls /bucket/rollcall/*.age | tail -n 1)'
-    expect 'and checked' typed 1 restore 'check rollcall.backup'
+    expect 'and restored beside the old data' typed 1 restore 'restore - --dir'
     for host in 1 3; do
         expect "host $host sets its data aside" typed $host restore wal.old
     done
-    expect 'the backup is restored, and a new cluster is set up' typed 1 restore 'setup --hosts'
+    expect 'the restored data is moved in, and a new cluster is set up' typed 1 restore 'setup --hosts'
     for host in 2 3; do
         expect "host $host loads its file" typed $host restore 'setup --join' host-2 host-$host
     done

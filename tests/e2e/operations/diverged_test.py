@@ -175,9 +175,10 @@ def writes_in_file(host):
 
 def restore(host):
     shell(f"cp node-{host}/side.backup rollcall.backup")
+    typed(1, block("restore", "restore - --dir").replace("-o rollcall -g rollcall", ""))
     on(ALL, block("restore", "wal.old"))
     first = block("restore", "--hosts 10.0.0.1,").replace("setup --hosts", "setup --id 1 --hosts")
-    typed(1, first.replace("-o rollcall -g rollcall", ""))
+    typed(1, first)
     on((2, 3), block("restore", "setup --join").replace("host-2", "host-HOST"))
     on(ALL, START)
 
