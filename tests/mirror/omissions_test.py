@@ -37,6 +37,15 @@ def test_a_member_is_announced_whatever_its_name(c: Customer) -> None:
     c.ends_with("ann")
 
 
+@pytest.mark.parametrize("status", [400, 422])
+def test_the_email_replaces_any_name_that_is_refused(c: Customer, status: int) -> None:
+    c.shop.sql("UPDATE logins SET name = 'Ann' WHERE id = %s", c.invite("ann"))
+    c.connect()
+    with before("POST .*/users", [None, response({"status": status}, status)].pop) as url:
+        c.run(url=url)
+    same([user["name"] for user in api("GET", f"{c.root}/users")], [c.email("ann")])
+
+
 def test_an_invalid_email_holds_up_no_other_announcement(c: Customer) -> None:
     c.shop.sql("UPDATE logins SET email = 'no email', name = 'Ann' WHERE id = %s", c.invite("ann"))
     c.invite("bob")
