@@ -262,6 +262,8 @@ class Directory:
         events = [Event("directory.live", live=False)] if self.settings.live else []
         self.settings = self.settings.patched(live=False, marked=frozenset(self.ids("group")),
                                               waiting={})
+        if self.settings.manager_by in ("id", "employeeNumber"):
+            self.settings = self.settings.patched(manager_by="externalId")
         self.commit({key: model.without_key(row) for key, row in self.rows.items()}, *events)
 
     def begin_waiting(self, group: str, row: Object, roles: list[str]) -> None:

@@ -465,3 +465,13 @@ Test(matching, a_returning_mapping_starts_the_roles_in_slices_and_a_shared_key_n
     must(gives(id_of(in_slices(new_group("a", 1))), "admin"));
     must(directory_of(&s, "acme").grants == 1);
 }
+
+Test(matching, a_release_resets_a_manager_by_of_numbers_from_format_13)
+{
+    for (uint32_t format = FORMAT_MANAGERS; format <= FORMAT_RENUMBERED; format++) {
+        state_skip(s.state, s.view->index + 1, format);
+        as_vendor(SETTING(manager_by, MANAGER_BY_ID));
+        must(as_vendor(RELEASE).object.now.directory.manager_by ==
+             (format == FORMAT_MANAGERS ? MANAGER_BY_ID : MANAGER_BY_EXTERNAL_ID));
+    }
+}
