@@ -248,6 +248,59 @@ static void remove_role_texts(struct compiler *c, const struct scim_path *path, 
         put_removal(c, path, writer_bytes(list));
 }
 
+/* Writes an operation that removes a single-valued attribute if it equals `value`. */
+static void remove_value(struct compiler *c, struct scim_path path, struct bytes value,
+                         bool is_exact)
+{
+    uint8_t folded[FILTER_TEXT_BYTES_MAX * 4], compiled[sizeof(folded) + 128];
+    struct writer operand = writer_of(folded, sizeof(folded));
+    struct writer filter = writer_of(compiled, sizeof(compiled));
+    (is_exact ? put_raw : fold_put)(&operand, value);
+    put_filter_node(
+        &filter, (struct filter_node){.kind = FILTER_EQ,
+                                      .type = is_exact ? FILTER_EXACT : FILTER_CASELESS,
+                                      .name = path.sub.len > 0 ? path.sub : bytes_of_text("value"),
+                                      .operand = writer_bytes(&operand)});
+    path.filter = writer_bytes(&filter);
+    if (quirk_is_reference(path.attribute) && path.sub_attribute == quirk_compared(path.attribute))
+        path.sub = (struct bytes){0}; /* Removing the id removes the whole manager. */
+    if (operand.bad || filter.bad)
+        compile_exceed(c, "the value in the path", sizeof(folded), "bytes");
+    else if (compile_charge(c, path.filter.len))
+        put_removal(c, &path, (struct bytes){0});
+}
+
+/* Removes the manager if it has the id in `value`. Returns false if `value` has no id. */
+static bool remove_named(struct compiler *c, const struct scim_path *path, struct bytes value)
+{
+    uint8_t decoded[FILTER_TEXT_BYTES_MAX];
+    struct writer texts = writer_of(decoded, sizeof(decoded));
+    struct bytes id = quirk_removed_id(value, &texts);
+    if (id.len == 0 || texts.bad)
+        return false;
+    remove_value(c, *path, id,
+                 has_assigned(c, path->attribute) ||
+                     has_assigned(c, quirk_compared(path->attribute)));
+    return true;
+}
+
+/* A change of the manager may come as an `add` of the new one, and then a removal whose value names
+ * the former one. So only a removal that names nobody is unconditional. */
+static void remove_reference(struct compiler *c, struct scim_path path, struct bytes value)
+{
+    struct reader in = reader_of(value);
+    bool has_named = false;
+    path.sub = (struct bytes){0};
+    if (json_open_array(&in)) {
+        for (struct bytes element; !c->failed && json_next_element(&in, &element);)
+            has_named |= remove_named(c, &path, element);
+    } else {
+        has_named = remove_named(c, &path, value);
+    }
+    if (!has_named)
+        remove_target(c, &path);
+}
+
 static void change_attribute(struct compiler *c, enum patch_verb verb, struct scim_path path,
                              struct bytes value)
 {
@@ -256,6 +309,10 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
     bool is_whole = path.filter.len == 0 && path.sub.len == 0;
     bool is_id = quirk_is_reference(path.attribute) &&
                  (is_whole || path.sub_attribute == quirk_compared(path.attribute));
+    if (is_id && verb == PATCH_REMOVE && path.filter.len == 0 && value.len > 0) {
+        remove_reference(c, path, value);
+        return;
+    }
     if (is_id && (verb == PATCH_REMOVE || quirk_clears(path.attribute, value) ||
                   (verb == PATCH_REPLACE && value.at[0] == 'n'))) {
         path.sub = (struct bytes){0}; /* Removing the id removes the whole manager. */
@@ -358,28 +415,6 @@ static size_t path_cost(struct bytes text)
 static bool refuse_missing_value(struct compiler *c)
 {
     return compile_refuse(c, "invalidValue", "add and replace need a `value`");
-}
-
-/* Writes an operation that removes a single-valued attribute if it equals `value`. */
-static void remove_value(struct compiler *c, struct scim_path path, struct bytes value,
-                         bool is_exact)
-{
-    uint8_t folded[FILTER_TEXT_BYTES_MAX * 4], compiled[sizeof(folded) + 128];
-    struct writer operand = writer_of(folded, sizeof(folded));
-    struct writer filter = writer_of(compiled, sizeof(compiled));
-    (is_exact ? put_raw : fold_put)(&operand, value);
-    put_filter_node(
-        &filter, (struct filter_node){.kind = FILTER_EQ,
-                                      .type = is_exact ? FILTER_EXACT : FILTER_CASELESS,
-                                      .name = path.sub.len > 0 ? path.sub : bytes_of_text("value"),
-                                      .operand = writer_bytes(&operand)});
-    path.filter = writer_bytes(&filter);
-    if (quirk_is_reference(path.attribute) && path.sub_attribute == quirk_compared(path.attribute))
-        path.sub = (struct bytes){0}; /* Removing the id removes the whole manager. */
-    if (operand.bad || filter.bad)
-        compile_exceed(c, "the value in the path", sizeof(folded), "bytes");
-    else if (compile_charge(c, path.filter.len))
-        put_removal(c, &path, (struct bytes){0});
 }
 
 /*

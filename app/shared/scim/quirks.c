@@ -291,19 +291,29 @@ const struct attribute *quirk_bare_value(const struct attribute *attribute, stru
     return quirk_is_text(value) ? quirk_compared(attribute) : NULL;
 }
 
-/* Entra ID removes `manager` with an empty id (Captain-P-Goldfish/SCIM-SDK#653). */
-bool quirk_clears(const struct attribute *attribute, struct bytes value)
+/* Returns the JSON of a manager's id, which may be bare, or in an object or a list of one. */
+static struct bytes referred_id(struct bytes value)
 {
-    if (!quirk_is_reference(attribute))
-        return false;
-    value = quirk_unwrapped(attribute, value);
+    value = quirk_single(value);
     struct reader in = reader_of(value);
     struct json_member member;
     if (json_open_object(&in))
         while (json_next_member(&in, &member))
             if (attribute_name_is(member.key, "\"value\""))
                 value = quirk_single(member.value);
-    return bytes_equal(value, bytes_of_text("\"\""));
+    return value;
+}
+
+/* Entra ID removes `manager` with an empty id (Captain-P-Goldfish/SCIM-SDK#653). */
+bool quirk_clears(const struct attribute *attribute, struct bytes value)
+{
+    return quirk_is_reference(attribute) && bytes_equal(referred_id(value), bytes_of_text("\"\""));
+}
+
+/* Microsoft's reference server removes the manager only if the operation's value names it. */
+struct bytes quirk_removed_id(struct bytes value, struct writer *texts)
+{
+    return text_of(referred_id(value), texts);
 }
 
 /* Entra ID [compatibility] and authentik (goauthentik/authentik#23798) list the members to remove

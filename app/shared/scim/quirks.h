@@ -68,6 +68,8 @@ const struct attribute *quirk_bare_value(const struct attribute *attribute, stru
 bool quirk_is_reference(const struct attribute *attribute);
 /* Returns true if the value sets `manager` to the empty id "", which removes the manager. */
 bool quirk_clears(const struct attribute *attribute, struct bytes value);
+/* Returns the id that the value of a removal of `manager` names, or empty text. */
+struct bytes quirk_removed_id(struct bytes value, struct writer *texts);
 /* Returns true if a `remove` with this value removes only the elements that the value lists. */
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value);
 /* If the filter of a `replace` matches no element, returns true if this `eq` comparison in it
