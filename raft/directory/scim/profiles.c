@@ -24,6 +24,16 @@ static void add_as_text(struct writer *out, const char *name, struct bytes json)
     }
 }
 
+/* Some senders put every value into a list. Returns the only element of a list, or else `json`. */
+static struct bytes unwrapped(struct bytes json)
+{
+    struct reader in = reader_of(json);
+    struct bytes first, second;
+    bool has_one = bytes_begin(json, "[") && document_next_element(&in, json, &first) &&
+                   !document_next_element(&in, json, &second);
+    return has_one ? first : json;
+}
+
 static void add_id(struct writer *out, uint64_t id)
 {
     uint8_t buffer[24];
@@ -54,7 +64,7 @@ struct profiles_search profiles_begin(struct writer *out, const struct user_row 
         if (declared_is_manager(attribute))
             continue;
         struct bytes holder = urn != NULL ? document_member(user->document, urn) : user->document;
-        add_as_text(out, attribute->name, document_member(holder, attribute->field));
+        add_as_text(out, attribute->name, unwrapped(document_member(holder, attribute->field)));
     }
     json_end(out, '}');
     struct bytes sent = sent_manager(user->document);
@@ -117,9 +127,9 @@ static uint64_t next_candidate(const struct state_view *view, uint64_t directory
                                const struct profiles_search *search, struct bytes value)
 {
     if (search->by == MANAGER_BY_EMAIL)
-        return values_next_by_main_email(view, directory, value, search->candidate);
+        return values_next_active_by_main_email(view, directory, value, search->candidate);
     if (search->by != MANAGER_BY_ID)
-        return values_next(view, directory, kind_of(search->by), value, search->candidate);
+        return values_next_active(view, directory, kind_of(search->by), value, search->candidate);
     uint64_t ref = ref_read(value);
     return ref_type(ref) == ITEM_USER && ref_id(ref) > search->candidate ? ref_id(ref)
                                                                          : VALUES_NONE;

@@ -8,6 +8,7 @@
 #include "raft/directory/protocol/warning.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/events_index.h"
+#include "raft/directory/store/leaver_index.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/rule_index.h"
 #include "raft/directory/store/scattered.h"
@@ -378,6 +379,21 @@ bool row_index_has_same_texts(const struct row *a, const struct row *b)
            email_index_of(&a->user) == email_index_of(&b->user) && value_index_is_same(a, b);
 }
 
+static void index_leaver(struct map *indexes, bool add, const struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    const struct user_row *user = &row->user;
+    struct writer key = view_index_key(buffer, email_index_of(user), user->directory);
+    key_put_text(&key, user->email);
+    if (user->email.len > 0)
+        leaver_index(indexes, add, key, user->id);
+    if (person_key(user->document).len == 0)
+        return;
+    key = value_key(buffer, user->directory, VALUE_USER_EXTERNAL_ID,
+                    value_of_row(row, VALUE_USER_EXTERNAL_ID));
+    leaver_index(indexes, add, key, user->id);
+}
+
 static void index_user(struct map *indexes, bool add, const struct row *row)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -388,6 +404,8 @@ static void index_user(struct map *indexes, bool add, const struct row *row)
     key_put_number(&key, user->id);
     if (is_inactive || person_is_unclaimed(user))
         index_one(indexes, add, &key, NULL);
+    if (is_inactive)
+        index_leaver(indexes, add, row);
     if (is_inactive && person_key(user->document).len == 0)
         index_pair(indexes, add, INDEX_UNLISTED, row, ITEM_USER, user->id);
     if (!is_inactive && user->kept_mark != 0)

@@ -1,6 +1,7 @@
 #include "raft/directory/store/values.h"
 
 #include "raft/directory/protocol/key.h"
+#include "raft/directory/store/leaver_index.h"
 #include "raft/directory/store/person.h"
 
 /* --- finding ---------------------------------------------------------------------------------- */
@@ -10,6 +11,12 @@
 static uint64_t next_id(const struct state_view *view, struct writer key, uint64_t after)
 {
     uint64_t id = view_index_next(view, key, after);
+    return id != 0 ? id : VALUES_NONE;
+}
+
+static uint64_t next_active_id(const struct state_view *view, struct writer key, uint64_t after)
+{
+    uint64_t id = leaver_index_pass(view, key, after);
     return id != 0 ? id : VALUES_NONE;
 }
 
@@ -43,28 +50,43 @@ static uint64_t plain_owner(const struct state_view *view, uint64_t directory, s
     return next_unflagged(view, plain_key(buffer, directory, email), &row) ? row.user.id : 0;
 }
 
-uint64_t values_next(const struct state_view *view, uint64_t directory, enum value_kind kind,
-                     struct bytes value, uint64_t after)
+typedef uint64_t id_finder(const struct state_view *view, struct writer key, uint64_t after);
+
+static uint64_t next_with_value(const struct state_view *view, uint64_t directory,
+                                enum value_kind kind, struct bytes value, uint64_t after,
+                                id_finder *next)
 {
     uint8_t buffer[MAP_KEY_MAX];
     uint64_t reserved = kind == VALUE_USER_NAME ? person_reserved_for(value) : 0;
     if (reserved != 0)
         return reserved > after ? reserved : VALUES_NONE;
-    uint64_t id = next_id(view, value_key(buffer, directory, kind, value), after);
+    uint64_t id = next(view, value_key(buffer, directory, kind, value), after);
     if (kind != VALUE_USER_NAME && kind != VALUE_EMAIL)
         return id;
-    uint64_t plain = next_id(view, plain_key(buffer, directory, value), after);
+    uint64_t plain = next(view, plain_key(buffer, directory, value), after);
     return plain < id ? plain : id;
 }
 
-uint64_t values_next_by_main_email(const struct state_view *view, uint64_t directory,
-                                   struct bytes email, uint64_t after)
+uint64_t values_next(const struct state_view *view, uint64_t directory, enum value_kind kind,
+                     struct bytes value, uint64_t after)
+{
+    return next_with_value(view, directory, kind, value, after, next_id);
+}
+
+uint64_t values_next_active(const struct state_view *view, uint64_t directory, enum value_kind kind,
+                            struct bytes value, uint64_t after)
+{
+    return next_with_value(view, directory, kind, value, after, next_active_id);
+}
+
+uint64_t values_next_active_by_main_email(const struct state_view *view, uint64_t directory,
+                                          struct bytes email, uint64_t after)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, INDEX_SHOWN_EMAILS, directory);
     key_put_text(&key, email);
-    uint64_t stored = next_id(view, key, after);
-    uint64_t plain = next_id(view, plain_key(buffer, directory, email), after);
+    uint64_t stored = next_active_id(view, key, after);
+    uint64_t plain = next_active_id(view, plain_key(buffer, directory, email), after);
     return plain < stored ? plain : stored;
 }
 

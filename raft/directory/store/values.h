@@ -27,9 +27,13 @@ static inline struct row row_of_ref(uint64_t directory, uint64_t ref)
  * VALUES_NONE. `value` must be folded, unless it is an external id. */
 uint64_t values_next(const struct state_view *view, uint64_t directory, enum value_kind kind,
                      struct bytes value, uint64_t after);
-/* Like values_next, but passes over users who have this email only beside their main one. */
-uint64_t values_next_by_main_email(const struct state_view *view, uint64_t directory,
-                                   struct bytes email, uint64_t after);
+/* Like values_next, but passes over inactive users where many of them can share the value. */
+uint64_t values_next_active(const struct state_view *view, uint64_t directory, enum value_kind kind,
+                            struct bytes value, uint64_t after);
+/* Like values_next_active, but also passes over users who have this email only beside their main
+ * one. */
+uint64_t values_next_active_by_main_email(const struct state_view *view, uint64_t directory,
+                                          struct bytes email, uint64_t after);
 /* Gives the next user above `after` that may have this email, which need not be folded. */
 bool values_next_by_email(const struct state_view *view, uint64_t directory, struct bytes email,
                           uint64_t after, struct user_row *ret_user);

@@ -96,7 +96,7 @@ def test_a_profile_has_the_declared_attributes_as_text(d):
                        "floor": "false"},
         "manager": {"sent": "Key", "id": boss, "externalId": "Key", "userName": "boss",
                     "name": "Bo Ss", "email": "Bo@x.org"}})
-    odd = d.user("odd", **{CUSTOM: {"badge": {"value": "x"}, "floor": ["1"]}})
+    odd = d.user("odd", **{CUSTOM: {"badge": {"value": "x"}, "floor": ["1", "2"]}})
     plain = str(request("POST", d.root + "/users", {"name": "Cy"}).json["id"])
     for user in odd, plain:
         same(_profile(d, user), {
@@ -115,6 +115,41 @@ def test_entra_sends_a_bare_id_before_the_manager_exists(d):
     same(_profile(d, ann)["attributes"]["badge"], "2")
     d.patch(ann, ("Remove", ENTERPRISE + ":manager"), ("Remove", CUSTOM + ":badge"))
     same([_profile(d, ann)["manager"], _profile(d, ann)["attributes"]["badge"]], [None, None])
+
+
+def test_a_list_of_one_value_is_that_value(d):
+    ann = d.user("ann", **{CUSTOM: {"badge": "B-1"}})
+    for sent, read in (["B-2"], "B-2"), ([7], "7"), (["a", "b"], None), ([{"x": 1}], None):
+        d.patch(ann, ("replace", CUSTOM + ":badge", sent))
+        same(_profile(d, ann)["attributes"]["badge"], read)
+        same(d.get(ann)[CUSTOM]["badge"], sent)
+
+
+@pytest.mark.parametrize("path", ["manager", ENTERPRISE + ":manager.value"])
+def test_a_removal_that_names_a_former_manager_leaves_the_present_one(d, path):
+    ann = d.user("ann")
+    for former in "1", 1, {"value": "1"}, [{"Value": 1}], ["3", {"value": "1"}]:
+        d.patch(ann, ("Add", "manager", [{"value": "2"}]), ("Remove", path, former))
+        same(_profile(d, ann)["manager"]["sent"], "2")
+        d.patch(ann, ("Add", "manager", {"value": "1", "displayName": "Bo"}))
+        for _ in range(2):
+            d.patch(ann, ("Remove", path, former))
+            d.shows(ann, **{ENTERPRISE: None})
+    d.patch(ann, ("Add", "manager", "KEY"), ("Remove", path, "Key"))
+    same(_profile(d, ann)["manager"]["sent"], "KEY")
+    for nobody in None, "", [], {}, [{"value": ""}], {"displayName": "Bo"}:
+        d.patch(ann, ("Add", "manager", "2"), ("Remove", path, nobody))
+        same(_profile(d, ann)["manager"], None)
+
+
+@pytest.mark.parametrize("by", CHOICES)
+def test_a_release_forgets_a_choice_by_numbers(d, by):
+    for release in (lambda: same(request("POST", d.root + "/release-keys").status, 200),
+                    lambda: _ctl("directory release-keys " + d.root.split("/")[-1])):
+        same(request("PATCH", d.root, {"manager_by": by}).status, 200)
+        release()
+        same(request("GET", d.root).json["manager_by"],
+             by if by in ("userName", "email") else "externalId")
 
 
 def test_each_choice_compares_its_own_attribute_as_a_filter_does(d):
@@ -201,6 +236,22 @@ def test_a_value_that_thousands_share_does_not_shorten_a_page(d, by):
     _ctl(f"import $D/{by}.ndjson --directory " + d.root.split("/")[-1])
     users = request("GET", f"{d.root}/profiles?by={by}&limit=200").json["users"]
     same([one["manager"]["id"] for one in users], [None] * 200)
+
+
+@pytest.mark.parametrize("by", ["email", "externalId"])
+def test_leavers_with_the_values_of_managers_do_not_shorten_a_page(d, by):
+    """A page ends after a fixed amount of work. Each of three values has 1,000 holders."""
+    def holder(number):
+        value = f"desk{number % 3}@x.org"
+        return {"active": number in (1500, 2998), "externalId": value, "emails": [{"value": value}]}
+
+    rows = [*map(holder, range(3000)), *(_reports_to(f"desk{n % 3}@x.org") for n in range(300))]
+    Path(os.environ["D"], f"desks-{by}.ndjson").write_text("".join(
+        json.dumps({"schemas": [USER], "id": str(number + 1), "userName": f"u{number}"} | row)
+        + "\n" for number, row in enumerate(rows)))
+    _ctl(f"import $D/desks-{by}.ndjson --directory " + d.root.split("/")[-1])
+    users = request("GET", f"{d.root}/profiles?by={by}&since=3000&limit=300").json["users"]
+    same([one["manager"]["userName"] for one in users], ["u1500", "u2998", None] * 100)
 
 
 def test_a_plain_user_can_be_a_manager(d):
