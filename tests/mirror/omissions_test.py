@@ -120,6 +120,23 @@ def test_a_malformed_list_ends_the_run(c: Customer, kind: str) -> None:
     same([c.members(), c.is_confirmed()], [members, False])
 
 
+@pytest.mark.parametrize("wrong", [
+    {"user": {"id": ""}}, {"user": {"externalId": {}}}, {"user": {"email": ["a@b.example"]}},
+    {"user": {"name": 7}}, {"confirmed": "false"}, {"roles": [""]}], ids=str)
+def test_a_malformed_person_ends_the_run(c: Customer, wrong: dict) -> None:
+    """An empty id would match the empty link of each unmanaged member."""
+    c.invite("invited")
+    c.connect()
+    c.join("ann")
+    members = c.run()
+    page = api("GET", f"{c.root}/access-list")
+    ann = page["users"][0]
+    ann |= wrong | {"user": ann["user"] | wrong.get("user", {})}
+    with before("/access-list", lambda: response(page)) as url, raises(Refused, "incomplete"):
+        c.run(url=url)
+    same(c.members(), members)
+
+
 def test_malformed_domains_count_as_unknown(c: Customer) -> None:
     c.begin()
     c.join("ann")

@@ -1898,7 +1898,7 @@ func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, e
 			return all, nil
 		}
 		var cursor string
-		if string(page["more"]) != "true" || json.Unmarshal(page["next"], &cursor) != nil {
+		if string(page["more"]) != "true" || json.Unmarshal(page["next"], &cursor) != nil || cursor == "" {
 			return nil, errIncomplete
 		}
 		next := "&since=" + url.QueryEscape(cursor)

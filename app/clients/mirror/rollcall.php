@@ -1986,11 +1986,14 @@ final class Directory
     /** @param array<string, mixed> $answer */
     private static function personFrom(array $answer): Person
     {
-        self::expect(isset($answer['user']['id'], $answer['confirmed']));
+        self::expect(self::isUser($answer['user'] ?? null) && is_bool($answer['confirmed'] ?? null));
         $user = $answer['user'];
+        foreach (['id', 'externalId', 'name', 'userName'] as $field) {
+            self::expect(is_string($user[$field] ?? ''));
+        }
         $fields = [$user['name'], $user['email'] ?? '', $user['userName']];
         if ($answer['roles'] !== null) {
-            self::expectList($answer['roles'], is_string(...));
+            self::expectList($answer['roles'], fn (mixed $role): bool => is_string($role) && $role !== '');
             $fields[] = implode("\n", $answer['roles']);
         }
         return new Person(
@@ -2024,7 +2027,7 @@ final class Directory
             if (!$page['more']) {
                 return $items;
             }
-            self::expect(is_string($page['next'] ?? null) && $page['next'] !== $cursor);
+            self::expect(is_string($page['next'] ?? null) && !in_array($page['next'], ['', $cursor], true));
             $cursor = $page['next'];
         }
     }
