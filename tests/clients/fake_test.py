@@ -12,15 +12,18 @@ import pytest
 from fake.story import ROLES, Story
 from scim import Object, request
 
+DECLARED = ["title", "costCenter", "manager", "badge"]
+
 pytestmark = [pytest.mark.group("clients/the_fakes_answer_as_a_node_does"),
-              pytest.mark.needs("npm")]
+              pytest.mark.needs("npm"),
+              pytest.mark.cluster(ROLLCALL_ATTRIBUTES=",".join(f"{one}={one}" for one in DECLARED))]
 
 HERE = Path(__file__).resolve().parent
 SEED = int(os.environ.get("SEED") or 1)
 PLAYERS = [[sys.executable, "-B", HERE / "fake/player.py"], ["node", HERE / "fake/player.mjs"]]
 # The members of responses that the libraries read, besides lists and sequence numbers.
 MEMBERS = ["user", "roles", "allowed", "confirmed", "live", "reason", "match", "id", "name",
-           "description", "provider"]
+           "description", "provider", "externalId", "attributes"]
 
 
 def _sequence(number: int, warnings: list[int]) -> int:
@@ -42,6 +45,7 @@ def _body(body: Any, warnings: list[int]) -> Any:
     return {name: body[name] for name in MEMBERS if name in body} | {
         "sequence": _sequence(body.get("sequence", -1), warnings),
         "users": _body(body.get("users", []), warnings) if "more" in body else [],
+        "manager": body.get("manager") and [body["manager"]["id"], body["manager"]["externalId"]],
         "Resources": _body(body.get("Resources", []), warnings),
         "events": [_event(event, warnings) for event in body.get("events", [])]}
 
@@ -54,12 +58,13 @@ def _essence(outcome: Object, warnings: list[int]) -> list:
     return [result, *(_event(event, warnings) for event in outcome["events"])]
 
 
-def _compare(name: str, **settings: object) -> None:
+def _compare(name: str, tell=Story.tell, **settings: object) -> None:
     story = Story(Random(f"{name} {SEED}"), f"{name}-{os.getpid()}", **settings)
-    story.tell()
+    tell(story)
     warnings = [number for outcome in story.outcomes for number in outcome["warnings"]]
     for player in PLAYERS:
-        output = subprocess.check_output(player, input=json.dumps(story.steps).encode())
+        output = subprocess.check_output([*player, *DECLARED],
+                                         input=json.dumps(story.steps).encode())
         for step, outcome, line in zip(story.steps, story.outcomes, output.splitlines(),
                                        strict=True):
             real = _essence(outcome, warnings)
@@ -79,3 +84,7 @@ def test_where_leavers_lose_their_groups() -> None:
 
 def test_with_a_default_role() -> None:
     _compare("entra", default_role="member")
+
+
+def test_attributes_and_managers() -> None:
+    _compare("managers", Story.tell_of_managers)

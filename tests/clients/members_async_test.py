@@ -1,4 +1,4 @@
-"""`AsyncMembers` on SQLite meets a refused name, a faulty proxy and a wrong clock."""
+"""`AsyncMembers` on SQLite: profiles, a refused name, a faulty proxy and a wrong clock."""
 import asyncio
 import os
 import time
@@ -7,8 +7,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from rig import DEPLOY, numbers, tokens
-from scim import FRONT, same
+from rig import DEPLOY, SECRET, numbers, signed, tokens
+from scim import ENTERPRISE, FRONT, events, request, same
 from vendor import ask
 from web import PATIENCE_S
 
@@ -34,12 +34,13 @@ def shop(application_tokens, monkeypatch):
     members = AsyncMembers(
         f"http://127.0.0.1:{FRONT}", tokens["admin"], transport=Proxy(), timeout=PATIENCE_S,
         report=True, list=lambda *_: shop.rows, create=lambda *_: None, changed=lambda *_: None,
-        failed=lambda error, _: shop.failures.append(str(error)))
+        failed=lambda error, _: shop.failures.append(str(error)), secret=SECRET)
     engine = create_async_engine("sqlite+aiosqlite://")
     db = AsyncSession(engine)
     with asyncio.Runner() as loop:
         shop.call = lambda call, **options: loop.run(getattr(members, call)(db, name, **options))
         shop.declare_no_roles = lambda: loop.run(members.rollcall.declare_roles(name, []))
+        shop.receive = lambda body, headers: loop.run(members.receive(db, body.encode(), headers))
         try:
             loop.run(members.migrate(db))
             shop.call("connect", provider="okta")
@@ -54,6 +55,18 @@ def test_members_with_refused_names_are_announced(shop):
         shop.rows.append({"id": number, "email": f"{number}@x.example", "name": name})
     shop.call("catch_up")
     same([len(ask(200, "GET", f"{shop.root}/access-list")["users"]), shop.failures], [4, []])
+
+
+def test_profiles_name_the_login_of_the_manager(shop):
+    bearer = {"Authorization": f"Bearer {tokens['admin']}"}
+    for login in "ann", "bob":
+        shop.rows.append({"id": login, "email": f"{login}@x.example"})
+        request("POST", f"{shop.root}/scim/v2/Users", {
+            "userName": f"{login}@x.example", "externalId": f"key-{login}",
+            ENTERPRISE: {"manager": {"value": "key-bob"}}}, bearer)
+    shop.receive(*signed(events(shop.root)[0]))
+    same({login: one.manager for login, one in shop.call("profiles").items()},
+         {"ann": "bob", "bob": None})
 
 
 def test_malformed_events_confirm_nothing(shop):

@@ -15,7 +15,7 @@ FEATURES = {
     "0.10.0": ["members_status_test.py", "members_timer_test.py", "without_domains.py",
                "without_reports.py", "without_withdrawals.py"],
     "0.11.0": ["without_unicode_names.py"],
-    "0.12.0": ["members_status_test.py"],
+    "0.12.0": ["members_status_test.py", "members_profiles_test.py"],
 }
 
 

@@ -8,6 +8,7 @@ from scim import ENTERPRISE, Object, events, patch_body, path_of, refs, request,
 EMAILS = [f"{name}@acme.example" for name in "ann Ann bob cy+x dee eve fay gus hal ida".split()]
 ROLES = ["admin", "editor"]
 ROUNDS = 6
+CUSTOM = "urn:ietf:params:scim:schemas:extension:custom:2.0:User"
 
 
 def _token(**members: str) -> Object:
@@ -60,6 +61,28 @@ class Story:
                 self.record(None, "go_live")
             self.ask("GET", self.root)
             self.ask("GET", f"{self.root}/access-list")
+            self.ask("GET", f"{self.root}/profiles?since=0")
+
+    def tell_of_managers(self) -> None:
+        """The managers include a placeholder, a leaver, the same person, and two who both fit."""
+        self.ask("POST", f"{self.root}/users", {"name": "Older", "email": "old@acme.example"})
+        managers = ["k0", "k0", "k1", "2", "02", "P0@acme.example", "old@acme.example", "e1", "E9",
+                    "k2", "K0"]
+        badges = ["B", 7, True, ["one"], [8], ["one", "two"], {"a": "b"}]
+        for number, manager in enumerate(managers):
+            enterprise = {"manager": {"value": manager}, "employeeNumber": f"E{min(number, 9)}",
+                          "costCenter": str(number)}
+            attributes = {ENTERPRISE: enterprise, CUSTOM: {"Badge": badges[number % len(badges)]}}
+            details = {"email": f"p{number}@acme.example", "name": "Li", "key": f"k{number}",
+                       "attributes": attributes}
+            person = self.scim("POST", "/Users", _resource(**details))
+            self.record(None, "join", result=person, **details)
+            if number == 2:
+                self.patch(person, "replace", "active", False)
+                self.record(person, "leave")
+        for by in "id", "userName", "email", "employeeNumber", "externalId":
+            self.ask("PATCH", self.root, {"manager_by": by})
+            self.ask("GET", f"{self.root}/profiles?since=0")
 
     def announce(self) -> None:
         """Only the users of a `support` token, which the guides use, are announcements."""

@@ -23,6 +23,8 @@ def _is_valid(route: str, query: dict[str, str], answer: Any) -> bool:
             return _has(answer) and _are_all(answer.get("warnings", []), _is_warning)
         case "/access-list":
             return _is_page(answer, query) and _are_all(answer.get("users"), _is_person)
+        case "/profiles":
+            return _is_page(answer, query) and _are_all(answer.get("users"), _is_profile)
         case "/events":
             return _is_page(answer, query) and _are_all(answer.get("events"), _is_event)
         case "/scim/v2/Users":
@@ -57,6 +59,22 @@ def _is_warning(item: Any) -> bool:
 
 def _is_person(item: Any) -> bool:
     return _has(item, sequence=int) and _has_user(item)
+
+
+def _is_profile(item: Any) -> bool:
+    if not _has(item, id=str, attributes=dict) or "manager" not in item:
+        return False
+    users = [item] if item["manager"] is None else [item, item["manager"]]
+    return all(map(_has_ids, users)) and all(map(_is_text_or_null, item["attributes"].values()))
+
+
+def _has_ids(user: Any) -> bool:
+    names = ("id", "externalId")
+    return _has(user) and all(name in user and _is_text_or_null(user[name]) for name in names)
+
+
+def _is_text_or_null(value: Any) -> bool:
+    return value is None or isinstance(value, str)
 
 
 def _is_event(item: Any) -> bool:

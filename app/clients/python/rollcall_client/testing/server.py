@@ -6,7 +6,7 @@ import inspect
 import json
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from typing import TypedDict
 from urllib.parse import urlsplit
 
@@ -40,6 +40,9 @@ class FakeServer:
     Several threads may send requests at once, but do not change a customer while a request is
     running.
 
+    Args:
+        attributes: The names in your setting `ROLLCALL_ATTRIBUTES`, for `Members.profiles`.
+
     Attributes:
         options: Keyword arguments for `Members`, `Rollcall`, or their asynchronous forms.
         sign_in: Keyword arguments for `connect`. Their `issuer` matches the `iss` claim of each
@@ -48,7 +51,10 @@ class FakeServer:
             `Unavailable`, and webhooks stay queued.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, attributes: Sequence[str] = ()) -> None:
+        if isinstance(attributes, str):
+            raise TypeError("Pass a list of names as `attributes`, not a string.")
+        self._declared = tuple(attributes)
         self._directories: dict[str, Directory] = {}
         self._lock = threading.Lock()
         self.down = False
@@ -101,7 +107,7 @@ class FakeServer:
         # Answer 500, because the library would retry most other failures, and slow the tests.
         if self.down:
             return 500, {}, b"{}"
-        request = Request(method, urlsplit(url), json.loads(body or b"{}"))
+        request = Request(method, urlsplit(url), json.loads(body or b"{}"), self._declared)
         with self._lock:
             status, answer = respond(self._directories, request)
             return status, {}, json.dumps(answer).encode()

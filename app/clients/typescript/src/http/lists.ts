@@ -18,6 +18,8 @@ function isValid(route: string, query: URLSearchParams, answer: unknown): boolea
       return has(answer) && (!('warnings' in answer) || areAll(answer.warnings, isWarning));
     case '/access-list':
       return isPage(answer, query) && areAll(answer.users, isPerson);
+    case '/profiles':
+      return isPage(answer, query) && areAll(answer.users, isProfile);
     case '/events':
       return isPage(answer, query) && areAll(answer.events, isEvent);
     case '/scim/v2/Users':
@@ -52,6 +54,20 @@ function isWarning(item: unknown): boolean {
 
 function isPerson(item: unknown): boolean {
   return has(item, { sequence: 'number' }) && hasUser(item);
+}
+
+function isProfile(item: unknown): boolean {
+  if (!has(item, { id: 'string' }) || !has(item.attributes)) return false;
+  const users = item.manager === null ? [item] : [item, item.manager];
+  return users.every(hasIds) && Object.values(item.attributes).every(isTextOrNull);
+}
+
+function hasIds(user: unknown): boolean {
+  return has(user) && isTextOrNull(user.id) && isTextOrNull(user.externalId);
+}
+
+function isTextOrNull(value: unknown): boolean {
+  return value === null || typeof value === 'string';
 }
 
 function isEvent(item: unknown): boolean {

@@ -157,7 +157,7 @@ function addMember(status: Required<MembersStatus>, pair: Pair, { people }: List
  * Returns true if the member was matched to a user by email, and now has another email. If the
  * customer is not live yet, the library undoes the match when it next checks the members.
  */
-function isStaleMatch({ row, account }: Pair): boolean {
+export function isStaleMatch({ row, account }: Pair): boolean {
   return Boolean(row && account && !account.user_key && hasMoved(account, row.email));
 }
 

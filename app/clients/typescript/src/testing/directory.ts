@@ -13,7 +13,12 @@ export type Event = {
   data: Resource & { user?: User };
 };
 
-export type Settings = { name: string; leavers_lose_groups?: boolean; default_role?: string };
+export type Settings = {
+  name: string;
+  leavers_lose_groups?: boolean;
+  default_role?: string;
+  manager_by?: Lookup | 'employeeNumber';
+};
 export type StoredGroup = { summary: GroupSummary; members: Set<string>; roles: string[] };
 export type Lookup = 'id' | 'externalId' | 'userName' | 'email';
 

@@ -2,14 +2,21 @@
 import { domainToASCII, domainToUnicode } from 'node:url';
 import type { Role } from '../customers/roles.js';
 import { Directory, type Lookup, type Settings } from './directory.js';
+import { listProfiles } from './profiles.js';
 import { summaryOf, type StoredUser } from './users.js';
 
-type Request = { method: string; url: URL; body: Record<string, unknown> };
+type Request = {
+  method: string;
+  url: URL;
+  body: Record<string, unknown>;
+  /** The names of the attributes that the server declares. */
+  declared: readonly string[];
+};
 export type Reply = [status: number, body: object];
 type Handler = (directory: Directory, request: Request, id: string) => Reply;
 
 const LOOKUPS: Lookup[] = ['id', 'externalId', 'userName', 'email'];
-const SETTINGS = ['provider', 'checks_sign_ins'];
+const SETTINGS = ['provider', 'checks_sign_ins', 'manager_by'];
 const FILTER = /^(externalId|active eq true and emails\.value) eq (".*")$/s;
 const NO_DIRECTORY: Reply = [
   404,
@@ -22,6 +29,7 @@ const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['PATCH', /^$/, changeSetting],
   ['GET', /^access$/, access],
   ['GET', /^access-list$/, accessList],
+  ['GET', /^profiles$/, profiles],
   ['GET', /^scim\/v2\/Users$/, search],
   ['GET', /^domains$/, listDomains],
   ['GET', /^report$/, showReport],
@@ -113,6 +121,11 @@ function access(directory: Directory, request: Request): Reply {
 function accessList(directory: Directory): Reply {
   const active = [...directory.users.values()].filter((user) => user.active);
   return [200, { users: active.map((user) => answerOf(directory, user)), more: false }];
+}
+
+function profiles(directory: Directory, request: Request): Reply {
+  if (!['', '?since=0'].includes(request.url.search)) return unsupported(request);
+  return [200, { users: listProfiles(directory, request.declared), more: false }];
 }
 
 function answerOf({ events, live, roles }: Directory, user: StoredUser): object {

@@ -16,6 +16,7 @@ export type Receiver = (body: string, headers: Record<string, string>) => unknow
 /** An in-memory fake of Rollcall's server. Your tests run the real library against it. */
 export class FakeServer {
   readonly #directories = new Map<string, Directory>();
+  readonly #declared: readonly string[];
 
   /**
    * Set this to true to simulate an outage. Requests then fail immediately with `Unavailable`, and
@@ -40,6 +41,19 @@ export class FakeServer {
 
   /** The options for `connect`. Their `issuer` matches the `iss` claim of each `FakePerson`. */
   readonly signIn: SignIn = { issuer: ISSUER, provider: 'okta' };
+
+  /**
+   * Creates a fake without customers.
+   *
+   * @param options.attributes The names in your setting `ROLLCALL_ATTRIBUTES`, for
+   *   `Members.profiles`.
+   */
+  constructor(options: { attributes?: readonly string[] } = {}) {
+    if (typeof options.attributes === 'string') {
+      throw new TypeError('Pass a list of names as `attributes`, not a string.');
+    }
+    this.#declared = options.attributes ?? [];
+  }
 
   /**
    * Returns a customer that the application has connected.
@@ -73,7 +87,12 @@ export class FakeServer {
   #respond(method: string, url: string, body = '{}'): Reply {
     // Answer 500, because the library retries most other failures, which would slow the tests down.
     if (this.down) return [500, {}];
-    return respond(this.#directories, { method, url: new URL(url), body: JSON.parse(body) });
+    return respond(this.#directories, {
+      method,
+      url: new URL(url),
+      body: JSON.parse(body),
+      declared: this.#declared,
+    });
   }
 }
 
