@@ -66,6 +66,7 @@ void display_step(const struct plan_step *step)
         [RECORD_TITLE] = "title",
         [RECORD_DEPARTMENT] = "department",
         [RECORD_EMPLOYEE_NUMBER] = "employee number",
+        [RECORD_COST_CENTER] = "cost center",
         [RECORD_MANAGER] = "manager",
     };
     const struct record_item *record = step->subject.record;

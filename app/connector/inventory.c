@@ -138,7 +138,8 @@ bool inventory_add(struct records *records, struct bytes resource)
         "id",     "externalId", "userName", "displayName",   "name",
         "emails", "title",      "active",   STEP_ENTERPRISE, "entitlements"};
     static const char *const name_parts[] = {"givenName", "familyName"};
-    static const char *const enterprise_parts[] = {"department", "employeeNumber", "manager"};
+    static const char *const enterprise_parts[] = {"department", "employeeNumber", "costCenter",
+                                                   "manager"};
     struct bytes value[MEMBERS] = {{0}};
     pick_all(resource, names, MEMBERS, value);
     uint64_t ref = inventory_ref(value[ID]);

@@ -23,6 +23,7 @@ static const char *const flaws[RECORD_FIELDS] = {
     [RECORD_TITLE] = FLAW("title"),
     [RECORD_DEPARTMENT] = FLAW("department"),
     [RECORD_EMPLOYEE_NUMBER] = FLAW("employee number"),
+    [RECORD_COST_CENTER] = FLAW("cost center"),
     [RECORD_MANAGER] = FLAW("manager"),
 };
 

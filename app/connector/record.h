@@ -31,6 +31,7 @@ enum record_field {
     RECORD_DEPARTMENT,
     /* The remaining fields are copied only if the vendor has declared them (records.declared). */
     RECORD_EMPLOYEE_NUMBER,
+    RECORD_COST_CENTER,
     RECORD_MANAGER, /* the key of the user's manager; see records_set_manager */
     RECORD_FIELDS
 };

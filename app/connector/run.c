@@ -105,11 +105,13 @@ static int read_settings(struct connector_run *run)
 }
 
 /* Returns the bit of the record_field that an element of GET /attributes declares, or 0. */
-static uint32_t declared_bit(struct bytes attribute)
+static uint32_t declared_bit(const struct source_reader *reader, struct bytes attribute)
 {
     struct bytes path = pick_member(attribute, "path");
     if (pick_is(path, "\"" STEP_ENTERPRISE ":employeeNumber\""))
         return 1u << RECORD_EMPLOYEE_NUMBER;
+    if (reader->has_cost_centers && pick_is(path, "\"" STEP_ENTERPRISE ":costCenter\""))
+        return 1u << RECORD_COST_CENTER;
     return pick_is(path, "\"" STEP_ENTERPRISE ":manager\"") ? 1u << RECORD_MANAGER : 0;
 }
 
@@ -129,7 +131,7 @@ static uint32_t read_declared(struct connector_run *run)
         if (answer.status == 200 && json_open_array(&in)) {
             uint32_t declared = 0;
             for (struct bytes attribute; json_next_element(&in, &attribute);)
-                declared |= declared_bit(attribute);
+                declared |= declared_bit(run->reader, attribute);
             return declared;
         }
         error_set(&error, "The SCIM server did not list its attributes (HTTP %" PRIu32 ").",

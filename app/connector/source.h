@@ -31,6 +31,8 @@ enum presence {
 struct source_reader {
     const char *type; /* "ldap" or "google" */
     void *context;
+    /* If the source has no cost centers, a run leaves the stored ones as they are. */
+    bool has_cost_centers;
     /*
      * Reads all users, groups and memberships into `records`, which starts empty and lives until
      * the run ends. If this call fails, the run deactivates the users who are known to be disabled,

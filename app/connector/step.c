@@ -11,6 +11,7 @@ static const char *const paths[RECORD_FIELDS] = {
     [RECORD_TITLE] = "title",
     [RECORD_DEPARTMENT] = (STEP_ENTERPRISE ":department"),
     [RECORD_EMPLOYEE_NUMBER] = (STEP_ENTERPRISE ":employeeNumber"),
+    [RECORD_COST_CENTER] = (STEP_ENTERPRISE ":costCenter"),
     [RECORD_MANAGER] = (STEP_ENTERPRISE ":manager.value"),
 };
 
@@ -69,6 +70,7 @@ static void add_resource(struct writer *out, const struct record_item *record)
     json_begin(out, STEP_ENTERPRISE, '{');
     add_text(out, "department", field[RECORD_DEPARTMENT]);
     add_text(out, "employeeNumber", field[RECORD_EMPLOYEE_NUMBER]);
+    add_text(out, "costCenter", field[RECORD_COST_CENTER]);
     if (field[RECORD_MANAGER][0]) {
         json_begin(out, "manager", '{');
         add_text(out, "value", field[RECORD_MANAGER]);

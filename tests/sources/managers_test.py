@@ -104,7 +104,7 @@ def test_a_google_manager_is_found_by_any_email(world, google):
     c = google_test.Customer(google)
     w = c.workspace
     w.update("ada", aliases=[w.address("a.l")], nonEditableAliases=["ada@alias.example"],
-             emails=[{"address": w.address("private")}],
+             emails=[{"address": w.address("private")}], organizations=[{"costCenter": "47"}],
              externalIds=[{"type": "network", "value": "N"},
                           {"type": "organization", "value": "7"}])
     emails = {"case": w.address("ADA"), "alias": w.address("a.l"), "domain": "ada@alias.example",
@@ -115,6 +115,7 @@ def test_a_google_manager_is_found_by_any_email(world, google):
     c.connect()
     found = profiles(world, c.root)
     assert found.keys() >= emails.keys()
+    assert c.people()["ada"][google_test.ENTERPRISE] == {"employeeNumber": "7"}
     assert {name: profile for name, profile in found.items() if any(profile)} == {
         "ada": ("7", None), "case": (None, "ada"), "alias": (None, "ada"), "domain": (None, "ada")}
     assert c.stays()["counts"]["written"] == 0

@@ -199,6 +199,7 @@ int google_run(const struct google_job *job)
     };
     struct source_reader reader = {.type = "google",
                                    .context = &google,
+                                   .has_cost_centers = true,
                                    .read = read_source,
                                    .confirm = confirm,
                                    .is_disabled = is_disabled,

@@ -4,7 +4,7 @@
  *  - `id` is the key. `primaryEmail` is the userName and the work email.
  *  - `name.fullName` is the displayName. `name.givenName` and `name.familyName` keep their names.
  *  - A `suspended` or `archived` user is inactive. A user whose status is unreadable is skipped.
- *  - `title` and `department` come from the primary organization, or else from the first.
+ *  - `title`, `department` and `costCenter` come from the primary organization, or else the first.
  *  - `employeeNumber` is the first of `externalIds` with the type `organization`, which the Admin
  *    console calls "Employee ID".
  *  - The first of `relations` with the type `manager` holds the manager's email. That may be an
@@ -157,6 +157,8 @@ static int add_row(struct workspace *workspace, enum record_class kind, struct b
         field[RECORD_FAMILY_NAME] = pick_text(pick_member(name, "familyName"), &out);
         field[RECORD_TITLE] = pick_text(pick_member(organization, "title"), &out);
         field[RECORD_DEPARTMENT] = pick_text(pick_member(organization, "department"), &out);
+        if (records_have_field(&workspace->listed, RECORD_COST_CENTER))
+            field[RECORD_COST_CENTER] = pick_text(pick_member(organization, "costCenter"), &out);
         if (records_have_field(&workspace->listed, RECORD_EMPLOYEE_NUMBER))
             field[RECORD_EMPLOYEE_NUMBER] =
                 pick_text(first_of_type(row, "externalIds", "organization"), &out);
