@@ -18,7 +18,7 @@
  *    only through it. The run does the rest, and fails. It also fails if no active person is
  *    readable.
  *  - A manager whom the source lists is written even if that person is disabled or refused, because
- *    the server resolves only active managers. Any other manager is removed, except in the case
+ *    the server resolves only active managers. Any other manager is removed, except in the cases
  *    that keeps_manager describes.
  *
  * Suppose that a run reads only a part of the source, and finds a disabled entry with the email of
@@ -319,10 +319,13 @@ static const char *free_name(struct source_plan *plan, const struct pair *pair)
  * A user's entry may name a manager whom the source did not list. That person is usually gone or
  * out of scope. But the listing may also have omitted the person, or the removal may be held. So
  * the user keeps a stored manager who is unlisted too, for as long as that manager stays active.
+ * The user also keeps a stored manager whom the source passed to records_allow_manager.
  */
 static bool keeps_manager(const struct source_plan *plan, const struct record_item *stored,
                           const struct record_item *wanted)
 {
+    if (wanted->allowed_manager)
+        return strcmp(stored->field[RECORD_MANAGER], wanted->allowed_manager) == 0;
     if (!wanted->has_unlisted_manager)
         return false;
     uint32_t manager =

@@ -221,6 +221,12 @@ void records_set_manager(struct records *records, uint32_t user, uint32_t manage
         manager == RECORD_NONE ? "" : records->at[manager].key;
 }
 
+void records_allow_manager(struct records *records, uint32_t user, uint32_t manager)
+{
+    assert(records_have_field(records, RECORD_MANAGER));
+    records->at[user].allowed_manager = records->at[manager].key;
+}
+
 void records_join(struct records *records, uint32_t group, uint32_t member)
 {
     if (group == RECORD_NONE || member == RECORD_NONE || group == member)

@@ -50,6 +50,7 @@ struct record_item {
     const char *field[RECORD_FIELDS]; /* UTF-8; "" if absent or unusable */
     const char *flaw;                 /* NULL, or why the fields cannot be copied */
     const char *doubt;                /* NULL, or the reason given to records_doubt */
+    const char *allowed_manager;      /* NULL, or a key; see records_allow_manager */
     uint64_t id;                      /* the numeric part of the SCIM id; 0 in a source's record */
     enum record_class kind;
     bool disabled, lacks_login;
@@ -122,6 +123,11 @@ void records_note_keyless(struct records *records, const struct record_input *in
  * not have that person. Sources name a manager by DN or email, so they call this after the listing.
  */
 void records_set_manager(struct records *records, uint32_t user, uint32_t manager);
+/*
+ * Replaces records_set_manager if the entry may mean somebody other than `manager`. If that person
+ * is the user's manager in the directory already, the user keeps them. Otherwise the user has none.
+ */
+void records_allow_manager(struct records *records, uint32_t user, uint32_t manager);
 
 /* Adds a membership. It does nothing if a number is RECORD_NONE, or the two are equal. */
 void records_join(struct records *records, uint32_t group, uint32_t member);

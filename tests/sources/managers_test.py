@@ -100,7 +100,7 @@ def manager(email):
     return [{"type": "dotted_line_manager", "value": "it"}, {"type": "manager", "value": email}]
 
 
-def test_a_google_manager_is_found_by_any_email(world, google):
+def test_a_google_manager_is_found_by_the_primary_email(world, google):
     c = google_test.Customer(google)
     w = c.workspace
     w.update("ada", aliases=[w.address("a.l")], nonEditableAliases=["ada@alias.example"],
@@ -117,7 +117,7 @@ def test_a_google_manager_is_found_by_any_email(world, google):
     assert found.keys() >= emails.keys()
     assert c.people()["ada"][google_test.ENTERPRISE] == {"employeeNumber": "7"}
     assert {name: profile for name, profile in found.items() if any(profile)} == {
-        "ada": ("7", None), "case": (None, "ada"), "alias": (None, "ada"), "domain": (None, "ada")}
+        "ada": ("7", None), "case": (None, "ada"), "domain": (None, "ada")}
     assert c.stays()["counts"]["written"] == 0
 
 

@@ -7,6 +7,7 @@
 struct email_item {
     uint64_t hash[2];
     uint32_t user;
+    bool is_alias;
 };
 
 /* Returns false if the text cannot be an email. */
@@ -37,9 +38,9 @@ static bool grow(struct email_index *index)
     return true;
 }
 
-void email_index_add(struct email_index *index, const char *email, uint32_t user)
+void email_index_add(struct email_index *index, const char *email, struct email_owner owner)
 {
-    struct email_item item = {.user = user};
+    struct email_item item = {.user = owner.user, .is_alias = owner.is_alias};
 
     if (!hash_email(index->seed, email, &item))
         return;
@@ -71,23 +72,26 @@ static void sort(struct email_index *index)
             index->at[kept++] = index->at[i];
         else if (last->user != index->at[i].user)
             last->user = RECORD_NONE;
+        else
+            last->is_alias &= index->at[i].is_alias;
     }
     index->count = kept;
     index->sorted = true;
 }
 
-uint32_t email_index_find(struct email_index *index, const char *email)
+struct email_owner email_index_find(struct email_index *index, const char *email)
 {
+    const struct email_owner nobody = {.user = RECORD_NONE};
     struct email_item wanted;
 
     if (index->count == 0 || !hash_email(index->seed, email, &wanted))
-        return RECORD_NONE;
+        return nobody;
     if (!index->sorted)
         sort(index);
 
     const struct email_item *found =
         bsearch(&wanted, index->at, index->count, sizeof wanted, compare_items);
-    return found ? found->user : RECORD_NONE;
+    return found ? (struct email_owner){found->user, found->is_alias} : nobody;
 }
 
 void email_index_done(struct email_index *index)

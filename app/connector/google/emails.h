@@ -23,13 +23,18 @@ struct email_index {
     bool full; /* An addition has failed, for lack of memory or at EMAIL_INDEX_MAX. */
 };
 
-/* Adds an email of the user with this record number. An empty or overlong email is ignored. */
-void email_index_add(struct email_index *index, const char *email, uint32_t user);
+struct email_owner {
+    uint32_t user; /* a record number */
+    bool is_alias; /* The email is only an alias of that user. */
+};
+
+/* Adds an email of a user. An empty or overlong email is ignored. */
+void email_index_add(struct email_index *index, const char *email, struct email_owner owner);
 /*
- * Returns the user with this email, or RECORD_NONE if there is none or more than one. Two users
- * have the same email if it moved from one to the other during the listing.
+ * Returns the owner of this email, whose `user` is RECORD_NONE if there is none or more than one.
+ * Two users have the same email if it moved from one to the other during the listing.
  */
-uint32_t email_index_find(struct email_index *index, const char *email);
+struct email_owner email_index_find(struct email_index *index, const char *email);
 void email_index_done(struct email_index *index);
 
 #endif

@@ -7,8 +7,9 @@
  *  - `title`, `department` and `costCenter` come from the primary organization, or else the first.
  *  - `employeeNumber` is the first of `externalIds` with the type `organization`, which the Admin
  *    console calls "Employee ID".
- *  - The first of `relations` with the type `manager` holds the manager's email. That may be an
- *    alias, because a renamed user keeps the old email as one.
+ *  - The first of `relations` with the type `manager` holds the manager's email. An alias only
+ *    keeps a stored manager (records_allow_manager). A renamed user has the old email as an alias,
+ *    but so may the colleague who reads a leaver's mail.
  *  - A group's displayName is its `name`, or else its email. It is selected by its email or an
  *    alias, in any case.
  *  - A group's owners and managers count as members. A member of type CUSTOMER stands for all
@@ -25,6 +26,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
+#include <strings.h>
 
 /* The progress of workspace_read. */
 struct workspace_walk {
@@ -110,20 +112,35 @@ static struct bytes first_of_type(struct bytes user, const char *list, const cha
     return bytes_of_text("");
 }
 
+static bool have_same_local_part(const char *email, const char *other)
+{
+    return strncasecmp(email, other, strcspn(email, "@") + 1) == 0;
+}
+
 /*
- * Indexes the emails that Google itself takes for a user's. `nonEditableAliases` has those of the
- * Workspace's domain aliases. The field `emails` is ignored, because it accepts anybody's email.
+ * Indexes the emails that Google itself takes for a user's. The field `emails` is ignored, because
+ * it accepts anybody's email.
+ *
+ * `nonEditableAliases` repeats the primary email and each alias under the Workspace's domain
+ * aliases. A repetition of the primary email counts as the primary email, and the others as
+ * aliases.
  */
 static void index_emails(struct workspace *workspace, struct bytes row, uint32_t user)
 {
-    static const char *const lists[] = {"aliases", "nonEditableAliases"};
+    const struct email_owner as_primary = {.user = user};
+    const struct email_owner as_alias = {.user = user, .is_alias = true};
+    struct google_word primary = google_word_at(row, "primaryEmail");
+    struct reader aliases = google_elements(pick_member(row, "aliases"));
+    struct reader domain_aliases = google_elements(pick_member(row, "nonEditableAliases"));
 
-    email_index_add(&workspace->emails, google_word_at(row, "primaryEmail").text, user);
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        struct reader in = google_elements(pick_member(row, lists[i]));
+    email_index_add(&workspace->emails, primary.text, as_primary);
+    for (struct bytes one; json_next_element(&aliases, &one);)
+        email_index_add(&workspace->emails, google_word_of(one).text, as_alias);
+    for (struct bytes one; json_next_element(&domain_aliases, &one);) {
+        struct google_word email = google_word_of(one);
 
-        for (struct bytes alias; json_next_element(&in, &alias);)
-            email_index_add(&workspace->emails, google_word_of(alias).text, user);
+        email_index_add(&workspace->emails, email.text,
+                        have_same_local_part(email.text, primary.text) ? as_primary : as_alias);
     }
 }
 
@@ -369,9 +386,15 @@ static void copy_managers(struct workspace *workspace)
         const char *email = workspace->listed.at[i].field[RECORD_MANAGER];
         uint32_t user = email[0] ? find_copy(workspace, i) : RECORD_NONE;
 
-        if (user != RECORD_NONE)
-            records_set_manager(workspace->copied, user,
-                                find_copy(workspace, email_index_find(&workspace->emails, email)));
+        if (user == RECORD_NONE)
+            continue;
+
+        struct email_owner owner = email_index_find(&workspace->emails, email);
+        uint32_t manager = find_copy(workspace, owner.user);
+        if (owner.is_alias && manager != RECORD_NONE)
+            records_allow_manager(workspace->copied, user, manager);
+        else
+            records_set_manager(workspace->copied, user, manager);
     }
 }
 
