@@ -104,3 +104,18 @@ void display_held(const struct source_plan *plan)
                    display_label(&directory->at[edge.group]).text);
     }
 }
+
+void display_managers(const struct source_plan *plan)
+{
+    struct plan_managers managers = plan_count_managers(plan);
+    if (managers.several.users > 0)
+        printf("Users with several managers: %" PRIu32 ", such as %s. Only the first manager is "
+               "copied, so remove the others.\n",
+               managers.several.users,
+               display_label(&plan->source->at[managers.several.example]).text);
+    if (managers.unresolved.users > 0)
+        printf("Users whose manager was not found: %" PRIu32 ", such as %s. They get no manager. "
+               "Correct their entries, or include their managers in the base and the filter.\n",
+               managers.unresolved.users,
+               display_label(&plan->source->at[managers.unresolved.example]).text);
+}

@@ -21,5 +21,7 @@ void display_clear(void);
  */
 void display_step(const struct plan_step *step);
 void display_held(const struct source_plan *plan);
+/* Prints a line to stdout for each count of plan_count_managers that is not 0. */
+void display_managers(const struct source_plan *plan);
 
 #endif

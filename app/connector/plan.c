@@ -537,3 +537,36 @@ void plan_reaffirm(struct source_plan *plan, uint32_t stored)
         !plan->source->at[wanted].disabled && !plan->source->at[wanted].doubt)
         emit_for(plan, STEP_ACTIVATE, stored_subject(plan, stored));
 }
+
+/* --- counts of managers ----------------------------------------------------------------------- */
+
+static bool has_unresolved_manager(const struct source_plan *plan, uint32_t wanted)
+{
+    const struct record_item *record = &plan->source->at[wanted];
+    uint32_t stored = plan->pairing.of_source[wanted].stored;
+    if (!record->has_unlisted_manager && !record->allowed_manager)
+        return false;
+    return stored == RECORD_NONE || !keeps_manager(plan, &plan->directory->at[stored], record);
+}
+
+static void count_user(const struct source_plan *plan, uint32_t wanted, struct plan_tally *tally)
+{
+    if (tally->users++ > 0)
+        return;
+    tally->example = wanted;
+    tally->example_id = plan->id[wanted];
+}
+
+struct plan_managers plan_count_managers(const struct source_plan *plan)
+{
+    struct plan_managers managers = {0};
+    for (uint32_t i = 0; i < plan->source->count; i++) {
+        if (plan->source->at[i].disabled)
+            continue;
+        if (plan->source->at[i].has_several_managers)
+            count_user(plan, i, &managers.several);
+        if (has_unresolved_manager(plan, i))
+            count_user(plan, i, &managers.unresolved);
+    }
+    return managers;
+}

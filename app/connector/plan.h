@@ -104,4 +104,19 @@ bool plan_lacks_edge(const struct source_plan *plan, uint32_t edge);
  */
 bool plan_has_namesake(const struct source_plan *plan, uint32_t wanted, enum plan_item_state state);
 
+/* A number of enabled source users. Unless it is 0, the other fields describe the first of them. */
+struct plan_tally {
+    uint32_t users;
+    uint32_t example;    /* the record number in the source */
+    uint64_t example_id; /* as in source_plan.id */
+};
+
+struct plan_managers {
+    struct plan_tally several;    /* Their entries name several managers. */
+    struct plan_tally unresolved; /* Their entries name a manager, but the plan gives them none. */
+};
+
+/* Counts the users whose managers need an administrator's attention. Call it after plan_write. */
+struct plan_managers plan_count_managers(const struct source_plan *plan);
+
 #endif

@@ -56,6 +56,7 @@ struct record_item {
     bool disabled, lacks_login;
     bool has_closing_mark;     /* The stored user has the entitlement STEP_CLOSING_MARK (step.h). */
     bool has_unlisted_manager; /* The source's entry names a manager who is not in the set. */
+    bool has_several_managers; /* The source's entry names more managers than the copied one. */
 };
 
 /* A membership, as the record numbers of the group and the member. */

@@ -519,6 +519,8 @@ static void summarise(const struct connector_run *run)
         puts("Additions and updates wait for a later run, or for the approval.");
     if (run->plan.deferred > 0)
         printf("Additions that wait for a removal: %" PRIu32 ".\n", run->plan.deferred);
+    if (run->complete)
+        display_managers(&run->plan);
 }
 
 static enum run_status finish(struct connector_run *run)
@@ -550,6 +552,8 @@ enum run_status run_once(struct scim_target *target, const struct source_reader 
         read_both(&run))
         carry_out(&run);
     enum run_status status = finish(&run);
+    if (run.complete && options->ret_managers)
+        *options->ret_managers = plan_count_managers(&run.plan);
     plan_done(&run.plan);
     records_done(&run.source);
     records_done(&run.directory);

@@ -5,6 +5,7 @@
 #ifndef ROLLCALL_APP_CONNECTOR_RUN_H
 #define ROLLCALL_APP_CONNECTOR_RUN_H
 
+#include "app/connector/plan.h"
 #include "app/connector/source.h"
 #include "app/connector/target.h"
 
@@ -21,6 +22,8 @@ struct run_options {
     bool dry_run;     /* prints the plan, and writes nothing */
     bool quiet;       /* prints nothing, so that no names reach the vendor's log */
     uint32_t every_s; /* 0 for a single run */
+    /* If not NULL, a run that has read everything stores its counts of managers here. */
+    struct plan_managers *ret_managers;
 };
 
 /*

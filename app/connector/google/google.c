@@ -188,6 +188,14 @@ static bool is_disabled(void *context, const char *key)
     return number != RECORD_NONE && listed->at[number].disabled;
 }
 
+/* The example is a user's id, because no name or email may reach the vendor's log. */
+static void log_tally(const struct google_job *job, const char *event, struct plan_tally tally)
+{
+    if (tally.users > 0)
+        log_event(event, "directory=%s users=%" PRIu32 " example=%" PRIu64, job->directory,
+                  tally.users, tally.example_id);
+}
+
 int google_run(const struct google_job *job)
 {
     char url[256];
@@ -207,8 +215,11 @@ int google_run(const struct google_job *job)
 
     snprintf(url, sizeof url, "http://localhost/directories/%s/scim/v2", job->directory);
 
-    enum run_status status =
-        run_once(&google.target, &reader, &(struct run_options){.quiet = true});
+    struct plan_managers managers = {0};
+    struct run_options options = {.quiet = true, .ret_managers = &managers};
+    enum run_status status = run_once(&google.target, &reader, &options);
+    log_tally(job, "google_managers_several", managers.several);
+    log_tally(job, "google_managers_unresolved", managers.unresolved);
     recheck_done(&google.recheck);
     workspace_done(&google.workspace);
     http_close(&google.target.http);

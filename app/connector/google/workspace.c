@@ -112,6 +112,31 @@ static struct bytes first_of_type(struct bytes user, const char *list, const cha
     return bytes_of_text("");
 }
 
+/* Returns the first manager's email. An overlong one becomes "?", which counts as unresolved. */
+static struct google_word manager_of(struct bytes user)
+{
+    struct bytes value = first_of_type(user, "relations", "manager");
+    struct google_word email = google_word_of(value);
+
+    if (!email.text[0] && value.len > RECORD_KEY_BYTES_MAX)
+        return (struct google_word){"?"};
+    return email;
+}
+
+static bool has_another_manager(struct bytes user, const char *first)
+{
+    struct reader in = google_elements(pick_member(user, "relations"));
+
+    for (struct bytes one; json_next_element(&in, &one);) {
+        struct google_word email = google_word_at(one, "value");
+        bool is_manager = strcmp(google_word_at(one, "type").text, "manager") == 0;
+
+        if (is_manager && email.text[0] && strcasecmp(email.text, first) != 0)
+            return true;
+    }
+    return false;
+}
+
 static bool have_same_local_part(const char *email, const char *other)
 {
     return strncasecmp(email, other, strcspn(email, "@") + 1) == 0;
@@ -180,7 +205,7 @@ static int add_row(struct workspace *workspace, enum record_class kind, struct b
             field[RECORD_EMPLOYEE_NUMBER] =
                 pick_text(first_of_type(row, "externalIds", "organization"), &out);
         if (has_managers)
-            manager = google_word_of(first_of_type(row, "relations", "manager"));
+            manager = manager_of(row);
         field[RECORD_MANAGER] = bytes_of_text(manager.text);
         input.disabled = pick_is(pick_member(row, "suspended"), "true") ||
                          pick_is(pick_member(row, "archived"), "true");
@@ -189,8 +214,10 @@ static int add_row(struct workspace *workspace, enum record_class kind, struct b
         field[RECORD_NAME] = field[RECORD_EMAIL];
 
     uint32_t next = workspace->listed.count;
-    if (records_add(&workspace->listed, &input) == next && kind == RECORD_USER && has_managers)
+    if (records_add(&workspace->listed, &input) == next && kind == RECORD_USER && has_managers) {
         index_emails(workspace, row, next);
+        workspace->listed.at[next].has_several_managers = has_another_manager(row, manager.text);
+    }
     return check_room(workspace);
 }
 
@@ -233,8 +260,10 @@ static uint32_t copy(struct workspace *workspace, enum record_class kind, const 
             input.field[i] = bytes_of_text(record->field[i]);
     }
     number = records_add(workspace->copied, &input);
-    if (number != RECORD_NONE)
+    if (number != RECORD_NONE) {
         workspace->copied->at[number].flaw = record->flaw;
+        workspace->copied->at[number].has_several_managers = record->has_several_managers;
+    }
     if (record->doubt)
         records_doubt(workspace->copied, number, record->doubt);
     return number;

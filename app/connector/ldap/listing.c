@@ -130,11 +130,16 @@ static uint32_t add(struct ldap_listing *listing, const struct dialect_entry *en
     return record;
 }
 
+static bool has_several(const struct dialect_entry *entry, enum dialect_attribute attribute)
+{
+    const struct berval *values = entry->values[attribute];
+    return values != NULL && values[0].bv_val != NULL && values[1].bv_val != NULL;
+}
+
 static void count_several(struct ldap_listing *listing, const struct dialect_entry *entry,
                           enum dialect_attribute attribute, uint32_t user)
 {
-    const struct berval *values = entry->values[attribute];
-    if (values == NULL || values[0].bv_val == NULL || values[1].bv_val == NULL)
+    if (!has_several(entry, attribute))
         return;
     listing->several[attribute].users++;
     listing->several[attribute].example = user;
@@ -149,8 +154,10 @@ static void visit_user(void *context, const struct dialect_entry *entry)
         count_several(listing, entry, DIALECT_TITLE, user);
         count_several(listing, entry, DIALECT_DEPARTMENT, user);
     }
-    if (user != RECORD_NONE)
+    if (user != RECORD_NONE) {
         dn_index_add(&listing->managers, dialect_text(entry, DIALECT_MANAGER), user);
+        listing->records->at[user].has_several_managers = has_several(entry, DIALECT_MANAGER);
+    }
     dn_index_add(&listing->primary, dialect_text(entry, DIALECT_PRIMARY_GROUP), user);
     for (BerVarray uid = entry->values[DIALECT_LOGIN]; uid && uid->bv_val; uid++)
         dn_index_add(&listing->uid, uid->bv_val, user);
