@@ -104,6 +104,13 @@ def test_a_malformed_search_does_not_remove_a_recreated_person(company, ann):
     same(company.run_timer(), ["ann", "bob"])
 
 
+def test_a_search_without_results_may_omit_its_list_as_scim_allows(company, ann):
+    ask(204, "DELETE", f"{company.root}/users/{ann}")
+    for app in _forging("/scim/v2/Users", [{"totalResults": 0}]):
+        app.call("catch_up")
+        same([app.call("failures"), list(company.members())], [[], ["bob"]])
+
+
 def test_malformed_warnings_do_not_hide_a_restore(company, ann):
     company.deactivate(ann)
     forged = json.dumps(ask(200, "GET", company.root) | {"warnings": {}}).encode()

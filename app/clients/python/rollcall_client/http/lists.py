@@ -50,6 +50,8 @@ def _is_page(answer: Any, query: dict[str, str]) -> bool:
 def _is_search_result(answer: Any, query: dict[str, str]) -> bool:
     if query.get("count") == "0":
         return _has(answer, totalResults=int)
+    if _has(answer, totalResults=int) and "Resources" not in answer:
+        return not answer["totalResults"]  # SCIM lets an empty result omit its list.
     return _has(answer) and _are_all(answer.get("Resources"), lambda one: _has(one, id=str))
 
 

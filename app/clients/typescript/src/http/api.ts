@@ -158,7 +158,7 @@ export class Api {
     const attribute = by === 'email' ? 'active eq true and emails.value' : by;
     const filter = encodeURIComponent(`${attribute} eq ${JSON.stringify(value)}`);
     const path = `${pathOf(customer)}/scim/v2/Users?attributes=id&count=2&filter=${filter}`;
-    const list = await this.request<{ Resources: { id: string }[] }>('GET', path).catch(
+    const list = await this.request<{ Resources?: { id: string }[] }>('GET', path).catch(
       unlessMissing,
     );
     const users = list?.Resources ?? [];

@@ -45,6 +45,8 @@ function isPage(answer: unknown, query: URLSearchParams): answer is Json {
 
 function isSearchResult(answer: unknown, query: URLSearchParams): boolean {
   if (query.get('count') === '0') return has(answer, { totalResults: 'number' });
+  // SCIM lets an empty result omit its list.
+  if (has(answer) && !('Resources' in answer)) return answer.totalResults === 0;
   return has(answer) && areAll(answer.Resources, (one) => has(one, { id: 'string' }));
 }
 
