@@ -3,11 +3,10 @@ import type { Engine } from '../engine/engine.js';
 import { ApiError } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
 import type { Account, Step } from '../records.js';
+import { NAME_BYTES_MAX } from '../rules/binding.js';
 import { needsUser } from '../rules/events.js';
 import type { Parameter } from '../rules/steps.js';
 
-/** Rollcall refuses every longer name. Sending a huge one could break the connection. */
-const NAME_LENGTH_MAX = 1024;
 const INVALID_BODY = [400, 422];
 
 /** The API clients whose token is not allowed to add users to a directory that has been live. */
@@ -88,7 +87,8 @@ export class Enrolment<C> {
   async #announce({ name, email }: Account): Promise<{ id: number }> {
     const { api } = this.engine;
     const path = `${pathOf(this.customer)}/users`;
-    if (name && name.length <= NAME_LENGTH_MAX) {
+    // Sending a huge name could break the connection.
+    if (name && name.length <= NAME_BYTES_MAX) {
       try {
         return await api.request('POST', path, { name, email });
       } catch (error) {
