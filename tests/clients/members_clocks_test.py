@@ -102,3 +102,8 @@ def test_forget_deletes_the_remembered_report(company, ann, is_running):
     else:
         company.call("forget")
     same(sql("SELECT kind FROM rollcall_items WHERE id = %s", company.name), [])
+
+
+def test_the_class_rollcall_forgets_the_remembered_report_too(company, ann):
+    company.call("rollcall.forget")
+    same(sql("SELECT kind FROM rollcall_items WHERE id = %s", company.name), [])

@@ -9,8 +9,7 @@ from datetime import datetime
 from ..customers.forget import is_unknown
 from ..engine.engine import Engine
 from ..rules.messages import Json
-from ..storage.items import NO_CUSTOMER, Items
-from ..storage.store import Store
+from ..storage.items import Items
 
 #: The signatures of webhooks allow the clocks to differ by this much.
 _SKEW_MS = 300_000
@@ -55,10 +54,6 @@ def is_unknown_report(engine: Engine, report: Json, disconnected_ms: int) -> boo
     return _received_ms(report) > last.received_ms
 
 
-def drop_last_report(engine: Engine) -> None:
-    _reports(engine).delete(engine.customer)
-
-
 def _received_ms(report: Json) -> int:
     return round(datetime.fromisoformat(report["received"]).timestamp() * 1000)
 
@@ -74,9 +69,10 @@ def _save(engine: Engine, last: _LastReport) -> None:
         reports.put(engine.customer, last)
         reports.flush()
         if is_unknown(engine.store.customer()):  # `forget` has run meanwhile.
-            drop_last_report(engine)
+            reports.delete(engine.customer)
 
 
 def _reports(engine: Engine) -> Items[_LastReport]:
-    store = Store(engine.store.sql, NO_CUSTOMER)
-    return Items(store, "report", lambda data: _LastReport(data["sequence"], data["received_ms"]))
+    return Items(
+        engine.store, "report", lambda data: _LastReport(data["sequence"], data["received_ms"])
+    )

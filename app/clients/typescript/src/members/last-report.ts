@@ -4,8 +4,7 @@
 // application's clock cannot show that, because it may differ from Rollcall's.
 import { isUnknown } from '../customers/forget.js';
 import type { Engine } from '../engine/engine.js';
-import { Items, NO_CUSTOMER } from '../storage/items.js';
-import type { Sql } from '../storage/sql.js';
+import { Items } from '../storage/items.js';
 import { Store } from '../storage/store.js';
 
 /** The signatures of webhooks allow the clocks to differ by this much. */
@@ -56,24 +55,21 @@ export async function isUnknownReport<C>(
   return Date.parse(received) > last.received_ms;
 }
 
-export function dropLastReport<C>(sql: Sql<C>, name: string): Promise<void> {
-  return reportsOf(sql).delete(name);
-}
-
 function read<C>(engine: Engine<C>, name: string): Promise<LastReport | null> {
-  return engine.read(name, ({ sql }) => reportsOf(sql).get(name));
+  return engine.read(name, (store) => reportsOf(store).get(name));
 }
 
 function save<C>(engine: Engine<C>, name: string, last: LastReport): Promise<void> {
   return engine.transaction(async (sql) => {
-    const reports = reportsOf(sql);
+    const store = new Store(sql, name);
+    const reports = reportsOf(store);
     reports.put(name, last);
     await reports.flush();
-    const isForgotten = isUnknown(await new Store(sql, name).customer());
-    if (isForgotten) await dropLastReport(sql, name);
+    const isForgotten = isUnknown(await store.customer());
+    if (isForgotten) await reports.delete(name);
   });
 }
 
-function reportsOf<C>(sql: Sql<C>): Items<C, LastReport> {
-  return new Items(new Store(sql, NO_CUSTOMER), 'report');
+function reportsOf<C>(store: Store<C>): Items<C, LastReport> {
+  return new Items(store, 'report');
 }
