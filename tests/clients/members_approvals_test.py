@@ -1,19 +1,78 @@
-"""The guide's code for attributes and managers, on the tables of `Members`."""
+"""Runs the application of docs/guides/attributes.md."""
+import re
+from contextlib import closing
+from types import SimpleNamespace
+
+import psycopg2
 import pytest
 
-import approvals
-import rig
+from company import Company, sql
+from harness import down
+from rig import DEPLOY, only_in, tokens
+from scim import ENTERPRISE, FRONT, same
+from web import PATIENCE_S
+
+GUIDE = (DEPLOY.parent / "docs/guides/attributes.md").read_text()
+BLOCKS = dict(re.findall(r"```(\w+)\n(.*?)\n```", GUIDE, re.S))
 
 pytestmark = [
     pytest.mark.group("database/members_find_a_manager_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(members=True),
-    pytest.mark.cluster(ROLLCALL_ATTRIBUTES=approvals.ATTRIBUTES),
+    pytest.mark.cluster(ROLLCALL_ATTRIBUTES=BLOCKS["ini"].removeprefix("ROLLCALL_ATTRIBUTES=")),
 ]
 
 
-def test_the_guide_finds_the_cost_center_and_the_manager(app, company):
-    company.begin("ann", "bob")
-    logins = company.login("ann"), company.login("bob"), company.invite("guest")
-    with rig.server.monitor.cursor() as cursor:
-        approvals.check(cursor, "MEMBERS", company.name, logins)
+def _list(db, org, ids):
+    cursor = db.cursor()
+    cursor.execute("SELECT id, email FROM members JOIN logins ON id = login WHERE org = %s", [org])
+    return [{"id": id, "email": email} for id, email in cursor]
+
+
+@pytest.fixture
+def guide(app, monkeypatch):
+    """The job and the requests use different connections, so the job must commit."""
+    monkeypatch.syspath_prepend(DEPLOY / "clients/python")
+    from rollcall_client import Members
+
+    def copy(timeout=PATIENCE_S):
+        members = Members(f"http://127.0.0.1:{FRONT}", tokens["support"], timeout=timeout,
+                          list=_list, create=lambda *_: None, changed=lambda *_: None)
+        with closing(psycopg2.connect("dbname=postgres")) as own:
+            code["copy_profiles"](own, members)
+
+    code = {}
+    exec(BLOCKS["python"], code)
+    sql(BLOCKS["sql"])
+    with closing(psycopg2.connect("dbname=postgres")) as db:
+        yield SimpleNamespace(copy=copy, approval=lambda *ids: code["approval_of"](db, *ids))
+
+
+def _staff(company):
+    company.begin("bob")
+    for person in "ann", "cy":
+        company.assign(person, **{ENTERPRISE: {"costCenter": "4711", "manager": "key-bob"}})
+    company.deliver()
+    return [int(company.login(one)) for one in ("ann", "bob", "cy")]
+
+
+@only_in("python")
+def test_the_copy_follows_the_provider_and_routes_with_rollcall_stopped(company, guide, caplog):
+    other = Company(company.app)
+    company.name, company.root = "42", "/directories/42"
+    ann, bob, cy = _staff(company)
+    _staff(other)
+    guide.copy()
+    same([guide.approval(42, cy), guide.approval(other.name, ann)], [("4711", bob)] * 2)
+
+    company.expel("cy")
+    other.call("disconnect")
+    guide.copy()
+    same([guide.approval(42, cy), guide.approval(other.name, ann)], [(None, None)] * 2)
+
+    down()
+    guide.copy(timeout=0.2)
+    assert "The profiles of 42 stay as they are." in caplog.text
+    same(guide.approval(42, ann), ("4711", bob))
+    company.expel("bob")
+    same(guide.approval(42, ann), ("4711", None))
