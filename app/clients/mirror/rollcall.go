@@ -75,6 +75,12 @@ type Status struct {
 	Overtaken bool              `json:"overtaken"` // Another job took over, and may have finished Pending and Failing.
 }
 
+// A Profile holds what the identity provider has sent about a member.
+type Profile struct {
+	Attributes map[string]*string `json:"attributes"` // Each declared attribute but the manager; nil if it is missing.
+	Manager    *string            `json:"manager"`    // The manager's login; nil unless that is a matched member too.
+}
+
 type domainsKey struct{}
 
 // Owns reports whether the customer has verified the email's domain. Pass it the context that Create or Changed
@@ -153,6 +159,8 @@ func (l link) isOpen() bool { return l.State != "" }
 func (l link) isLeaving() bool { return l.State == stateLeaving }
 
 func (l link) hasLeft() bool { return !l.isOpen() || l.isLeaving() }
+
+func (l link) isMatched() bool { return l.Key != "" && !l.hasLeft() && l.State != stateOut }
 
 func (l link) awaitsKey() bool { return l.Key == "" && !l.hasLeft() }
 
@@ -675,6 +683,8 @@ var (
 	errNoDomains = errors.New("rollcall: this cluster does not verify domains; " +
 		"finish its upgrade to 0.11.0 or later, or drop the option Domains")
 	errLimited   = errors.New("check whether the directory is frozen or has reached a limit")
+	errOff       = errors.New("rollcall: the customer is not connected; check its id, or call Connect")
+	errRestored  = errors.New("rollcall: the directory may name former managers; resolve its warning `restored` first")
 	errDeclined  = errors.New("rollcall: the person gets no login")
 	errOvertaken = errors.New("rollcall: another job has changed the links")
 )
@@ -809,7 +819,82 @@ func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
 	return r.status, nil
 }
 
-// A run is one call of CatchUp.
+// Profiles returns the declared attributes and the manager of each member whom CatchUp has matched to a person, by
+// login. It writes nothing, and fails if the customer is not connected, or the directory has the warning "restored".
+func (m Mirror) Profiles(ctx context.Context, org string) (map[string]Profile, error) {
+	known, err := m.readCustomer(ctx, org)
+	if err != nil {
+		return nil, err
+	}
+	if known.directory == "" {
+		return nil, errOff
+	}
+	r := run{Mirror: m, customer: known, org: org}
+	if err := r.checkForProfiles(ctx); err != nil {
+		return nil, err
+	}
+	logins, err := r.matchedLogins(ctx)
+	if err != nil {
+		return nil, err
+	}
+	users, err := m.readProfiles(ctx, org)
+	if err != nil {
+		return nil, err
+	}
+	// Read the directory again, because it may have been replaced or restored while the pages were read.
+	if err := r.checkForProfiles(ctx); err != nil {
+		return nil, err
+	}
+	return profilesByLogin(users, logins), nil
+}
+
+func (r *run) checkForProfiles(ctx context.Context) error {
+	found, err := r.ownDirectory(ctx)
+	if err == nil && found.isRestored() {
+		return errRestored
+	}
+	return err
+}
+
+// Rule 18: an identity has both ids of a user. Either alone can name another person, after a restore or a change of
+// provider.
+type identity struct{ ID, ExternalID string }
+
+func (r *run) matchedLogins(ctx context.Context) (map[identity][]string, error) {
+	links, err := r.readLinks(ctx, r.org)
+	if err != nil {
+		return nil, err
+	}
+	members, err := r.listMembers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	logins := map[identity][]string{}
+	for login, stored := range links {
+		if stored.isMatched() && has(members, login) {
+			person := identity{stored.ID, stored.Key}
+			logins[person] = append(logins[person], login)
+		}
+	}
+	return logins, nil
+}
+
+func profilesByLogin(users []userProfile, logins map[identity][]string) map[string]Profile {
+	profiles := map[string]Profile{}
+	for _, one := range users {
+		profile := Profile{Attributes: one.Attributes}
+		if managers := logins[one.Manager]; len(managers) == 1 {
+			manager := managers[0]
+			profile.Manager = &manager
+		}
+		for _, login := range logins[one.identity] {
+			profiles[login] = profile
+		}
+	}
+	return profiles
+}
+
+// A run is one call of CatchUp or Profiles.
 type run struct {
 	Mirror
 	customer
@@ -1783,6 +1868,44 @@ func (m Mirror) readPeople(ctx context.Context, org string) ([]Person, error) {
 		people = append(people, answer.person())
 	}
 	return people, nil
+}
+
+// A userProfile is an item of /profiles.
+type userProfile struct {
+	identity
+	Attributes map[string]*string
+	Manager    identity // Empty if Rollcall has found no manager.
+}
+
+// decode returns false if a field is missing or has a wrong type. Decoding into a struct would take a missing field
+// for null.
+func (p *userProfile) decode(fields map[string]json.RawMessage) bool {
+	var manager map[string]json.RawMessage
+	if json.Unmarshal(fields["attributes"], &p.Attributes) != nil || p.Attributes == nil {
+		return false
+	}
+	if json.Unmarshal(fields["manager"], &manager) != nil || (manager != nil && !p.Manager.decode(manager)) {
+		return false
+	}
+	return p.identity.decode(fields) && p.ID != ""
+}
+
+func (i *identity) decode(fields map[string]json.RawMessage) bool {
+	return json.Unmarshal(fields["id"], &i.ID) == nil && json.Unmarshal(fields["externalId"], &i.ExternalID) == nil
+}
+
+func (m Mirror) readProfiles(ctx context.Context, org string) ([]userProfile, error) {
+	items, err := readPages[map[string]json.RawMessage](ctx, m, pathOf(org)+"/profiles?limit=1000", "users")
+	if err != nil {
+		return nil, err
+	}
+	users := make([]userProfile, len(items))
+	for i, fields := range items {
+		if !users[i].decode(fields) {
+			return nil, errIncomplete
+		}
+	}
+	return users, nil
 }
 
 func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {

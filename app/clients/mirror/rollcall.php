@@ -34,6 +34,8 @@ const FOREIGN = 'Rollcall: this is not the directory that the customer is connec
     . "check Rollcall's URL, or delete the directory and connect again";
 const INCOMPLETE = 'Rollcall: an answer is incomplete or outdated; '
     . "if the next run fails too, check Rollcall's URL and any proxy before it";
+const NOT_CONNECTED = 'Rollcall: the customer is not connected; check its id, or call `connect`';
+const RESTORED = 'Rollcall: the directory may name former managers; resolve its warning `restored` first';
 const NO_DOMAINS = 'Rollcall: this cluster does not verify domains; '
     . 'finish its upgrade to 0.11.0 or later, or drop the option `domains`';
 
@@ -117,6 +119,18 @@ final class Person
     }
 }
 
+/** What the identity provider has sent about a member. */
+final class Profile
+{
+    /**
+     * @param array<string, ?string> $attributes each declared attribute but the manager; null if it is missing
+     * @param ?string $manager the manager's login; null unless that is a matched member too
+     */
+    public function __construct(public readonly array $attributes = [], public readonly ?string $manager = null)
+    {
+    }
+}
+
 /** The result of reconciling one customer's members with its directory. */
 final class Status
 {
@@ -187,6 +201,11 @@ final class Link
     public function hasLeft(): bool
     {
         return !$this->isOpen() || $this->isLeaving();
+    }
+
+    public function isMatched(): bool
+    {
+        return $this->key !== '' && !$this->hasLeft() && $this->state !== self::OUT;
     }
 
     public function awaitsKey(): bool
@@ -854,6 +873,22 @@ class Mirror
         return $run->call($this->budget);
     }
 
+    /**
+     * Returns the declared attributes and the manager of each member whom `catchUp` has matched to a person. It writes
+     * nothing, and throws if the customer is not connected, or the directory has the warning `restored`.
+     *
+     * @return array<Profile> by login; PHP turns a key such as "7" into an integer
+     */
+    public function profiles(string $org): array
+    {
+        $store = new Store($this->db, $org);
+        if ($store->directory === '') {
+            throw new RuntimeException(NOT_CONNECTED);
+        }
+        $list = fn (): array => $this->db->read(fn (): array => $this->app->list($this->db->pdo(), $org));
+        return (new Profiles(new Directory(clone $this->http, $org), $store))->call($list);
+    }
+
     private function reportTo(Directory $directory): ?Report
     {
         return $this->report ? new Report($directory, $this->log) : null;
@@ -874,6 +909,55 @@ class Mirror
             throw new RuntimeException(FOREIGN);
         }
         $store->follow($found['created']);
+    }
+}
+
+/** @internal Rule 18: one call of Mirror::profiles. */
+final class Profiles
+{
+    public function __construct(private readonly Directory $directory, private readonly Store $store)
+    {
+    }
+
+    /**
+     * @param Closure(): array<Member> $list
+     * @return array<Profile> by login
+     */
+    public function call(Closure $list): array
+    {
+        $this->checkDirectory();
+        $logins = [];
+        foreach (array_intersect_key($this->store->readLinks(), $list()) as $login => $link) {
+            if ($link->isMatched()) {
+                $logins[self::identity($link->id, $link->key)][] = (string) $login;
+            }
+        }
+        $profiles = [];
+        foreach ($this->directory->profiles() as [$user, $manager, $attributes]) {
+            $managers = $logins[$manager] ?? [];
+            foreach ($logins[$user] ?? [] as $login) {
+                $profiles[$login] = new Profile($attributes, count($managers) === 1 ? $managers[0] : null);
+            }
+        }
+        $this->checkDirectory(); // The directory may have been replaced or restored while the pages were read.
+        return $profiles;
+    }
+
+    /** Joins both ids of a user. Either alone can name another person, after a restore or a change of provider. */
+    public static function identity(?string $id, ?string $key): string
+    {
+        return "$id\0$key";
+    }
+
+    private function checkDirectory(): void
+    {
+        $found = $this->directory->read();
+        if ($found['created'] !== $this->store->directory) {
+            throw new RuntimeException(FOREIGN);
+        }
+        if (in_array('restored', array_column($found['warnings'], 'kind'), true)) {
+            throw new RuntimeException(RESTORED);
+        }
     }
 }
 
@@ -1919,6 +2003,12 @@ final class Directory
         return [...array_column($verified, 'name'), ...array_filter(array_column($verified, 'unicode_name'))];
     }
 
+    /** @return list<array{string, string, array<?string>}> each user's identity, its manager's, and its attributes */
+    public function profiles(): array
+    {
+        return $this->readPages("{$this->path}/profiles?limit=1000", 'users', self::profileFrom(...));
+    }
+
     /** @return list<Leaver> */
     public function leavers(): array
     {
@@ -1975,6 +2065,31 @@ final class Directory
         }
         self::expect(self::isUser($event['data']['user'] ?? null));
         return empty($event['data']['withdrawn']) ? $event['data']['user'] : null;
+    }
+
+    /**
+     * @param array<string, mixed> $user
+     * @return array{string, string, array<?string>}
+     */
+    private static function profileFrom(array $user): array
+    {
+        self::expect(self::isUser($user) && array_key_exists('manager', $user));
+        $attributes = $user['attributes'] ?? null;
+        self::expect(is_array($attributes) && !array_is_list($attributes));
+        unset($attributes['']); // Http adds this key to an empty object.
+        foreach ($attributes as $value) {
+            self::expect(is_string($value ?? ''));
+        }
+        $manager = $user['manager'] === null ? '' : self::identityOf($user['manager']);
+        return [self::identityOf($user), $manager, $attributes];
+    }
+
+    private static function identityOf(mixed $user): string
+    {
+        foreach (['id', 'externalId'] as $field) {
+            self::expect(is_array($user) && array_key_exists($field, $user) && is_string($user[$field] ?? ''));
+        }
+        return Profiles::identity($user['id'], $user['externalId']);
     }
 
     private static function isUser(mixed $user): bool

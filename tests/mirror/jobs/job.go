@@ -120,6 +120,8 @@ func perform(mirror rollcall.LoginsMirror, r request) (any, error) {
 		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: settings})
 	case "disconnect":
 		return nil, mirror.Disconnect(ctx, r.Org)
+	case "profiles":
+		return mirror.Profiles(ctx, r.Org)
 	case "accept":
 		result, err := mirror.Accept(ctx, r.Org, r.Invitation)
 		return map[string]any{"login": result.Login, "refusal": result.Refusal}, err

@@ -92,6 +92,10 @@ function call(Mirror $mirror, object $request): mixed
         'connect' => $mirror->connect($request->org, provider: $request->provider, settings: $settings),
         'disconnect' => $mirror->disconnect($request->org),
         'catch_up' => $mirror->catchUp($request->org),
+        'profiles' => (object) array_map(
+            fn (Profile $one): array => ['attributes' => (object) $one->attributes, 'manager' => $one->manager],
+            $mirror->profiles($request->org),
+        ),
         'accept' => $mirror->accept(
             $request->org,
             $request->invitation->email,
