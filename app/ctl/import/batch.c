@@ -173,6 +173,24 @@ static bool link_files(struct import_batch *batch)
     return linker_finish(&linker) || import_fail(first, "members and managers", linker.why);
 }
 
+/* A manager may be in the directory already. A dry run without a node sees only the files. */
+static bool survey_managers(struct import_batch *batch)
+{
+    struct managers *managers = &batch->relink.managers;
+    const struct ctl_arguments *arguments = batch->files->arguments;
+    if (managers->has_any && managers->by == MANAGER_BY_EXTERNAL_ID &&
+        batch->format >= FORMAT_ROWS) {
+        CLEANUP(caller_close) struct caller caller;
+        int result = caller_open(&caller, arguments->socket);
+        if (result == 0)
+            result = managers_add_directory(managers, &caller, caller_scope(arguments->directory));
+        if (result != 0)
+            return import_fail(batch->files, arguments->socket, caller_text(&caller, result));
+    }
+    managers_decide(managers);
+    return true;
+}
+
 static bool run(struct import_batch *batch)
 {
     if (!for_each(batch, import_open_text) || !for_each(batch, import_open_cluster))
@@ -180,8 +198,9 @@ static bool run(struct import_batch *batch)
     report_pages(batch, ITEM_USER);
     report_pages(batch, ITEM_GROUP);
     relink_sort(&batch->relink);
-    return for_each(batch, check_file) && for_each(batch, import_send_lines) &&
-           for_each(batch, save_ids) && link_files(batch) && for_each(batch, finish);
+    return for_each(batch, check_file) && survey_managers(batch) &&
+           for_each(batch, import_send_lines) && for_each(batch, save_ids) && link_files(batch) &&
+           for_each(batch, finish);
 }
 
 /* Reports on each file, and frees it. */

@@ -207,13 +207,6 @@ static int ask_directory(struct caller *caller, struct scope scope, uint64_t clu
     return result == 0 ? caller_list(caller, list, mix_directory, cluster) : result;
 }
 
-/* `externalId` is the default, so it does not tell that a file's managers are no ids. */
-static bool keeps_managers(const struct admin_directory *directory)
-{
-    return directory->manager_by != MANAGER_BY_EXTERNAL_ID &&
-           directory->manager_by != MANAGER_BY_ID;
-}
-
 /* The cluster's id, and the last entry of the log that the node has applied: from one that has
  * caught up, since an old index would have keys pass for remembered that are forgotten. */
 static bool ask_once(struct import *import, bool *ret_ready)
@@ -240,7 +233,7 @@ static bool ask_once(struct import *import, bool *ret_ready)
         result = caller_directory(&caller, import->arguments->directory, &directory);
     if (result != 0)
         return import_fail(import, socket, caller_text(&caller, result));
-    import->batch->relink.keeps_managers = keeps_managers(&directory);
+    import->batch->relink.managers.by = (enum admin_manager_by)directory.manager_by;
     return !call.status_response.draining ||
            import_fail(import, socket, "this node is drained: use another one");
 }
@@ -293,6 +286,7 @@ static bool resume(struct import *import, const struct journal *was)
                  "it was imported before; delete FILE.import to import it again");
     import->sent_before = was->ahead;
     import->begun_at = was->offset;
+    import->file.is_resumed = true;
     import->file.done = was->done != 0;
     import->file.settled = import->file.done ? import->lines.rows : 0;
     uint64_t *refs = import->file.refs;
@@ -342,7 +336,7 @@ static int survey_directory(struct import *import, struct caller *caller)
     if (batch->format >= FORMAT_PEOPLE)
         result = caller_directory(caller, import->arguments->directory, &directory);
     batch->emails.with_keys = directory.match == MATCH_EXTERNAL_ID;
-    batch->relink.keeps_managers = keeps_managers(&directory);
+    batch->relink.managers.by = (enum admin_manager_by)directory.manager_by;
     struct scope scope = caller_scope(import->arguments->directory);
     return result == 0 && import == batch->files ? emails_add_users(&batch->emails, caller, scope)
                                                  : result;

@@ -63,41 +63,72 @@ static void send_patch(struct linker *linker, uint64_t ref, struct bytes change,
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
-/* Writes the PATCH operation that sets a user's manager to `ref`, or removes it if `ref` is 0. */
-static void put_manager(struct writer *out, struct bytes manager, uint64_t ref)
+/* Returns the `manager` object with a new id. The result is in `steps`. */
+static struct bytes with_id(struct bytes manager, uint64_t ref, struct writer *steps)
 {
-    static uint8_t store[2 * (RESOURCE_DOCUMENT_BYTES_MAX + 128)];
-    struct writer steps = writer_of(store, sizeof(store));
-    put_text(&steps, "../Users/");
-    ref_put(&steps, ref);
-    struct bytes url = writer_bytes(&steps), id = bytes_from(url, strlen("../Users/"));
-    manager = person_put_with_text(&steps, manager, "value", id);
+    put_text(steps, "../Users/");
+    ref_put(steps, ref);
+    struct bytes url = writer_bytes(steps), id = bytes_from(url, strlen("../Users/"));
+    manager = person_put_with_text(steps, manager, "value", id);
     if (entity_member(manager, "$ref").len > 0)
-        manager = person_put_with_text(&steps, manager, "$ref", url);
-    put_patch_operation(out,
-                        (struct patch_operation){.verb = ref != 0 ? PATCH_REPLACE : PATCH_REMOVE,
-                                                 .shape = PATCH_COMPLEX,
-                                                 .position = 1,
-                                                 .extension = bytes_of_text(URN_ENTERPRISE),
-                                                 .name = bytes_of_text("manager"),
-                                                 .value = ref != 0 ? manager : (struct bytes){0}});
+        manager = person_put_with_text(steps, manager, "$ref", url);
+    return manager;
 }
 
-static void send_manager(struct linker *linker, struct row_links *links, struct import_row *row)
+/* Writes the PATCH operation that sets a user's manager, or removes it if `manager` is empty. */
+static void put_manager(struct writer *out, struct bytes manager)
+{
+    put_patch_operation(
+        out, (struct patch_operation){.verb = manager.len > 0 ? PATCH_REPLACE : PATCH_REMOVE,
+                                      .shape = PATCH_COMPLEX,
+                                      .position = 1,
+                                      .extension = bytes_of_text(URN_ENTERPRISE),
+                                      .name = bytes_of_text("manager"),
+                                      .value = manager});
+}
+
+/* An earlier run, which saw other files or users, may have taken an external ID for an id and left
+ * it out. Returns true if this manager, which is now kept as text, must be sent again. */
+static bool may_be_missing(const struct managers *managers, const struct relink_file *file,
+                           uint64_t number)
+{
+    return file->is_resumed && number != 0 &&
+           (!file->done || managers_is_external_id(managers, number));
+}
+
+static void send_manager(struct linker *linker, struct row_links *links,
+                         const struct relink_file *file)
 {
     static uint8_t store[2][PIPELINE_CHANGE_BYTES_MAX];
+    static uint8_t steps_store[2 * (RESOURCE_DOCUMENT_BYTES_MAX + 128)];
+    struct writer steps = writer_of(steps_store, sizeof(steps_store));
     struct writer texts = writer_of(store[0], sizeof(store[0]));
     struct writer out = writer_of(store[1], sizeof(store[1]));
+    const struct managers *managers = &linker->relink->managers;
+    struct import_row *row = &file->lines->row;
     struct users_scim create;
     if (row->kind != ROW_USER || !entity_compile(row, &texts, &create))
         return;
-    struct bytes manager = relink_manager(linker->relink, create.change);
-    if (manager.len == 0)
-        return;
+    struct bytes manager = managers_object(create.change);
     struct bytes id = entity_text(entity_link(manager), &texts);
+    uint64_t number = id.len > 0 ? ref_read(id) : 0;
+    if (relink_manager(linker->relink, create.change).len == 0) {
+        if (may_be_missing(managers, file, number)) {
+            put_manager(&out, manager);
+            send_patch(linker, *links->ref, writer_bytes(&out), (struct bytes){0});
+        }
+        return;
+    }
     struct relink_target target = relink_find(linker->relink, ITEM_USER, id);
     bool is_found = memberships_accept(links, target, id);
-    put_manager(&out, manager, is_found ? *target.ref : 0);
+    /* The directory would take such an id for an external ID. A dry run knows no new ids. */
+    if (is_found && linker->pipeline != NULL && managers_is_external_id(managers, *target.ref)) {
+        is_found = !managers->is_doubtful || *target.ref == number;
+        linker->misleading_managers++;
+        linker->dropped_managers += !is_found;
+        *links->lost += !is_found;
+    }
+    put_manager(&out, is_found ? with_id(manager, *target.ref, &steps) : (struct bytes){0});
     if (is_found || !links->done)
         send_patch(linker, *links->ref, writer_bytes(&out), (struct bytes){0});
 }
@@ -112,7 +143,7 @@ void linker_add(struct linker *linker, const struct relink_file *file, const cha
         struct row_links links = {linker->relink, &file->refs[line.row], file->done, .lost = lost};
         if (*links.ref == 0)
             continue;
-        send_manager(linker, &links, &file->lines->row);
+        send_manager(linker, &links, file);
         memberships_add_row(&linker->memberships, &links, &file->lines->row);
         *lost += links.dropped;
         if (links.dropped > 0)
@@ -222,6 +253,14 @@ static size_t send_members(struct linker *linker, size_t first)
 bool linker_finish(struct linker *linker)
 {
     struct memberships *all = &linker->memberships;
+    if (linker->misleading_managers > 0)
+        log_event("import_unclear_managers",
+                  "users=%" PRIu64 " dropped=%" PRIu64
+                  " text=\"the ids of these users' managers are also "
+                  "external IDs, so /profiles can name the wrong people. If the files name "
+                  "managers by id, "
+                  "set the directory's manager_by to id\"",
+                  linker->misleading_managers, linker->dropped_managers);
     if (all->no_memory)
         linker->why = strerror(ENOMEM);
     if (settle(linker, 0) && all->first != NULL)

@@ -14,6 +14,8 @@ struct linker {
     uint64_t id[2];   /* the last request id: a random number and a counter */
     uint64_t patches; /* the number of unanswered patches */
     const char *why;  /* the error message after a failure */
+    /* The users whose manager's new id is also an external ID, and those who lost it for that. */
+    uint64_t misleading_managers, dropped_managers;
 };
 
 /*

@@ -15,7 +15,7 @@
  *    1 if the files have no user at all.
  *  - A manager's `$ref` becomes ../Users/ID. A manager who is in no file is kept as text, unless
  *    the id has Rollcall's shape. All are kept as text if the directory's `manager_by` is
- *    `userName`, `email` or `employeeNumber`.
+ *    `userName`, `email` or `employeeNumber`. So are numbers that are external IDs (managers.h).
  */
 #include "app/ctl/import/relink.h"
 
@@ -96,6 +96,21 @@ static void note_links(struct relink *relink, struct bytes links)
     }
 }
 
+/* A file without ids or links can still hold the managers of the users in another file. */
+static bool note_external_ids(struct relink *relink, struct lines *lines)
+{
+    struct line line;
+    struct user_texts texts;
+    if (columns_find(&lines->columns, COLUMN_EXTERNAL_ID) == NULL)
+        return true;
+    while (lines_next(lines, &line, &texts)) {
+        if (!managers_add_row(&relink->managers, &lines->row, (struct bytes){0}))
+            return false;
+    }
+    lines_rewind(lines);
+    return true;
+}
+
 bool relink_add(struct relink *relink, struct relink_file *file)
 {
     struct lines *lines = file->lines;
@@ -105,7 +120,7 @@ bool relink_add(struct relink *relink, struct relink_file *file)
     relink->has_users |= lines->rows > lines->entities;
     if (lines->entities == 0 && columns_find(&lines->columns, COLUMN_ID) == NULL &&
         columns_find(&lines->columns, COLUMN_GROUPS) == NULL)
-        return true;
+        return note_external_ids(relink, lines);
     file->refs = calloc(lines->rows + 1, sizeof(*file->refs));
     struct old_id *ids = reallocarray(relink->ids, relink->count + lines->rows + 1, sizeof(*ids));
     relink->ids = ids != NULL ? ids : relink->ids;
@@ -119,9 +134,10 @@ bool relink_add(struct relink *relink, struct relink_file *file)
         if (row->kind != ROW_FLAT) {
             note_links(relink,
                        entity_member(row->resource, row->kind == ROW_USER ? "groups" : "members"));
-            note_links(relink,
-                       entity_member(entity_member(row->resource, URN_ENTERPRISE), "manager"));
+            note_links(relink, managers_object(row->resource));
         }
+        if (!managers_add_row(&relink->managers, &lines->row, id))
+            return false;
         if (id.len == 0)
             continue;
         note_id(relink, id);
@@ -161,6 +177,7 @@ void relink_sort(struct relink *relink)
 void relink_done(struct relink *relink)
 {
     free(relink->ids);
+    managers_done(&relink->managers);
 }
 
 /* --- looking up ------------------------------------------------------------------------------- */
@@ -230,10 +247,10 @@ struct bytes relink_manager(const struct relink *relink, struct bytes document)
 {
     uint8_t store[RELINK_ID_BYTES];
     struct writer text = writer_of(store, sizeof(store));
-    struct bytes manager = entity_member(entity_member(document, URN_ENTERPRISE), "manager");
+    struct bytes manager = managers_object(document);
     struct bytes id = entity_text(entity_member(manager, "value"), &text);
     bool is_id = id.len > 0 && (find(relink, ITEM_USER, id) != NULL || ref_read(id) != 0);
-    return is_id && !relink->keeps_managers ? manager : (struct bytes){0};
+    return is_id && !managers_keep(&relink->managers, id) ? manager : (struct bytes){0};
 }
 
 struct bytes relink_detach(const struct relink *relink, struct bytes document, struct writer *out)

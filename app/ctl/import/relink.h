@@ -7,6 +7,7 @@
 #define ROLLCALL_CTL_IMPORT_RELINK_H
 
 #include "app/ctl/import/lines.h"
+#include "app/ctl/import/managers.h"
 #include "raft/directory/protocol/command.h"
 
 /* The buffer size for a decoded id. A longer id is compared in its JSON-encoded form. */
@@ -18,6 +19,7 @@ struct relink_file {
     uint64_t *refs;
     uint64_t settled; /* This many entries at the start of `refs` are final. */
     bool done;        /* An earlier run has imported the whole file. */
+    bool is_resumed;  /* An earlier run has imported some or all of the file. */
     bool has_ids;
 };
 
@@ -28,7 +30,7 @@ struct relink {
     uint64_t highest[2]; /* the highest id up to USERS_KEPT_ID_MAX in any row or link */
     uint64_t beyond[2];  /* the lowest id above USERS_KEPT_ID_MAX, or 0 */
     bool has_users;
-    bool keeps_managers; /* The directory's `manager_by` says that managers are no ids. */
+    struct managers managers;
 };
 
 /*
@@ -66,7 +68,7 @@ bool relink_is_orphan(const struct relink *relink, const struct import_row *row)
 /*
  * Returns the user's `manager` object if its value is an old id that must be mapped to a new one.
  * That is so if a user in the files has this id, or if it looks like a Rollcall id, such as 7. For
- * any other value, such as a person's name, and with `keeps_managers`, the result is empty.
+ * any other value, such as a person's name, or if managers_keep() says so, the result is empty.
  */
 struct bytes relink_manager(const struct relink *relink, struct bytes document);
 /*
