@@ -93,7 +93,7 @@ const struct setting ctl_options[CTL_OPTIONS] = {
                "check the settings and this machine, and change nothing"},
     [CHECK_START] =
         {"check-start", NULL, NULL, NULL, SETTING_YES_NO, AT(check_start), 0, 0,
-         "like --check, but only warn of backup settings and of an expired certificate"},
+         "like --check, but only warn of backup settings, labels and an expired certificate"},
     [HOSTS] = {"hosts", "ADDR,ADDR,...", NULL, NULL, SETTING_TEXT, AT(hosts), 1, 4000,
                "all hosts of a new cluster, including this one"},
     [JOIN] = {"join", "FILE", NULL, NULL, SETTING_TEXT, AT(join), 1, 4000,

@@ -36,7 +36,7 @@ const char *setup_https_fault(const struct conf *text);
 /* The same of the file, of those that it names, and what of this machine is not as Redis and nginx
  * want it. */
 NODISCARD enum ctl_exit setup_check(const char *path);
-/* The check before a start. It only warns of settings that break nothing except backups. */
+/* The check before a start. It only warns of settings that break only backups or labels. */
 NODISCARD enum ctl_exit setup_check_start(const char *path);
 
 #endif

@@ -6,11 +6,13 @@
  * keeps restarting the workers. An invalid backup setting or an expired peer certificate fails
  * --check, but not --check-start. These are only warnings: missing or unused tokens, a missing
  * program for backups, a URL in ROLLCALL_REDIS, and an HTTPS certificate with under 14 days left.
+ * A label in ROLLCALL_ATTRIBUTES that contains a further entry also fails only --check.
  */
 #include "raft/node/peers/address.h"
 #include "app/ctl/setup/certificate.h"
 #include "app/ctl/setup/exposure.h"
 #include "app/ctl/setup/setup.h"
+#include "app/ctl/setup/setup_attributes.h"
 #include "app/ctl/setup/setup_backup.h"
 #include "app/ctl/setup/setup_sender.h"
 
@@ -418,6 +420,8 @@ void setup_warn(const struct conf *conf, const char *path)
     if (!validate(conf, path, &all))
         return;
     warn_of_redis_url(&all);
+    (void)setup_attributes_check_labels(all.app.attributes, true);
+    setup_attributes_warn_of_names(all.app.attributes);
     setup_backup_warn(all.node.backup_dir);
     exposure_warn(&all.edge, &all.app, path);
 }
@@ -444,12 +448,14 @@ static enum ctl_exit check(const char *path, bool is_start)
                           strerror(-result),
                           result == -ENOENT ? "; `rollcallctl setup` writes it" : "");
     bool good = validate(conf, path, &all) &&
-                validate_files(&all, path, is_start ? EXPIRY_WARNS : EXPIRY_FAILS);
+                validate_files(&all, path, is_start ? EXPIRY_WARNS : EXPIRY_FAILS) &&
+                setup_attributes_check_labels(all.app.attributes, is_start);
     bool can_back_up = good && setup_backup_valid(all.node.backup_dir);
     if (can_back_up)
         setup_backup_warn(all.node.backup_dir);
     if (good) {
         warn_of_redis_url(&all);
+        setup_attributes_warn_of_names(all.app.attributes);
         exposure_warn(&all.edge, &all.app, path);
     }
     if (geteuid() == 0 && conf != NULL) /* nobody else could follow it */
@@ -506,6 +512,7 @@ static bool examine_settings(const struct conf *conf, const char *path, struct a
                 setup_backup_valid(all->node.backup_dir);
     if (good) {
         warn_of_redis_url(all);
+        (void)setup_attributes_check_labels(all->app.attributes, true);
         setup_backup_warn(all->node.backup_dir);
     }
     fflush(stderr);

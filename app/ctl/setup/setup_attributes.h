@@ -1,0 +1,14 @@
+/* Finds likely mistakes in a value of ROLLCALL_ATTRIBUTES that the workers accept. The value is
+ * NULL if the setting is absent. */
+#ifndef ROLLCALL_CTL_SETUP_ATTRIBUTES_H
+#define ROLLCALL_CTL_SETUP_ATTRIBUTES_H
+
+#include <stdbool.h>
+
+/* Reports each label that contains a further entry, because a comma is missing. Returns false if
+ * there is one, unless `only_warns` is set. */
+bool setup_attributes_check_labels(const char *setting, bool only_warns);
+/* Warns of each custom attribute whose name SCIM's core schema has too. */
+void setup_attributes_warn_of_names(const char *setting);
+
+#endif
