@@ -141,3 +141,9 @@ def test_a_resumed_import_keeps_the_managers(d, external_id):
     d.user("boss", externalId="500")
     _ctl(d, "import", name)
     same(_managers(d), [("500", "boss")])
+
+
+def test_external_ids_win_a_tie(d):
+    _use_ids(d)
+    _ctl(d, "import", _file(_row("ann", "1", "6", "9"), _row("boss", "2", "9", "1")))
+    same(_managers(d), [("9", "boss"), ("1", None)])
