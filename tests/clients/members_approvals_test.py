@@ -57,7 +57,8 @@ def _staff(company):
 
 
 @only_in("python")
-def test_the_copy_follows_the_provider_and_routes_with_rollcall_stopped(company, guide, caplog):
+def test_the_guide_finds_the_cost_center_and_the_manager(company, guide, caplog):
+    """The copy clears what the result omits, and routes an approval with Rollcall stopped."""
     other = Company(company.app)
     company.name, company.root = "42", "/directories/42"
     ann, bob, cy = _staff(company)
