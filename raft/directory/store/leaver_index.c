@@ -48,14 +48,16 @@ static uint64_t id_at(const struct id_list *list, uint64_t position)
     return key_get_number(&in);
 }
 
-uint64_t leaver_index_pass(const struct state_view *view, struct writer prefix, uint64_t after)
+uint64_t leaver_index_pass(const struct state_view *view, struct writer prefix, uint64_t id)
 {
     uint8_t buffer[MAP_KEY_MAX];
-    uint64_t id = view_index_next(view, prefix, after);
-    if (id == 0 || view_index_next(view, copy_of(buffer, prefix), after) != id)
+    struct bytes value;
+    struct writer copy = copy_of(buffer, prefix);
+    key_put_number(&copy, id);
+    if (!map_get(&view->indexes, writer_bytes(&copy), &value))
         return id;
-    struct id_list all = ids_after(&view->indexes, prefix, after);
-    struct id_list leavers = ids_after(&view->indexes, copy_of(buffer, prefix), after);
+    struct id_list all = ids_after(&view->indexes, prefix, id);
+    struct id_list leavers = ids_after(&view->indexes, copy_of(buffer, prefix), id);
     if (all.count == leavers.count)
         return 0;
     uint64_t low = 0, high = leavers.count;

@@ -18,7 +18,7 @@
 
 /* Adds or removes the copy of an inactive user's key, which is `prefix` followed by `id`. */
 void leaver_index(struct map *indexes, bool add, struct writer prefix, uint64_t id);
-/* Like view_index_next, but passes over the keys that have a copy. */
-uint64_t leaver_index_pass(const struct state_view *view, struct writer prefix, uint64_t after);
+/* Returns `id` if its key has no copy, or else the next id under `prefix` without one, or 0. */
+uint64_t leaver_index_pass(const struct state_view *view, struct writer prefix, uint64_t id);
 
 #endif

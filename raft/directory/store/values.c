@@ -16,7 +16,9 @@ static uint64_t next_id(const struct state_view *view, struct writer key, uint64
 
 static uint64_t next_active_id(const struct state_view *view, struct writer key, uint64_t after)
 {
-    uint64_t id = leaver_index_pass(view, key, after);
+    uint64_t id = view_index_next(view, key, after);
+    if (id != 0)
+        id = leaver_index_pass(view, key, id);
     return id != 0 ? id : VALUES_NONE;
 }
 
