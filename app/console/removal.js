@@ -136,7 +136,7 @@ function removalInWords(removal, provider, hasSteps) {
   if (!hasSteps)
     return make('p', {class: 'marked'}, ...doubt, ' Disable a test person in the provider first.');
   const [step] = stepsFor(STEPS, provider?.isSource ? undefined : provider);
-  return make('div', {class: 'marked'}, make('p', null, ...doubt, ' Provision a test person, and then disable that person.'),
+  return make('div', {class: 'marked'}, make('p', null, ...doubt, ' Provision a test person, and then disable that person. Removals already count.'),
     fold('How to test a removal', step, make('p', null, sequel)));
 }
 
