@@ -1,159 +1,193 @@
-// The set-up page's optional step "Send these attributes".
+// The set-up page's optional step "Send these attributes", and what the last step and its dialog say about it.
+// survey.js makes the decisions.
 
 import {ask} from './api.js';
-import {badge, button, copyable, count, counted, fold, later, make, named, setText, toast, update} from './page.js';
-import {askSample, isManager, MANAGER_BY, valueIn} from './profiles.js';
-import {emphasised, remediesFor} from './providers.js';
+import {managerChoices} from './managers.js';
+import {badge, count, counted, doubtInWords, fill, fold, make, named, setText, toast, update} from './page.js';
+import {askDeclared, askSurvey, choiceIn, isManager, reuseInWords, shortened} from './profiles.js';
+import {providerNamed} from './providers.js';
+import {canSend, cautionsFor, instructionsFor} from './sending.js';
+import {assess, isAtLeastHalf, isReusable, MANAGER_BY, proposalOf} from './survey.js';
 
 /**
  * @typedef {import('./profiles.js').Declared} Declared
- * @typedef {import('./profiles.js').Profile} Profile
  * @typedef {import('./providers.js').Provider} Provider
+ * @typedef {import('./survey.js').Assessment} Assessment
+ * @typedef {import('./survey.js').Survey} Survey
  * @typedef {import('./path.js').Link} Link
  * @typedef {import('./mappings.js').Host} Host
- * @typedef {{by: string, sent: number, found: number, pairs: Profile[]}} Choice is what one value of `manager_by` would give.
- * @typedef {{people: number, isPartial: boolean, received: {people: number, values: string[]}[], choices: Choice[]}} Findings
- *   `received` has the order of the declared attributes. `choices` is empty until the step is opened.
+ * @typedef {{kind: 'good' | 'warn' | 'idle', label: string, text: string, example?: string}} State is that of an attribute's row.
  */
 
-const VALUES_SHOWN = 3, VALUE_LENGTH = 60, PAIRS_SHOWN = 2;
 /** After a reading, the page rests for this multiple of the time that it took. */
 const REST = 5;
-/** The connectors copy only these. */
-const FROM_SOURCES = /^title$|:enterprise:2\.0:User:(department|manager|employeeNumber)$/;
+const UNREADABLE = 'The attributes cannot be checked at the moment.', READING = 'Checking the attributes …';
+const SEE_STEP = 'See the step “Send these attributes”.';
 
-/** @param {string} value */
-const shortened = value => [...value].length > VALUE_LENGTH ? `${[...value].slice(0, VALUE_LENGTH).join('')}…` : value;
+/** @param {number} part @param {Survey} survey */
+const shareInWords = (part, {people}) => `${count(part)} of ${counted(people.length, 'person', 'people')}`;
 
-/** @param {string} directory @param {Declared[]} declared @param {boolean} withChoices @returns {Promise<Findings | null>} */
-async function askFindings(directory, declared, withChoices) {
-  const [first, ...others] = Object.keys(MANAGER_BY), sample = await askSample(directory, first);
-  if (!sample)
-    return null;
-  const received = declared.map(attribute => {
-    const values = sample.profiles.flatMap(profile => valueIn(profile, attribute) || []);
-    return {people: values.length, values: [...new Set(values)].slice(0, VALUES_SHOWN).map(shortened)};
-  });
-  const choices = [];
-  for (const by of withChoices && received[declared.findIndex(isManager)]?.people ? [first, ...others] : []) {
-    const read = by === first ? sample : await askSample(directory, by);
-    if (!read)
-      return null;
-    const sent = read.profiles.filter(({manager}) => manager), resolved = sent.filter(({manager}) => manager?.id);
-    choices.push({by, sent: sent.length, found: resolved.length, pairs: resolved.slice(0, PAIRS_SHOWN)});
+// --- what is missing ---
+
+/** Returns a finding and its sequel, or nothing if the step is done. @param {Assessment} assessment @param {Declared[]} declared */
+function doubtOf(assessment, declared) {
+  const {survey, withoutManager, findsManagers, isDone} = assessment, proposal = proposalOf(assessment);
+  if (isDone)
+    return [];
+  if (survey.people.length === 0)
+    return ['No attributes have arrived.', SEE_STEP];
+  const managers = assessment.isSuspect ? 'People may have the wrong manager.'
+    : `${shareInWords(withoutManager.length, survey)} ${withoutManager.length === 1 ? 'has' : 'have'} no manager.`;
+  const rare = declared.filter((_, i) => !isAtLeastHalf(survey.received[i].people, survey.people.length));
+  const labels = rare.filter(attribute => !isManager(attribute)).map(({label}) => `“\u2068${label}\u2069”`);
+  const findings = [
+    (!findsManagers || rare.some(isManager)) && managers,
+    labels.length > 0 && `Most people lack ${labels.length === 1 ? 'the attribute' : 'the attributes'} ${new Intl.ListFormat('en').format(labels)}.`,
+  ];
+  const sequels = [
+    proposal && `By ${MANAGER_BY[proposal.by]}, ${count(proposal.found)} would have a manager.`,
+    proposal && isReusable(proposal.by) && reuseInWords(proposal.by), SEE_STEP,
+  ];
+  return [findings, sequels].map(texts => texts.filter(Boolean).join(' '));
+}
+
+/**
+ * Returns an element for the dialog of going live, which says what is missing once `reading` has ended.
+ * @param {any} info @param {Provider} [provider]
+ */
+export function attributesNotice(info, provider = providerNamed(info.provider)) {
+  const element = make('div', {'aria-live': 'polite'});
+  const isWanted = () => element.closest('dialog')?.open ?? true;   // The reading begins before the dialog opens.
+  async function read() {
+    const declared = await askDeclared(info.name);
+    if (declared?.length === 0)
+      return;
+    fill(element, doubtInWords([READING]));
+    const survey = declared && await askSurvey(info, declared, isWanted);
+    fill(element, doubtInWords(survey ? doubtOf(assess(survey, choiceIn(info), provider?.sendsScimIds), declared) : [UNREADABLE]));
   }
-  return {people: sample.profiles.length, isPartial: sample.isPartial, received, choices};
+  return {element, reading: read()};
 }
 
-/** @param {Declared} attribute @param {Provider} [provider] */
-function instructionsFor(attribute, provider) {
-  const {path} = attribute, colon = path.lastIndexOf(':');
-  if (provider?.isSource)
-    return make('p', {class: 'quiet'}, FROM_SOURCES.test(path) ? 'This connection copies it by itself.' : 'This connection cannot copy it.');
-  const steps = remediesFor(isManager(attribute) ? 'send_manager' : path.includes(':custom:') ? 'send_custom' : 'send_standard');
-  const isKnown = provider && provider.id !== 'scim' && provider.id in steps;
-  const text = steps[isKnown ? provider.id : 'scim'].replaceAll('{name}', path.slice(colon + 1)).replace('{schema}', path.slice(0, colon));
-  return fold('How to send it', make('p', null, `In ${isKnown ? provider.name : 'your provider'}, `, ...emphasised(text)));
+// --- the rows ---
+
+/** @param {Assessment} assessment @returns {State} */
+function managersState({survey, sent, inUse, recommended, conflict, findsManagers}) {
+  const text = `Received for ${shareInWords(sent, survey)}, and found for ${inUse.found === 0 ? 'none' : count(inUse.found)}.`;
+  if (recommended ? recommended !== inUse : conflict && !findsManagers)
+    return {kind: 'warn', label: 'Needs your choice', text};
+  if (!findsManagers)
+    return {kind: 'warn', label: inUse.found === 0 ? 'Not found' : 'Too few found', text};
+  if (!isAtLeastHalf(sent, survey.people.length))
+    return {kind: 'warn', label: 'Too few', text};
+  return {kind: 'good', label: inUse.found < sent ? 'Partly found' : 'Found', text};
 }
 
-/** @param {Findings} findings @param {number} index is that of the attribute. */
-function receivedInWords({people, isPartial, received}, index) {
-  const {people: having, values} = received[index], all = `${isPartial ? 'the first ' : ''}${counted(people, 'person', 'people')}`;
-  if (having === 0)
-    return [isPartial ? `Not received yet for ${all}.` : 'Not received yet.'];
-  return [`Received for ${count(having)} of ${all}, such as `, ...values.flatMap((value, i) => [i > 0 && ', ', '“', named(value), '”']), '.'];
+/** @param {Declared} attribute @param {number} index @param {Assessment} [assessment] @param {Provider} [provider] @returns {State} */
+function stateOf(attribute, index, assessment, provider) {
+  const {people = 0, example} = assessment?.survey.received[index] ?? {};
+  if (people === 0 && !canSend(attribute, provider))
+    return {kind: 'idle', label: 'Not available', text: provider?.isSource ? 'This connection cannot copy it.' : `${provider?.name} cannot send it.`};
+  if (!assessment)
+    return {kind: 'idle', label: 'Not checked', text: ''};
+  if (people === 0)
+    return {kind: 'warn', label: 'Not received yet', text: ''};
+  if (isManager(attribute))
+    return managersState(assessment);
+  const isEnough = isAtLeastHalf(people, assessment.survey.people.length);
+  return {kind: isEnough ? 'good' : 'warn', label: isEnough ? 'Received' : 'Too few', text: `Received for ${shareInWords(people, assessment.survey)}`, example};
 }
 
-/** @param {Host} host @param {Profile} profile */
-function pairInWords(host, {id, manager}) {
-  const name = later(async () => (await ask(`/directories/${host.directory}/access?id=${id}`)).body?.user?.name || `Person ${id}`);
-  return make('p', {class: 'quiet'}, name, ' reports to ', named(manager?.name || manager?.userName || ''),
-    ...manager?.email ? [' (', named(manager.email), ')'] : [], '.');
+/** @param {Declared[]} declared @param {number} index @param {HTMLElement} managers */
+function attributeRow(declared, index, managers) {
+  const attribute = declared[index], result = make('div', {role: 'status'}), steps = make('div'), how = fold('How to send it', steps);
+  const element = make('li', null, result, isManager(attribute) && managers, how);
+
+  /** @param {Assessment} [assessment] @param {Provider} [provider] */
+  function show(assessment, provider) {
+    const state = stateOf(attribute, index, assessment, provider), {kind, label, text, example} = state;
+    element.dataset.state = kind;
+    update(result, state, () => [make('h3', null, named(attribute.label)), badge(label, kind),
+      text && make('p', {class: 'quiet'}, text, ...example ? [', such as “', named(shortened(example)), '”.'] : [])]);
+    how.hidden = !canSend(attribute, provider);
+    update(steps, provider?.id ?? '', () => how.hidden ? [] : instructionsFor(attribute, declared, provider));
+  }
+  return {element, show};
 }
 
-/** @param {Host} host @param {Link} link @param {Choice} choice @param {string} current */
-function choiceItem(host, link, {by, sent, found, pairs}, current) {
-  async function choose() {
+// --- the step ---
+
+/** Keeps a survey of the directory. @param {AbortSignal} signal @param {Declared[]} declared @param {() => void} onRead */
+function surveyReader(signal, declared, onRead) {
+  /** It is null after a failure. @type {Survey | null | undefined} */
+  let survey;
+  /** @type {{of: string, assessment: Assessment} | undefined} */
+  let last;
+  let version = '', restUntil = 0;
+  const versionOf = (/** @type {any} */ info) => [info.modified, info.active_users, info.unclaimed_users, info.match].join();
+
+  /** @param {any} info */
+  async function read(info) {
+    const began = Date.now();
+    if (versionOf(info) === version || began < restUntil)
+      return;
+    restUntil = Infinity;
+    survey = await askSurvey(info, declared, () => !signal.aborted);
+    [version, last] = [survey ? versionOf(info) : '', undefined];
+    onRead();
+    restUntil = Date.now() + REST * (Date.now() - began);
+  }
+
+  /** @param {{info: any, provider?: Provider}} progress */
+  function assessed({info, provider}) {
+    const of = `${choiceIn(info)} ${provider?.id}`;
+    if (survey && last?.of !== of)
+      last = {of, assessment: assess(survey, choiceIn(info), provider?.sendsScimIds)};
+    return last?.assessment;
+  }
+  return {read, assessed, hasFailed: () => survey === null, isUpToDate: (/** @type {any} */ info) => versionOf(info) === version};
+}
+
+/**
+ * @param {HTMLElement} section @param {Host} host @param {Link} link
+ * @param {() => import('./path.js').Progress} progress @param {() => void} onRead
+ */
+export function attributesIn(section, host, link, progress, onRead) {
+  const {declared = []} = progress(), reader = surveyReader(host.signal, declared, onRead), assessed = () => reader.assessed(progress());
+  const managers = managerChoices(host.directory, choose), rows = declared.map((_, index) => attributeRow(declared, index, managers.element));
+  const trouble = make('p', {class: 'quiet'}), cautions = make('ul', {class: 'plain cautions quiet'});
+  section.append(trouble, make('ul', {class: 'plain rows'}, ...rows.map(({element}) => element)), cautions);
+
+  /** @param {string} by */
+  async function choose(by) {
     const answer = await ask(`/directories/${host.directory}`, {method: 'PATCH', body: {manager_by: by}});
     toast(answer.ok ? `Managers are now found by their ${MANAGER_BY[by]}.` : host.explain(answer));
     await link.reload();
   }
-  return make('li', null, make('div', null,
-    make('b', null, `By ${MANAGER_BY[by]}`), `: ${count(found)} of ${count(sent)} found`,
-    ...pairs.map(pair => pairInWords(host, pair))),
-  by === current ? badge('In use', 'role') : button('Use this', choose, {class: 'small', 'aria-label': `Use this: by ${MANAGER_BY[by]}`}));
-}
 
-/**
- * Returns true if the choice in use finds no manager, or if it is the default and another finds more. A customer's own choice may rightly
- * find fewer, because small employee numbers are also the IDs of other people.
- * @param {Choice[]} choices @param {string} current
- */
-function isPoorChoice(choices, current) {
-  const found = choices.find(({by}) => by === current)?.found ?? 0;
-  return choices.length > 0 && (found === 0 || (current === 'externalId' && choices.some(choice => choice.found > found)));
-}
-
-/** @param {Host} host @param {Link} link @param {Choice[]} choices @param {string} current */
-const choicesInWords = (host, link, choices, current) => choices.length === 0 ? [] : [
-  make('p', {class: isPoorChoice(choices, current) && 'marked'}, choices.some(({found}) => found > 0)
-    ? 'Choose how your provider identifies a manager. Check the examples, because a wrong manager may approve somebody’s requests.'
-    : 'No manager was found. Provision the managers too, and send a value that only one of them has.'),
-  make('ul', {class: 'plain', 'aria-label': 'Ways to find a manager'}, ...choices.map(choice => choiceItem(host, link, choice, current))),
-];
-
-/** @param {Declared} attribute */
-function attributeRow(attribute) {
-  const how = make('div'), result = make('p', {role: 'status'}), managers = make('div', {class: 'managers', tabindex: -1});
-  const element = make('li', null, make('h3', null, named(attribute.label)), copyable(attribute.path, `the path of ${attribute.label}`),
-    how, result, managers);
-  return {attribute, element, how, result, managers};
-}
-
-/** @param {HTMLElement} section @param {Host} host @param {Link} link @param {Declared[]} declared @param {() => void} onRead */
-export function attributesIn(section, host, link, declared, onRead) {
-  const rows = declared.map(attributeRow), trouble = make('p', {class: 'quiet'});
-  /** @type {Findings | undefined} */
-  let findings;
-  let version = '', restUntil = 0;
-  section.append(make('ul', {class: 'plain'}, ...rows.map(({element}) => element)), trouble);
-  if (!link.mayMap)
-    setText(trouble, `To see what has arrived, ask ${link.vendor} for a link that allows it.`);
-
-  /** @param {any} info */
-  const isDone = info => Boolean(findings?.received.every(({people}) => people > 0) && !isPoorChoice(findings.choices, info.manager_by));
-
-  /** @param {any} info @param {boolean} isOpen */
-  async function read(info, isOpen) {
-    // Until the step is opened, the choices are read only once all attributes have arrived. They then decide about the tick.
-    const withChoices = isOpen || Boolean(findings?.received.every(({people}) => people > 0));
-    const wanted = `${info.modified} ${info.users} ${withChoices}`, began = Date.now();
-    if (wanted === version || began < restUntil)
-      return;
-    restUntil = Infinity;
-    const found = await askFindings(host.directory, declared, withChoices);
-    restUntil = Date.now() + REST * (Date.now() - began);
-    setText(trouble, found ? '' : 'What has arrived cannot be read at the moment.');
-    if (!found)
-      return;
-    [findings, version] = [found, wanted];
-    onRead();
+  /** Says why the step is not ticked, if it is not. */
+  function doubt() {
+    const assessment = assessed();
+    if (!link.mayMap)
+      return ['The attributes are not checked.', `To see what has arrived, ask ${link.vendor} for a link that allows it.`];
+    return assessment ? doubtOf(assessment, declared) : [reader.hasFailed() ? UNREADABLE : READING];
   }
 
-  /** @param {{info: any, provider?: Provider}} progress @param {boolean} isOpen */
-  function show({info, provider}, isOpen) {
-    for (const [index, {attribute, how, result, managers}] of rows.entries()) {
-      update(how, provider?.id ?? '', () => [instructionsFor(attribute, provider)]);
-      const known = findings, hadFocus = managers.contains(document.activeElement);
-      if (known)
-        update(result, [known.people, known.isPartial, known.received[index]], () => receivedInWords(known, index));
-      if (known && isManager(attribute))
-        update(managers, [known.choices, info.manager_by], () => choicesInWords(host, link, known.choices, info.manager_by));
-      if (hadFocus && !managers.contains(document.activeElement))
-        managers.focus({preventScroll: true});
-    }
+  /** Returns the choice that the main button should apply. */
+  function proposal() {
+    const assessment = assessed();
+    return assessment && proposalOf(assessment)?.by;
+  }
+
+  function show() {
+    const {info, provider} = progress(), assessment = assessed();
+    setText(trouble, assessment ? '' : doubt().join(' '));
+    for (const row of rows)
+      row.show(assessment, provider);
+    managers.show(assessment);
+    update(cautions, provider?.id ?? '', () => cautionsFor(declared, provider));
     if (link.mayMap)
-      read(info, isOpen);
+      reader.read(info);
   }
-  return {show, isDone};
+  return {show, doubt, proposal, choose, isDone: () => Boolean(assessed()?.isDone), isUpToDate: reader.isUpToDate};
 }

@@ -4,7 +4,7 @@
 import {reportInWords, unconfirmedInWords, unremovableInWords} from './application.js';
 import {arrivedOf, unclaimedOf} from './connection.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence} from './keys.js';
-import {$, count, counted, fold, make, setText, update} from './page.js';
+import {$, count, counted, doubtInWords, fold, make, setText, update} from './page.js';
 import {afterCorrection, ROLES_REPLACED} from './rehearsal.js';
 
 /**
@@ -58,17 +58,15 @@ function showLoss(progress, link) {
   $('unclaimed').hidden = info.live !== false && unclaimed === 0;
 }
 
-/** @param {string} finding @param {string} sequel */
-const doubt = (finding, sequel) => make('p', {class: 'marked'}, make('b', null, finding), ` ${sequel}`);
-
 /** @param {Progress} progress @param {Details} details */
-function doubtsOf({info, hasArrived}, {choices, misses, withoutRole}) {
+function doubtsOf({info, hasArrived}, {choices, misses, withoutRole, attributes}) {
   if (!hasArrived)
     return [['Nobody has arrived from your provider.', 'Follow the step “Provision people” first.']];
   const missed = asksForSignIn(info) ? misses.total : 0;
   return [
     choices?.roles.length === 0 ? [] : ROLES_REPLACED,
     withoutRole ? [`${counted(withoutRole, 'person', 'people')} of ${count(arrivedOf(info))} will have no role.`, 'Change that under “Give roles”.'] : [],
+    attributes?.doubt() ?? [],
     missed ? [`${counted(missed, 'sign-in')} did not find a person.`, 'The step “Sign in once” has the causes.'] : [],
   ].filter(texts => texts.length > 0);
 }
@@ -82,5 +80,5 @@ export function showEnding(progress, details, link) {
   update($('unremovable'), [report?.connected, report?.unmanaged, report?.received, report?.sequence === report?.newest, unclaimedOf(info)],
     () => [unremovableInWords(report, info, link.contact)]);
   update($('doubts'), [doubts, reportInWords(report)],
-    () => [unconfirmedInWords(report), ...doubts.map(([finding, sequel]) => doubt(finding, sequel))]);
+    () => [unconfirmedInWords(report), ...doubts.map(doubtInWords)]);
 }

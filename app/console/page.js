@@ -44,6 +44,8 @@ export const named = text => make('bdi', null, text);
 export const badge = (text, kind = '') => make('span', {class: `badge ${kind}`}, text);
 /** Returns a disclosure, which is closed at first. @param {string} summary @param {...Child} children */
 export const fold = (summary, ...children) => make('details', null, make('summary', null, summary), ...children);
+/** Returns an amber paragraph, or nothing without a finding. @param {string[]} doubt */
+export const doubtInWords = ([finding, sequel]) => finding && make('p', {class: 'marked'}, make('b', null, finding), sequel && ` ${sequel}`);
 /** Returns the URL of a page of a directory. @param {string} directory @param {...string} rest */
 export const href = (directory, ...rest) => `#/directories/${[directory, ...rest].map(encodeURIComponent).join('/')}`;
 

@@ -8,12 +8,15 @@ import {asksForSignIn, lacksEvidence} from './keys.js';
 import {ownsOf} from './logins.js';
 import {askChoices, givesRoles} from './mappings.js';
 import {count, facts, fill, make, named} from './page.js';
+import {choiceIn, isManager, shortened} from './profiles.js';
 import {rolesOf, sourcesOf} from './review.js';
+import {isFound, MANAGER_BY} from './survey.js';
 
 /**
  * @typedef {import('./mappings.js').Choices} Choices
  * @typedef {import('./people/access.js').Access} Access
  * @typedef {import('./path.js').Progress} Progress
+ * @typedef {import('./profiles.js').Profile} Profile
  */
 
 const GROUPS_SHOWN = 10;
@@ -48,8 +51,20 @@ function arrivalOf(info, hasArrived) {
 /** @param {Progress['report']} report */
 const mayKeepAccess = report => Boolean(report?.connected === false || report?.remaining || report?.unconfirmed_since || report?.unmanaged);
 
-/** @param {Access} access @param {Choices} choices @param {Progress} progress */
-function verdict(access, choices, {hasArrived, delivery, domains, report}) {
+/** @param {import('./profiles.js').Declared} attribute @param {any} info @param {Profile} [profile] is missing after a failure. */
+function valueInWords(attribute, info, profile) {
+  if (!profile)
+    return 'cannot be read at the moment';
+  const {manager, attributes} = profile;
+  if (!manager || !isManager(attribute))
+    return attributes[attribute.name] || 'not received';
+  if (!isFound(manager, info.match))
+    return `none, because “\u2068${shortened(manager.sent)}\u2069” is not the ${MANAGER_BY[choiceIn(info)]} of exactly one other provisioned person`;
+  return `\u2068${manager.name || manager.userName}\u2069${manager.email ? ` (\u2068${manager.email}\u2069)` : ''}`;
+}
+
+/** @param {Access} access @param {Choices} choices @param {Progress} progress @param {Profile} [profile] */
+function verdict(access, choices, {hasArrived, delivery, domains, report, declared = []}, profile) {
   const {user, allowed, groups, more_groups} = access, {match, live = true} = choices.info;
   const isUnclaimed = match === 'externalId' && !user.externalId, enters = allowed && !isUnclaimed;
   const delay = delivery?.oldest_waiting ? ', but the application may not know that yet' : '';
@@ -57,6 +72,8 @@ function verdict(access, choices, {hasArrived, delivery, domains, report}) {
     : !allowed ? `is deactivated${delay}.${isUnclaimed ? ' Ask support to reactivate the account, and then assign the person in your provider.' : ''}`
       : `has an account that your provider has not provisioned${live ? '' : ', and would be deactivated'}. Assign the person there.`;
   const names = groups.slice(0, GROUPS_SHOWN).map(({displayName}) => `\u2068${displayName}\u2069`).join(', ');
+  /** @type {[string, string][]} */
+  const values = enters ? declared.map(attribute => [attribute.label, valueInWords(attribute, choices.info, profile)]) : [];
   return [make('p', {class: !enters && 'marked'}, make('b', null, named(user.name || `${user.userName}`)), ` ${text}`),
     !allowed && mayKeepAccess(report) &&
       make('p', {class: 'marked'}, 'This person may still have access, because the application has not confirmed that all leavers are out. Check that there.'),
@@ -64,7 +81,7 @@ function verdict(access, choices, {hasArrived, delivery, domains, report}) {
       make('p', {class: 'marked'}, 'This person’s email is in no verified domain, so no new login is created.'),
     facts([['User name', user.userName], ['External ID', user.externalId],
       ['Groups', enters && (groups.length > GROUPS_SHOWN ? `${names} and ${more_groups ? 'over ' : ''}${count(groups.length - GROUPS_SHOWN)} more` : names || 'none')],
-      ['Roles', enters && rolesInWords(access, choices)]])];
+      ['Roles', enters && rolesInWords(access, choices)], ...values])];
 }
 
 /**
@@ -86,11 +103,12 @@ export function personCheck({directory, explain}, progress) {
     // A leaver may still have the address as its user name while an active person has it as an email.
     const byEmail = byName.status === 404 || byName.body.allowed === false ? await askBy('email') : byName;
     const answer = byEmail.ok || !byName.ok ? byEmail : byName;
+    const profiles = answer.ok && progress().declared?.length ? await ask(`/directories/${directory}/profiles?user=${answer.body.user.id}`) : null;
     if (own !== checks)
       return;
     if ('ok' in choices || !answer.ok)
       return void fill(result, make('p', {class: 'marked'}, 'ok' in choices ? explain(choices) : NOT_FOUND[answer.status] ?? explain(answer)));
-    const next = make('div', null, ...verdict(answer.body, choices, progress()));
+    const next = make('div', null, ...verdict(answer.body, choices, progress(), profiles?.body.users?.[0]));
     if (!next.isEqualNode(result.firstChild))   // Otherwise a screen reader would repeat it.
       fill(result, next);
   }

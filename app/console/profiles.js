@@ -1,23 +1,25 @@
 // The attributes that the vendor has declared, and people's values and managers. The console and the set-up page share this.
 
 import {ask, askPages, mayRetry} from './api.js';
+import {isFound, isPlaceholder, MANAGER_BY} from './survey.js';
 
 /**
  * @typedef {{name: string, label: string, path: string}} Declared
- * @typedef {{sent: string, id: string | null, name: string | null, userName: string | null, email: string | null}} Manager
- * @typedef {{id: string, attributes: Record<string, string | null>, manager: Manager | null}} Profile
+ * @typedef {{sent: string, id: string | null, externalId: string | null, name: string | null, userName: string | null, email: string | null}} Manager
+ * @typedef {{id: string, externalId: string | null, attributes: Record<string, string | null>, manager: Manager | null}} Profile
  */
 
-/** The values of `manager_by`, in words. @type {Record<string, string>} */
-export const MANAGER_BY = {
-  externalId: 'external ID', id: 'SCIM ID', userName: 'user name', email: 'email', employeeNumber: 'employee number',
-};
+const PAGE = 1000, VALUE_LENGTH = 60;
 
-/**
- * A sample has the first people, so that a large directory costs no more than a small one. A page is shorter if its managers are found,
- * so samples are comparable only if they are cut by the number of people.
- */
-const SAMPLE_PEOPLE = 3000, SAMPLE_PAGE = 1000, SAMPLE_PAGES_MAX = 20;
+/** A profile has the manager even if the vendor has not declared it. @type {Declared} */
+export const MANAGER = {name: 'manager', label: 'Manager', path: ''};
+
+/** A cluster below format 12 does not show the setting. @param {{manager_by?: string}} info */
+export const choiceIn = info => info.manager_by ?? 'externalId';
+/** @param {string} value */
+export const shortened = value => [...value].length > VALUE_LENGTH ? `${[...value].slice(0, VALUE_LENGTH).join('')}…` : value;
+/** @param {string} by */
+export const reuseInWords = by => `If a manager’s ${MANAGER_BY[by]} passes to another person, that person inherits the reports. A permanent ID is safer.`;
 
 /** @param {Declared} attribute */
 export const isManager = ({name}) => name.toLowerCase() === 'manager';
@@ -33,14 +35,52 @@ export async function askDeclared(directory) {
   return answer.ok ? answer.body : mayRetry(answer) ? undefined : [];
 }
 
-/** Returns null after a failure. @param {string} directory @param {string} by */
-export async function askSample(directory, by) {
-  /** @type {Profile[]} */
-  const profiles = [];
-  let pages = 0;
-  const {ok, body} = await askPages(`/directories/${directory}/profiles?limit=${SAMPLE_PAGE}&by=${by}`, ({users}) => {
-    profiles.push(...users);
-    return profiles.length < SAMPLE_PEOPLE && ++pages < SAMPLE_PAGES_MAX;
+/**
+ * Passes on the profile of each provisioned person. Returns false if the list is incomplete.
+ * @param {any} info @param {string} by @param {() => boolean} isWanted @param {(profile: Profile) => void} take
+ */
+async function askProfiles({name, match}, by, isWanted, take) {
+  const {ok, body} = await askPages(`/directories/${name}/profiles?limit=${PAGE}&by=${by}`, ({users}) => {
+    for (const profile of users)
+      if (!isPlaceholder(profile, match))
+        take(profile);
+    return isWanted();
   });
-  return ok ? {profiles: profiles.slice(0, SAMPLE_PEOPLE), isPartial: body.more || profiles.length > SAMPLE_PEOPLE} : null;
+  return ok && !body.more;
+}
+
+/** @param {import('./survey.js').Received} received @param {string | null} [value] */
+function tally(received, value) {
+  if (!value)
+    return;
+  received.people++;
+  received.example ??= value;
+}
+
+/**
+ * Reads everybody under each choice, because a sample could miss a conflict. Returns null after a failure.
+ * @param {any} info @param {Declared[]} declared @param {() => boolean} isWanted
+ * @returns {Promise<import('./survey.js').Survey | null>}
+ */
+export async function askSurvey(info, declared, isWanted) {
+  /** @type {Map<string, import('./survey.js').Person>} */
+  const people = new Map();
+  const received = declared.map(() => ({people: 0})), sent = received[declared.findIndex(isManager)];
+
+  /** The provider may change a manager between two passes, which is no conflict. @param {string} by @param {Profile} profile */
+  function noteManager(by, {id, manager}) {
+    const person = people.get(id);
+    if (person && manager && manager.sent === person.sent && isFound(manager, info.match))
+      person.managers[by] = manager;
+  }
+
+  const [first, ...others] = Object.keys(MANAGER_BY);
+  let isComplete = await askProfiles(info, first, isWanted, profile => {
+    people.set(profile.id, {id: profile.id, sent: sent && profile.manager?.sent, managers: {}});
+    declared.forEach((attribute, i) => tally(received[i], valueIn(profile, attribute)));
+    noteManager(first, profile);
+  });
+  for (const by of sent?.people ? others : [])
+    isComplete &&= await askProfiles(info, by, isWanted, profile => noteManager(by, profile));
+  return isComplete ? {people: [...people.values()], received} : null;
 }

@@ -22,8 +22,10 @@ async function provision() {
 }
 
 async function instructions(page, name) {
-  await row(page, name).getByText('How to send it').click();
-  return row(page, name).locator('details');
+  const fold = row(page, name).locator(':scope > details');
+  if (!await fold.evaluate(element => element.open))
+    await fold.getByText('How to send it').click();
+  return fold;
 }
 
 export async function attributesArrive() {
@@ -42,7 +44,7 @@ export async function attributesArrive() {
 
   const {scim, ids: [ann, bo, cy]} = await provision();
   await isDone(page, 'Provision people');
-  await has(row(page, BADGE), 'Not received yet.');
+  await has(row(page, BADGE), 'Not received yet');
   await page.reload();
   await isAt(page, 'Go live');   // The optional step is never due.
   await openStep(page, STEP);
@@ -53,13 +55,18 @@ export async function attributesArrive() {
   await has(page, 'No manager was found');
   await patch(scim, ann, 'Replace', MANAGER, bo);
   await patch(scim, cy, 'Add', MANAGER, bo);
-  await has(page, 'By SCIM ID: 2 of 2 found');
-  await has(page, 'Ann Lee reports to Bo <i>Ross</i> (u1@acme.test).');
-  await has(page, /By external ID: 0 of 2 found\s*In use/);
+  await has(page, 'By SCIM ID 2 of 2 found');
+  await has(page, 'Ann Lee would report to Bo <i>Ross</i> (u1@acme.test).');
+  await lacks(page, 'By external ID');
+  await page.getByText('Other ways to find a manager').click();
+  await has(page, /By external ID 0 of 2 found\s*In use/);
   assert.ok(!(await ticks(page)).includes(STEP));
   await isAccessible(page, 'attributes-step');
 
-  await button(page, 'Use this: by SCIM ID').click();
+  await button(page, 'Find managers by SCIM ID').click();
+  await has(page, 'Ann Lee reports to');
+  assert.ok(!(await ticks(page)).includes(STEP));   // Only one of three people has a badge.
+  await patch(scim, bo, 'Add', path, 'B-2');
   await isDone(page, STEP);
   const {users} = await get(`${ACME}/profiles`);
   assert.deepEqual(users.map(({id, manager}) => [id, manager?.id]), [[ann, bo], [bo, undefined], [cy, bo]]);
@@ -77,21 +84,32 @@ export async function attributesArrive() {
   assert.ok(!(await stages(page)).includes(STEP));
 }
 
-// Employee numbers from 2 upwards are also the IDs of other people, and the long names shorten the pages on which managers are found.
+// Employee numbers equal the SCIM IDs, except that two people have each other's. Only the last person reports to one of those two.
+// The long names shorten the pages on which managers are found.
 export async function manyManagers() {
   await send('POST', '/directories', {name: 'acme', live: false, checks_sign_ins: false, manager_by: 'email'});
   const people = Array.from({length: 3100}, (_, i) => JSON.stringify({
     schemas: ['urn:ietf:params:scim:schemas:core:2.0:User'], id: `${i + 1}`, userName: `u${i}`, displayName: `Person ${i} ${'Longname '.repeat(20)}`,
-    [CUSTOM]: {badge: 'B'}, [`${EXTENSION}:enterprise:2.0:User`]: {employeeNumber: `${i + 2}`, manager: {value: i < 10 ? '1' : '2'}}}));
+    [CUSTOM]: {badge: 'B'}, [`${EXTENSION}:enterprise:2.0:User`]: {employeeNumber: `${[1, 3, 2][i] ?? i + 1}`, manager: {value: i < 3099 ? '1' : '2'}}}));
   writeFileSync(`${process.env.D}/people.ndjson`, `${people.join('\n')}\n`);
   shell('"$ROLLCALL_BIN/rollcallctl" import $D/people.ndjson --directory acme --socket $D/node-1/raft.sock');
   const page = await openLink(await newUrl({may_map: true}));
   await openStep(page, STEP);
-  await has(row(page, BADGE), 'Received for 3,000 of the first 3,000 people');
-  await has(page, 'By SCIM ID: 2,999 of 3,000 found');
-  await has(page, 'By employee number: 2,990 of 3,000 found');
+  await has(row(page, BADGE), 'Received for 3,100 of 3,100 people');
+  await has(page, 'By SCIM ID 3,099 of 3,100 found');
+  await has(page, 'By employee number 3,099 of 3,100 found');
+  await has(page, 'Who is the manager of Person 3099');
+  await lacks(page, 'Find managers by');
+  await page.getByText('3,100 people have no manager', {exact: true}).click();
+  await button(page, 'Show more').click();
+  await has(page.locator('.lacking'), 'Person 29 ');
   await button(page, 'Use this: by employee number').click();
   await isDone(page, STEP);
+
+  await page.route('**/profiles?*by=id&since=*', route => route.fulfill({status: 400}));
+  await send('PATCH', ACME, {manager_by: 'id'});
+  await has(page, 'The attributes cannot be checked at the moment.');
+  assert.ok(!(await ticks(page)).includes(STEP));
 }
 
 export async function personHasProfile() {

@@ -19,6 +19,7 @@ import * as guide from './guide.js';
 import * as history from './history.js';
 import * as keys from './keys.js';
 import * as knowledge from './knowledge.js';
+import * as managers from './managers.js';
 import * as outcome from './outcome.js';
 import {manyDirectories} from './overview.js';
 import * as people from './people.js';
@@ -36,5 +37,5 @@ import * as webhooks from './webhooks.js';
 
 await run({audit, corrections, manyDirectories, mixedReleases, rules, sources, ...administration, ...application,
   ...connection, ...customers, ...declared, ...domains, ...ending, ...faults, ...guide,
-  ...history, ...keys, ...knowledge, ...outcome, ...people, ...proxy, ...rehearsal, ...removal, ...reports, ...roles,
+  ...history, ...keys, ...knowledge, ...managers, ...outcome, ...people, ...proxy, ...rehearsal, ...removal, ...reports, ...roles,
   ...senders, ...warnings, ...webhooks}[process.argv[2]]);

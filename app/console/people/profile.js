@@ -3,7 +3,8 @@
 import {ask} from '../api.js';
 import {keepLoaded} from '../feed.js';
 import {facts, href, link, make, named, update} from '../page.js';
-import {askDeclared, isManager, MANAGER_BY, valueIn} from '../profiles.js';
+import {askDeclared, isManager, MANAGER, valueIn} from '../profiles.js';
+import {MANAGER_BY} from '../survey.js';
 
 /** @param {string} directory @param {import('../profiles.js').Manager} manager @param {string} [by] */
 const managerInWords = (directory, {id, name, userName, sent}, by = 'externalId') => id
@@ -23,7 +24,7 @@ export function userProfile({directory, id, signal}) {
     const by = profile?.manager && !profile.manager.id ? (await ask(`/directories/${directory}`)).body?.manager_by : undefined;
     const shown = [...declared ?? []];
     if (profile?.manager && !shown.some(isManager))
-      shown.push({name: 'manager', label: 'Manager', path: ''});
+      shown.push(MANAGER);
     update(container, [profile, shown, by], () => !profile || shown.length === 0 ? [] : [make('h2', null, 'Profile'),
       facts(shown.map(attribute => [attribute.label, profile.manager && isManager(attribute) ? managerInWords(directory, profile.manager, by)
         : valueIn(profile, attribute) || make('span', {class: 'quiet'}, 'Not received')]))]);
