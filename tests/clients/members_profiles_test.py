@@ -102,12 +102,14 @@ def test_it_fails_without_the_connected_directory(company, boss):
     _assert_unavailable(company, "is not connected")
 
 
-def test_it_fails_while_a_restored_directory_may_name_former_managers(company, boss):
+def test_a_backup_brings_no_leaver_back_as_a_manager(company, boss):
     backup = STACK / company.name
     ctl("backup", backup)
+    company.deactivate(boss)
+    company.deliver()
     company.delete_directory()
     ctl("directory", "load", company.name, backup)
-    _assert_unavailable(company, "`restored`")
+    same(_managers(company), {"ann": None})
 
 
 def test_a_malformed_page_is_no_empty_result(company, boss):

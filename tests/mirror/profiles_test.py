@@ -133,8 +133,7 @@ def test_a_restore_brings_no_leaver_back_as_a_manager(c: Customer, bob: str) -> 
     restore()
     c.join("out")
     c.ends_with("owner", "ann", "lost")
-    with raises(Refused, "warning `restored`"):
-        _profiles(c)
+    same(_managers(c), WITHOUT_BOB)
     api("DELETE", f"{c.root}/warnings/restored")
     same(_managers(c), WITHOUT_BOB)
 

@@ -684,7 +684,6 @@ var (
 		"finish its upgrade to 0.11.0 or later, or drop the option Domains")
 	errLimited   = errors.New("check whether the directory is frozen or has reached a limit")
 	errOff       = errors.New("rollcall: the customer is not connected; check its id, or call Connect")
-	errRestored  = errors.New("rollcall: the directory may name former managers; resolve its warning `restored` first")
 	errDeclined  = errors.New("rollcall: the person gets no login")
 	errOvertaken = errors.New("rollcall: another job has changed the links")
 )
@@ -820,7 +819,7 @@ func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
 }
 
 // Profiles returns the declared attributes and the manager of each member whom CatchUp has matched to a person, by
-// login. It writes nothing, and fails if the customer is not connected, or the directory has the warning "restored".
+// login. It writes nothing, and fails if the customer is not connected.
 func (m Mirror) Profiles(ctx context.Context, org string) (map[string]Profile, error) {
 	known, err := m.readCustomer(ctx, org)
 	if err != nil {
@@ -830,7 +829,7 @@ func (m Mirror) Profiles(ctx context.Context, org string) (map[string]Profile, e
 		return nil, errOff
 	}
 	r := run{Mirror: m, customer: known, org: org}
-	if err := r.checkForProfiles(ctx); err != nil {
+	if _, err := r.ownDirectory(ctx); err != nil {
 		return nil, err
 	}
 	logins, err := r.matchedLogins(ctx)
@@ -841,19 +840,11 @@ func (m Mirror) Profiles(ctx context.Context, org string) (map[string]Profile, e
 	if err != nil {
 		return nil, err
 	}
-	// Read the directory again, because it may have been replaced or restored while the pages were read.
-	if err := r.checkForProfiles(ctx); err != nil {
+	// Read the directory again, because it may have been replaced while the pages were read.
+	if _, err := r.ownDirectory(ctx); err != nil {
 		return nil, err
 	}
 	return profilesByLogin(users, logins), nil
-}
-
-func (r *run) checkForProfiles(ctx context.Context) error {
-	found, err := r.ownDirectory(ctx)
-	if err == nil && found.isRestored() {
-		return errRestored
-	}
-	return err
 }
 
 // Rule 18: an identity has both ids of a user. Either alone can name another person, after a restore or a change of

@@ -35,7 +35,6 @@ const FOREIGN = 'Rollcall: this is not the directory that the customer is connec
 const INCOMPLETE = 'Rollcall: an answer is incomplete or outdated; '
     . "if the next run fails too, check Rollcall's URL and any proxy before it";
 const NOT_CONNECTED = 'Rollcall: the customer is not connected; check its id, or call `connect`';
-const RESTORED = 'Rollcall: the directory may name former managers; resolve its warning `restored` first';
 const NO_DOMAINS = 'Rollcall: this cluster does not verify domains; '
     . 'finish its upgrade to 0.11.0 or later, or drop the option `domains`';
 
@@ -875,7 +874,7 @@ class Mirror
 
     /**
      * Returns the declared attributes and the manager of each member whom `catchUp` has matched to a person. It writes
-     * nothing, and throws if the customer is not connected, or the directory has the warning `restored`.
+     * nothing, and throws if the customer is not connected.
      *
      * @return array<Profile> by login; PHP turns a key such as "7" into an integer
      */
@@ -939,7 +938,7 @@ final class Profiles
                 $profiles[$login] = new Profile($attributes, count($managers) === 1 ? $managers[0] : null);
             }
         }
-        $this->checkDirectory(); // The directory may have been replaced or restored while the pages were read.
+        $this->checkDirectory(); // The directory may have been replaced while the pages were read.
         return $profiles;
     }
 
@@ -951,12 +950,8 @@ final class Profiles
 
     private function checkDirectory(): void
     {
-        $found = $this->directory->read();
-        if ($found['created'] !== $this->store->directory) {
+        if ($this->directory->read()['created'] !== $this->store->directory) {
             throw new RuntimeException(FOREIGN);
-        }
-        if (in_array('restored', array_column($found['warnings'], 'kind'), true)) {
-            throw new RuntimeException(RESTORED);
         }
     }
 }

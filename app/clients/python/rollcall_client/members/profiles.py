@@ -14,7 +14,6 @@ from ..provisioning.copy import copied_users, is_copy_of
 from ..rules import Customer
 from ..rules.messages import Json
 from ..storage.rows import read_pairs
-from .directory import is_restored
 from .status import is_stale_match
 
 #: A user's id and external ID.
@@ -70,10 +69,6 @@ def _require_same_directory(engine: Engine) -> None:
     directory = engine.api.request("GET", path_of(name))
     if not is_copy_of(engine.store, directory.get("created", "")):
         raise Unavailable(f"The directory {name} is not the connected one. Call `connect` again.")
-    if is_restored(directory):
-        raise Unavailable(
-            f"The directory {name} may name former managers. Resolve its warning `restored` first."
-        )
 
 
 def _matched_members(engine: Engine) -> Iterator[tuple[_Identity, str]]:

@@ -13,7 +13,6 @@ import type { Customer } from '../records.js';
 import { Items } from '../storage/items.js';
 import { readPairs } from '../storage/rows.js';
 import type { Store } from '../storage/store.js';
-import { isRestored } from './directory.js';
 import { isStaleMatch } from './status.js';
 
 /** What the provider says about a member, as `Members.profiles` returns it. */
@@ -75,11 +74,6 @@ async function requireSameDirectory<C>(engine: Engine<C>, name: string): Promise
   if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) {
     throw new Unavailable(
       `The directory ${name} is not the connected one. Call \`connect\` again.`,
-    );
-  }
-  if (isRestored(directory)) {
-    throw new Unavailable(
-      `The directory ${name} may name former managers. Resolve its warning \`restored\` first.`,
     );
   }
 }
