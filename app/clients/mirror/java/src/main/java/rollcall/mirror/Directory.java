@@ -1,0 +1,119 @@
+package rollcall.mirror;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.net.URLEncoder;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** One customer's directory in Rollcall. */
+record Directory(Http http, String org) {
+  record State(
+      String created, boolean live, boolean wasLive, boolean restored, List<String> warnings) {}
+
+  Directory impatient() {
+    return new Directory(http.impatient(), org);
+  }
+
+  /** Creates the directory, unless it exists. */
+  void create(Setup setup) {
+    var body = new HashMap<>(setup.directoryFields);
+    body.put("name", org);
+    body.put("provider", setup.provider);
+    body.put("match", "externalId");
+    body.put("live", false);
+    body.put("checks_sign_ins", false);
+    http.request("POST", "/directories", body, 409);
+  }
+
+  /** Returns a new link to the set-up page, with the step that verifies domains. */
+  String createSetupLink(Setup setup) {
+    var body = new HashMap<>(setup.linkFields);
+    body.put("name", "set-up");
+    body.put("role", "setup");
+    body.put("directory", org);
+    body.put("may_map", true);
+    String link = http.request("POST", "/tokens", body).body().get("url").text();
+    return link.replaceFirst("#", "?domains#");
+  }
+
+  State state() {
+    Json found = get("").body();
+    List<Json> warnings = found.get("warnings").items();
+    List<String> kinds = warnings.stream().map(one -> one.get("kind").text()).toList();
+    return new State(
+        found.get("created").text(),
+        found.get("live").flag(),
+        found.get("was_live").flag(),
+        kinds.contains("restored"),
+        warnings.stream().map(one -> one.get("message").textOrEmpty()).toList());
+  }
+
+  /**
+   * Rule 1: also checks the creation time, because a wrong URL could lead to another cluster's
+   * directory of the same name.
+   */
+  State requireConnectedTo(Customer customer) {
+    State found = state();
+    if (!found.created().equals(customer.directory())) {
+      throw RollcallException.foreign();
+    }
+    return found;
+  }
+
+  /** Returns each spelling of the verified domains. */
+  Domains domains() {
+    Http.Answer answer = get("/domains", 404);
+    if (answer.isProblem(404)) {
+      throw new RollcallException(
+          "this cluster does not verify domains; finish its upgrade to 0.11.0 or later");
+    }
+    var names = new ArrayList<String>();
+    for (Json claim : answer.body().items()) {
+      String name = claim.get("name").text();
+      if (claim.get("verified").flag()) {
+        names.add(name);
+        names.add(claim.get("unicode_name").textOrEmpty());
+      }
+    }
+    names.removeIf(String::isEmpty);
+    return Domains.of(names);
+  }
+
+  /**
+   * Reads a whole list. Even an empty page may be followed by more, so only {@code "more": false}
+   * ends it.
+   */
+  <T> List<T> readPages(String route, String field, Function<Json, T> convert) {
+    var all = new ArrayList<T>();
+    var cursors = new HashSet<String>();
+    String since = "";
+    while (cursors.add(since)) {
+      Json page = get(route + since).body();
+      page.get(field).items().forEach(item -> all.add(convert.apply(item)));
+      if (!page.get("more").flag()) {
+        return all;
+      }
+      since = "&since=" + escape(page.get("next").text());
+    }
+    throw RollcallException.incomplete();
+  }
+
+  Http.Answer get(String route, int... tolerated) {
+    return request("GET", route, null, tolerated);
+  }
+
+  Http.Answer request(
+      String method, String route, @Nullable Map<String, Object> body, int... tolerated) {
+    return http.request(method, "/directories/" + escape(org) + route, body, tolerated);
+  }
+
+  static String escape(String text) {
+    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+  }
+}

@@ -1,0 +1,130 @@
+package rollcall.mirror;
+
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rule 16: tells Rollcall whether leavers have lost access, if the option is enabled. A failed
+ * request is only logged.
+ */
+record Report(Database database, Directory directory, boolean enabled) {
+  private static final Http.Answer NO_ANSWER = new Http.Answer(0, Json.NULL, "");
+
+  /** Returns the stored report. Leavers wait meanwhile, so the request has a short timeout. */
+  Json read() {
+    return request(directory.impatient(), "GET", null).body();
+  }
+
+  /**
+   * Sends nothing if the report is unchanged, or if another job has changed the customer's links.
+   */
+  void confirm(Json stored, Customer customer, int remaining, int unmanaged) {
+    if (!stored.get("newest").isNumber()) {
+      return;
+    }
+    long sequence = stored.get("newest").number();
+    Map<String, Object> result =
+        Map.of(
+            "connected",
+            true,
+            "sequence",
+            sequence,
+            "remaining",
+            remaining,
+            "unmanaged",
+            unmanaged);
+    boolean isStored =
+        result.entrySet().stream()
+            .allMatch(field -> stored.get(field.getKey()).is(field.getValue()));
+    if (isStored || !Customer.read(database, customer.org()).equals(customer)) {
+      return;
+    }
+    request(directory.impatient(), "PUT", result);
+    if (!Customer.read(database, customer.org()).isConnected()) {
+      disconnect(); // The request above may have overtaken a disconnection.
+    }
+  }
+
+  /** Stores the time of the call first, so that a later run repeats a request that is lost. */
+  void disconnect() {
+    if (enabled) {
+      long calledMs = database.nowMs();
+      Customer.noteDisconnection(database, directory.org(), calledMs);
+      sendDisconnection(calledMs);
+    }
+  }
+
+  /**
+   * Repeats a disconnection that Rollcall has not acknowledged. If Rollcall has a newer report, the
+   * customer's row may come from a backup, and repeating the call would silence a true alarm.
+   */
+  void repeatDisconnection(Customer customer) {
+    long calledMs = -customer.revision();
+    if (!enabled || customer.isConnected() || calledMs <= 0) {
+      return;
+    }
+    try {
+      long askedMs = database.nowMs();
+      Http.Answer answer = request(directory, "GET", null);
+      long answeredMs = database.nowMs();
+      long receivedMs = receivedMs(answer) - skewMs(answer.date(), askedMs, answeredMs);
+      boolean isNewer = calledMs < receivedMs && receivedMs <= answeredMs;
+      if (answer.isProblem(404) || isNewer) {
+        settle(calledMs);
+      } else if (answer.body().get("newest").isNumber()) {
+        sendDisconnection(calledMs);
+      }
+    } catch (RollcallException | DateTimeParseException failure) {
+      Log.error(customer.org() + ": repeat the disconnection", failure);
+    }
+  }
+
+  private static long receivedMs(Http.Answer answer) {
+    Json received = answer.body().get("received");
+    return received.isNull() ? 0 : Instant.parse(received.text()).toEpochMilli();
+  }
+
+  /**
+   * Returns the most by which Rollcall's clock can be ahead of the database's, or 0 if they may
+   * agree. The date is an answer's header, which has whole seconds.
+   */
+  private static long skewMs(String date, long askedMs, long answeredMs) {
+    try {
+      long dateMs = DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from).toEpochMilli();
+      long most = dateMs + 1000 - askedMs;
+      return dateMs <= answeredMs && most >= 0 ? 0 : most;
+    } catch (DateTimeParseException missing) {
+      return 0;
+    }
+  }
+
+  private void sendDisconnection(long calledMs) {
+    if (request(directory, "PUT", Map.of("connected", false)).status() == 204) {
+      settle(calledMs);
+    }
+  }
+
+  private void settle(long calledMs) {
+    try {
+      Customer.settleDisconnection(database, directory.org(), calledMs);
+    } catch (RollcallException failure) {
+      Log.error(failure); // The next run tries again.
+    }
+  }
+
+  /**
+   * A cluster that is too old for reports answers 403 or 404. 409 means that another run has sent a
+   * newer report.
+   */
+  private Http.Answer request(Directory target, String method, @Nullable Map<String, Object> body) {
+    try {
+      return enabled ? target.request(method, "/report", body, 403, 404, 409) : NO_ANSWER;
+    } catch (RollcallException failure) {
+      Log.error(failure);
+      return NO_ANSWER;
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package rollcall.mirror;
+
+import org.jspecify.annotations.Nullable;
+
+/** A call of the mirror has failed. The message has no token. */
+public final class RollcallException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  /** The HTTP status, or 0. */
+  private final int status;
+
+  RollcallException(String message, int status, @Nullable Throwable cause) {
+    super("Rollcall: " + message, cause);
+    this.status = status;
+  }
+
+  RollcallException(String message) {
+    this(message, 0, null);
+  }
+
+  /** Returns the HTTP status of Rollcall's answer, or 0 if there is none. */
+  public int status() {
+    return status;
+  }
+
+  /** Wraps a task's failure. If that is an interrupt, the thread stays interrupted. */
+  static RollcallException during(String task, Throwable cause) {
+    if (cause instanceof InterruptedException) {
+      Thread.currentThread().interrupt();
+    }
+    return new RollcallException(task + ": " + cause, 0, cause);
+  }
+
+  static RollcallException foreign() {
+    return new RollcallException(
+        "this is not the directory that the customer is connected to; "
+            + "check Rollcall's URL, or delete the directory and connect again");
+  }
+
+  static RollcallException incomplete() {
+    return new RollcallException(
+        "an answer is incomplete or outdated; "
+            + "if the next run fails too, check Rollcall's URL and any proxy before it");
+  }
+}

@@ -1,0 +1,43 @@
+package rollcall.mirror;
+
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** An action on one login, and the link to save with it. Only CHANGE and CREATE have a person. */
+record Step(Action action, String login, Link link, @Nullable Person person) {
+  enum Action {
+    /** Ends the membership. */
+    REMOVE,
+    /** Writes the membership. */
+    CHANGE,
+    /** Finds or adds a login, and writes its membership. The step's login is "". */
+    CREATE,
+    /** Only saves the link. */
+    LINK
+  }
+
+  static Step link(String login, Link link) {
+    return new Step(Action.LINK, login, link, null);
+  }
+
+  static Step remove(String login, Link link) {
+    return new Step(Action.REMOVE, login, link, null);
+  }
+
+  static Step removeIf(boolean leaves, String login, Link link) {
+    return leaves ? remove(login, link) : link(login, link);
+  }
+
+  static Step change(String login, Link link, Person person) {
+    return new Step(Action.CHANGE, login, link, person);
+  }
+
+  static Step create(Person person) {
+    return new Step(Action.CREATE, "", person.link(person.version()), person);
+  }
+
+  String describe() {
+    return "%s of login '%s', user '%s'"
+        .formatted(action.name().toLowerCase(Locale.ROOT), login, link.id());
+  }
+}

@@ -1,0 +1,46 @@
+package rollcall.mirror;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.Connection;
+import javax.sql.DataSource;
+
+/**
+ * Runs the transactions in which the mirror's tables and the application's tables change together.
+ * Use {@link #jdbc} or {@code SpringTransactions}, or implement this interface for another
+ * framework.
+ */
+public interface Transactions {
+  /**
+   * The body of a transaction.
+   *
+   * @param <T> the type of its result
+   */
+  @FunctionalInterface
+  interface Work<T> {
+    /**
+     * Does the work on the transaction's connection. {@code flush} must send the writes that an ORM
+     * has held back.
+     */
+    T run(Connection connection, Runnable flush) throws Exception;
+  }
+
+  /**
+   * Runs the work in a new transaction on the primary database, and returns if and only if that has
+   * committed. If the work throws, this method rolls back and throws the same exception.
+   */
+  <T> T run(Work<T> work) throws Exception;
+
+  /** Returns true if the calling thread is known to be in a transaction of the application. */
+  default boolean isActive() {
+    return false;
+  }
+
+  /**
+   * Returns transactions for a store that uses only {@link Scope#connection}. JPA and Spring's
+   * templates do not join them. The data source should be a pool.
+   */
+  static Transactions jdbc(DataSource source) {
+    return new JdbcTransactions(requireNonNull(source, "source"));
+  }
+}

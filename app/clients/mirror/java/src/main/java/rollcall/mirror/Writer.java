@@ -1,0 +1,99 @@
+package rollcall.mirror;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Rule 10: commits each step together with its link, so that a crash cannot separate the two. A
+ * failure is only logged, so that the other steps still run.
+ */
+final class Writer {
+  enum Outcome {
+    COMMITTED,
+    /** The person gets no login without an invitation. */
+    DECLINED,
+    /** The step is left to the next run. */
+    UNFINISHED
+  }
+
+  private final Database database;
+  private final Callbacks callbacks;
+  private final Set<String> members;
+  private final Set<String> linkedLogins;
+  private Customer customer;
+  private Duration patience = LockLimit.PATIENCE;
+  private boolean isOvertaken;
+
+  Writer(Database database, Callbacks callbacks, Customer customer, Facts facts) {
+    this.database = database;
+    this.callbacks = callbacks;
+    this.customer = customer;
+    this.members = facts.members().keySet();
+    this.linkedLogins = new HashSet<>(facts.links().keySet());
+  }
+
+  /** Returns the customer's row as this run has left it. */
+  Customer customer() {
+    return customer;
+  }
+
+  boolean isOvertaken() {
+    return isOvertaken;
+  }
+
+  Outcome attempt(Step step, Domains domains) {
+    if (isOvertaken) {
+      return Outcome.UNFINISHED;
+    }
+    String task = customer.org() + ": " + step.describe();
+    long startNanos = System.nanoTime();
+    try {
+      linkedLogins.add(database.limited(task, patience, db -> write(db, step, domains)));
+      customer = customer.withNextRevision();
+      return Outcome.COMMITTED;
+    } catch (Database.Rollback intended) {
+      return isOvertaken ? Outcome.UNFINISHED : Outcome.DECLINED;
+    } catch (RollcallException failure) {
+      if (LockLimit.wasReached(failure)) {
+        patience = patience.minusNanos(System.nanoTime() - startNanos);
+      }
+      Log.error(failure);
+      return Outcome.UNFINISHED;
+    }
+  }
+
+  /** Returns the login whose link it has saved. */
+  private String write(Connection db, Step step, Domains domains) throws Exception {
+    if (!customer.lockIfUnchanged(db)) {
+      isOvertaken = true;
+      throw new Database.Rollback();
+    }
+    var scope = new Scope(customer.org(), db);
+    String login = step.login();
+    if (step.action() == Step.Action.CREATE) {
+      login =
+          callbacks
+              .create(scope, domains, requireNonNull(step.person()))
+              .filter(this::isUnused)
+              .orElseThrow(Database.Rollback::new);
+    }
+    if (step.action() != Step.Action.LINK) {
+      callbacks.changed(scope, domains, login, step.person());
+    }
+    if (linkedLogins.contains(login)) {
+      Links.update(scope, login, step.link());
+    } else {
+      Links.insert(scope, login, step.link());
+    }
+    return login;
+  }
+
+  /** Rule 8: the login of a current or former member belongs to another person. */
+  private boolean isUnused(String login) {
+    return !linkedLogins.contains(login) && !members.contains(login);
+  }
+}

@@ -1,0 +1,121 @@
+package rollcall.mirror.spring;
+
+import java.sql.Connection;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import rollcall.mirror.Transactions;
+
+/**
+ * Runs the mirror's transactions through Spring, so that JPA, JdbcTemplate and others join them.
+ */
+public final class SpringTransactions implements Transactions {
+  private static final System.Logger LOGGER = System.getLogger("rollcall.mirror");
+
+  /**
+   * Savepoints cannot undo a persistence context, and a joined transaction would be lost with one
+   * failed step.
+   */
+  private static final TransactionDefinition NEW =
+      new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+
+  private final PlatformTransactionManager manager;
+  private final DataSource source;
+
+  /** Takes the manager and the data source of the memberships' database. */
+  public SpringTransactions(PlatformTransactionManager manager, DataSource source) {
+    this.manager = manager;
+    this.source =
+        source instanceof TransactionAwareDataSourceProxy proxy
+            ? Objects.requireNonNull(proxy.getTargetDataSource())
+            : source;
+  }
+
+  @Override
+  public boolean isActive() {
+    return TransactionSynchronizationManager.isActualTransactionActive();
+  }
+
+  /**
+   * With open-in-view, a web request's EntityManager would serve every transaction, even a new one.
+   * Callbacks would then read the request's stale entities, and commit its unsaved edits. So it is
+   * put aside meanwhile.
+   */
+  @Override
+  public <T> T run(Work<T> work) throws Exception {
+    Object factory =
+        manager instanceof ResourceTransactionManager owner && !isActive()
+            ? owner.getResourceFactory()
+            : null;
+    Object requests =
+        factory == null
+            ? null
+            : TransactionSynchronizationManager.unbindResourceIfPossible(factory);
+    try {
+      return inTransaction(work);
+    } finally {
+      if (requests != null) {
+        TransactionSynchronizationManager.bindResource(factory, requests);
+      }
+    }
+  }
+
+  private <T> T inTransaction(Work<T> work) throws Exception {
+    TransactionStatus status = manager.getTransaction(NEW);
+    var outcome = new Outcome();
+    T result;
+    try {
+      TransactionSynchronizationManager.registerSynchronization(outcome);
+      result = work.run(connection(), status::flush);
+    } catch (Exception | Error failure) {
+      try {
+        manager.rollback(status);
+      } catch (RuntimeException lost) {
+        failure.addSuppressed(lost);
+      }
+      throw failure;
+    }
+    try {
+      manager.commit(status);
+    } catch (RuntimeException | Error failure) {
+      if (!outcome.isCommitted) {
+        throw failure;
+      }
+      LOGGER.log(
+          System.Logger.Level.ERROR,
+          "Rollcall: a step has committed, but a hook has failed",
+          failure);
+    }
+    return result;
+  }
+
+  /**
+   * Without this check, Spring would silently open a second connection that commits each statement.
+   */
+  private Connection connection() {
+    if (!TransactionSynchronizationManager.hasResource(source)) {
+      throw new IllegalStateException(
+          "the transaction manager does not manage this DataSource; "
+              + "pass the manager and the DataSource of the memberships' database");
+    }
+    return DataSourceUtils.getConnection(source);
+  }
+
+  /** Rule 10: {@code commit} also throws if a hook fails after the commit. */
+  private static final class Outcome implements TransactionSynchronization {
+    private boolean isCommitted;
+
+    @Override
+    public void afterCompletion(int status) {
+      isCommitted = status == STATUS_COMMITTED;
+    }
+  }
+}
