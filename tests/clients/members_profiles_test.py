@@ -5,8 +5,8 @@ import pytest
 
 from company import Gateway, ctl, sql
 from harness import STACK
-from rig import claims, failing
-from scim import ENTERPRISE, same
+from rig import claims, failing, signed
+from scim import ENTERPRISE, events, same
 from vendor import ask
 
 pytestmark = [
@@ -120,3 +120,19 @@ def test_a_malformed_page_is_no_empty_result(company, boss):
     for body in [{}, {"users": [], "more": True, "next": "0"},
                  *({"users": [one], "more": False} for one in items)]:
         _assert_unavailable(company, "/profiles is malformed", gateway.app)
+
+
+def test_after_the_webhook_of_a_deletion_only_the_backup_is_the_connected_directory(company, boss):
+    backup = STACK / company.name
+    ctl("backup", backup)
+    company.delete_directory()
+    found, _ = events("/directories/-", 0)
+    deletion = [one for one in found if one["directory"] == company.name][-1]
+    for _ in range(2):
+        company.app.call("receive", *signed([deletion]))
+    ctl("directory", "load", company.name, backup)
+    same(_managers(company), {})
+    company.replace_directory()
+    _assert_unavailable(company, "not the connected one")
+    company.connect()
+    same(_managers(company), {})

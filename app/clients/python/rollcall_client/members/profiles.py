@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from ..engine.engine import Engine
 from ..errors import Unavailable
 from ..http.api import path_of
-from ..provisioning.copy import copied_users, is_copy_of
+from ..provisioning.copy import copied_users, is_connected_directory
 from ..rules import Customer
 from ..rules.messages import Json
 from ..storage.rows import read_pairs
@@ -67,7 +67,7 @@ def _connected_customer(engine: Engine) -> Customer:
 def _require_same_directory(engine: Engine) -> None:
     name = engine.customer
     directory = engine.api.request("GET", path_of(name))
-    if not is_copy_of(engine.store, directory.get("created", "")):
+    if not is_connected_directory(engine.store, directory.get("created", "")):
         raise Unavailable(f"The directory {name} is not the connected one. Call `connect` again.")
 
 

@@ -8,7 +8,7 @@ import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
 import type { Options } from '../options.js';
-import { isCopyOf, type CopiedUser } from '../provisioning/copy.js';
+import { isConnectedDirectory, type CopiedUser } from '../provisioning/copy.js';
 import type { Customer } from '../records.js';
 import { Items } from '../storage/items.js';
 import { readPairs } from '../storage/rows.js';
@@ -71,7 +71,7 @@ async function connectedCustomer<C>(store: Store<C>): Promise<Customer> {
 
 async function requireSameDirectory<C>(engine: Engine<C>, name: string): Promise<void> {
   const directory = await engine.api.request<Directory>('GET', pathOf(name));
-  if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) {
+  if (!(await engine.read(name, (store) => isConnectedDirectory(store, directory.created)))) {
     throw new Unavailable(
       `The directory ${name} is not the connected one. Call \`connect\` again.`,
     );

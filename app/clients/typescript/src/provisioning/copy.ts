@@ -33,10 +33,20 @@ export type CopiedUser = Found & {
   obstacle?: Obstacle;
 };
 
+/** The id of the item that identifies a deleted or lost directory. No customer has this name. */
+const GONE = '/gone';
+
 /** Returns false if the copy was made from another directory with the same name. */
 export async function isCopyOf<C>(store: Store<C>, created: string): Promise<boolean> {
   const copied = await new Items<C, { created: string }>(store, 'directory').get(store.name);
   return !copied || copied.created === created;
+}
+
+/** Like `isCopyOf`, but also if the directory's deletion or loss has emptied the copy. */
+export async function isConnectedDirectory<C>(store: Store<C>, created: string): Promise<boolean> {
+  const directories = new Items<C, { created: string }>(store, 'directory');
+  const known = (await directories.get(store.name)) ?? (await directories.get(GONE));
+  return !known || known.created === created;
 }
 
 export class Copy<C> {
@@ -111,8 +121,7 @@ export class Copy<C> {
         return this.#deleteOlder(message.data.from);
       case 'directory.deleted':
       case 'directory.lost':
-        if (!this.isConnected()) await this.groups.retireAll();
-        return this.clear();
+        return this.#loseDirectory();
     }
   }
 
@@ -244,6 +253,19 @@ export class Copy<C> {
     const created = (resource?.meta as { created?: string } | undefined)?.created;
     const copied = await this.#directory.get(this.store.name);
     if (created && copied && created < copied.created) await this.#directory.clear();
+  }
+
+  async #loseDirectory(): Promise<void> {
+    let gone;
+    if (!this.isConnected()) {
+      await this.groups.retireAll();
+    } else if (this.callbacks.app.listMembers) {
+      gone = (await this.#directory.get(this.store.name)) ?? (await this.#directory.get(GONE));
+    }
+    await this.clear();
+    if (!gone) return;
+    this.#directory.put(GONE, gone);
+    await this.#directory.flush();
   }
 
   async #putPage({ users, groups = [], members = [] }: Page, sequence: number): Promise<void> {
