@@ -2,7 +2,7 @@
 // survey.js makes the decisions.
 
 import {ask} from './api.js';
-import {managerChoices} from './managers.js';
+import {CHECK_NAME, managerChoices} from './managers.js';
 import {badge, count, counted, doubtInWords, fill, fold, make, named, setText, toast, update} from './page.js';
 import {askDeclared, askSurvey, choiceIn, isManager, reuseInWords, shortened} from './profiles.js';
 import {providerNamed} from './providers.js';
@@ -46,6 +46,7 @@ function doubtOf(assessment, declared) {
   ];
   const sequels = [
     proposal && `By ${MANAGER_BY[proposal.by]}, ${count(proposal.found)} would have a manager.`,
+    proposal && proposal === assessment.unproven && CHECK_NAME,
     proposal && isReusable(proposal.by) && reuseInWords(proposal.by), SEE_STEP,
   ];
   return [findings, sequels].map(texts => texts.filter(Boolean).join(' '));

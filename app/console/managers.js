@@ -12,6 +12,7 @@ import {isReusable, MANAGER_BY, proposalOf} from './survey.js';
  */
 
 const SHOWN_FIRST = 5, SHOWN_MORE = 25;
+export const CHECK_NAME = 'Check the manager’s name, because a small employee number can equal another person’s SCIM ID.';
 
 /** A profile has no name. @param {string} directory @param {Person} person */
 const nameOf = (directory, {id}) => later(async () => {
@@ -39,6 +40,7 @@ function choiceItem(directory, assessment, choice, choose) {
       mark || button('Use this', () => choose(by), {class: 'small', 'aria-label': `Use this: by ${MANAGER_BY[by]}`})),
     person && make('p', null, ...exampleInWords(directory, person, by, isInUse)),
     person && choice === assessment.unlikely && make('p', {class: 'caution'}, 'Your provider normally sends no SCIM IDs.'),
+    person && choice === assessment.unproven && make('p', {class: 'caution'}, CHECK_NAME),
     isReusable(by) && make('p', {class: found > 0 ? 'caution' : 'quiet'}, reuseInWords(by)));
 }
 
@@ -106,7 +108,8 @@ export function managerChoices(directory, choose) {
     const isProminent = (/** @type {Choice} */ choice) => choice.found > 0 && (asks || choice === inUse || choice === recommended);
     const items = (/** @type {boolean} */ wanted) => choices.filter(choice => isProminent(choice) === wanted)
       .map(choice => choiceItem(directory, assessment, choice, answerWith));
-    const key = [choices, inUse.by, recommended?.by, assessment.unlikely?.by, sent, asks, choices.map(({by}) => exampleOf(assessment, by))];
+    const key = [choices, inUse.by, recommended?.by, assessment.unlikely?.by, assessment.unproven?.by, sent, asks,
+      choices.map(({by}) => exampleOf(assessment, by))];
     update(advice, key, () => [adviceOf(directory, assessment, asks)]);
     update(prominent, key, () => items(true));
     update(others, key, () => items(false));

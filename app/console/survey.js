@@ -19,7 +19,8 @@
  * @property {Choice} inUse
  * @property {Choice} [recommended] may be the one in use.
  * @property {Choice} [unlikely] is the SCIM ID, if the provider sends none.
- * @property {boolean} isSuspect is true if that choice is in use although another conflicts with it.
+ * @property {Choice} [unproven] is the SCIM ID, if it is not known whether the provider sends it.
+ * @property {boolean} isSuspect is true if the choice in use has a conflict, and is not what the provider is known to send.
  * @property {Conflict} [conflict] is the one that the customer should see.
  * @property {number} sent is the number of people for whom a manager was sent.
  * @property {Person[]} withoutManager begins with those whose manager was sent but not found.
@@ -66,6 +67,7 @@ export function assess(survey, current, sendsScimIds) {
   const [inUse] = choices.filter(({by}) => by === current);
   // If the provider sends no SCIM IDs, they fit only by accident. No conflict shows that while the real managers are missing.
   const unlikely = choices.find(({by}) => by === 'id' && sendsScimIds === false);
+  const unproven = choices.find(({by}) => by === 'id' && sendsScimIds === undefined);
   const candidates = choices.filter(choice => choice.found > 0 && choice !== unlikely);
   const best = candidates.filter(({found}) => found === candidates[0].found);
   const conflict = best.find(choice => choice.conflict)?.conflict;
@@ -74,10 +76,10 @@ export function assess(survey, current, sendsScimIds) {
 
   const notFound = people.filter(({sent, managers}) => sent && !managers[current]), sent = inUse.found + notFound.length;
   const isOutdone = candidates.some(choice => !choice.conflict && choice.found > inUse.found);
-  const isSuspect = inUse === unlikely && Boolean(inUse.conflict);
+  const isSuspect = Boolean(inUse.conflict) && (inUse === unlikely || Boolean(sendsScimIds) && recommended?.by === 'id' && current !== 'id');
   const findsManagers = sent === 0 || isAtLeastHalf(inUse.found, sent) && !isOutdone && !isSuspect;
   return {
-    survey, choices, inUse, recommended, unlikely, isSuspect, sent, findsManagers,
+    survey, choices, inUse, recommended, unlikely, unproven, isSuspect, sent, findsManagers,
     conflict: inUse.conflict ?? conflict,
     withoutManager: [...notFound, ...people.filter(person => !person.sent)],
     isDone: findsManagers && received.every(attribute => isAtLeastHalf(attribute.people, people.length)),

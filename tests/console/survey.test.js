@@ -69,6 +69,18 @@ test('the SCIM ID gets no tick under Okta while another choice conflicts with it
   assert.deepEqual([OKTA, ENTRA, undefined].map(provider => assess(conflicting, 'id', provider).isDone), [false, true, true]);
 });
 
+test('under Entra ID, a choice that conflicts with the SCIM ID gets no tick', () => {
+  for (const by of ['externalId', 'employeeNumber']) {
+    const {isDone, isSuspect} = assess(surveyOf({id: 'ann', [by]: 'bo'}), by, ENTRA);
+    assert.deepEqual([isDone, isSuspect], [false, true]);
+    assert.equal(assess(surveyOf({id: 'ann', [by]: 'ann'}), by, ENTRA).isDone, true);
+  }
+});
+
+test('the SCIM ID is unproven unless it is known what the provider sends', () => {
+  assert.deepEqual([OKTA, ENTRA, undefined].map(provider => assess(conflicting, 'id', provider).unproven?.by), [undefined, undefined, 'id']);
+});
+
 test('the tick needs each attribute for half of the people', () => {
   const isDone = (...counts) => assess({...surveyOf(null, null, null, null), received: counts.map(people => ({people}))}, 'id').isDone;
   assert.deepEqual([isDone(2, 4), isDone(1, 4), isDone(4, 0)], [true, false, false]);
