@@ -36,6 +36,8 @@ def steps() -> list[Group]:
         step("server", "mutant", "tests/mutants/run map-run-passes-next-key", slots="processor",
              files=["tests/unit/raft/map/"]),
         step("installed", "installed", "PATIENCE=5 make test-installed", ["root"]),
+        # This replaces build/deb, build/clients and build/docs, which other groups read.
+        step("installed", "dist", "deploy/packages java && make check-dist", slots="last"),
         *(step("containers", name, f"PATIENCE=5 make test-{name}")
           for name in ("container", "one-host", "chart")),
         step("interop", "certbot", "deploy/packages acme && PATIENCE=5 tests/certbot/run",

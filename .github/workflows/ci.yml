@@ -48,7 +48,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: make dist
+      - run: deploy/packages java && make check-dist
       - uses: actions/upload-artifact@v4
         with:
           name: dist

@@ -47,7 +47,7 @@ BEGINNINGS = {
     "yaml": r"\w+:\n",
     "nginx": r"(location|map) .*{\n",
 }
-NOT_SOURCE = {"node_modules", "dist", "__pycache__"}
+NOT_SOURCE = {"node_modules", "dist", "target", "__pycache__"}
 PARSER = MarkdownIt("commonmark").enable(["table", "strikethrough"])
 LOG = logging.getLogger("mkdocs.manual")  # In strict mode, a warning fails the build.
 link_targets: set[Path] = set()
