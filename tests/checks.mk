@@ -42,7 +42,7 @@ check-install: # nginx judges its configuration as it is when installed
 	  (cd build/check/usr/share/doc/rollcall/docs && xargs ls >/dev/null)
 	@echo "  OK    install, nginx.conf, the pages that units and manual pages name, the mirror"
 
-format: ## Check: clang-format on every C file, Prettier and Black on the libraries
+format: ## Check: clang-format on every C file, and each language's formatter on the libraries
 	@deploy/packages check lint
 	$(Q)clang-format -i $(C_FILES)
 	@tests/lint/format
