@@ -89,11 +89,6 @@ record Json(JsonElement element) {
     return !isNull() && flag();
   }
 
-  long number() {
-    require(isNumber() && element.getAsString().matches("[0-9]{1,18}"));
-    return element.getAsLong();
-  }
-
   /** Returns a string that is not empty. */
   String text() {
     String text = textOrEmpty();

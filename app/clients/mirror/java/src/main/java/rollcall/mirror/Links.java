@@ -38,7 +38,7 @@ final class Links {
   /** The rows stay, so that rule 8 never gives a former member's login to a new person. */
   static int emptyAll(Scope scope) throws SQLException {
     String sql =
-        "UPDATE rollcall_links SET user_id = '', user_key = '', state = ''" + " WHERE customer = ?";
+        "UPDATE rollcall_links SET user_id = '', user_key = '', state = '' WHERE customer = ?";
     return Sql.update(scope.connection(), sql, scope.org());
   }
 

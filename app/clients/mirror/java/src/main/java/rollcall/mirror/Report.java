@@ -1,5 +1,6 @@
 package rollcall.mirror;
 
+import com.google.gson.JsonElement;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
@@ -25,17 +26,13 @@ record Report(Database database, Directory directory, boolean enabled) {
     if (!stored.get("newest").isNumber()) {
       return;
     }
-    long sequence = stored.get("newest").number();
+    JsonElement sequence = stored.get("newest").element();
     Map<String, Object> result =
         Map.of(
-            "connected",
-            true,
-            "sequence",
-            sequence,
-            "remaining",
-            remaining,
-            "unmanaged",
-            unmanaged);
+            "connected", true,
+            "sequence", sequence,
+            "remaining", remaining,
+            "unmanaged", unmanaged);
     boolean isStored =
         result.entrySet().stream()
             .allMatch(field -> stored.get(field.getKey()).is(field.getValue()));

@@ -19,6 +19,7 @@ record StoreUnderTest(
     String org,
     Mirror.Probe<String> signUpProbe,
     Mirror.Probe<Boolean> signInProbe) {
+
   private interface Call<T> {
     T run(LoginStore store, Scope scope) throws Exception;
   }
@@ -124,22 +125,18 @@ record StoreUnderTest(
     } catch (Database.Rollback intended) {
       if (!affected.get().equals(before)) {
         throw new RollcallException(
-            "`"
-                + method
-                + "` must write in the mirror's transaction, but its write"
-                + " outlasted a rollback; with Spring or JPA, pass SpringTransactions"
-                + " and avoid REQUIRES_NEW, or else use Scope.connection()");
+            "`%s` must write in the mirror's transaction, but its write".formatted(method)
+                + " outlasted a rollback; with Spring or JPA, pass SpringTransactions and avoid"
+                + " REQUIRES_NEW, or else use Scope.connection()");
       }
     }
     return commit(method, call);
   }
 
   private <T> T commit(String method, Call<T> call) {
-    return rules
-        .database()
-        .limited(
-            "`" + method + "` has failed",
-            db -> requireNonNull(call.run(rules.store(), new Scope(org, db)), "it returned null"));
+    Database.Work<T> work =
+        db -> requireNonNull(call.run(rules.store(), new Scope(org, db)), "it returned null");
+    return rules.database().limited("`" + method + "` has failed", work);
   }
 
   private static <T> T probe(String name, Mirror.Probe<T> probe, String argument) {
