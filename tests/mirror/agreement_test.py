@@ -1,11 +1,12 @@
 """All mirrors make the same plan from the same random facts. SEED chooses the facts.
 
 In a copy of app/clients/mirror, Ruby's plans replace cases.json. Each language's own test of the
-cases must then pass, so a further mirror needs only a row in COMMANDS.
+cases must then pass.
 """
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 from random import Random
@@ -21,6 +22,8 @@ COUNT = 10_000
 #: Each command reads cases.json, names the cases that differ, and prints "N of M cases agree".
 COMMANDS = {
     "go": "go test -v -run ^TestCases$",
+    "java": f"env JAVA_TARGET=target {shlex.quote(str(ROOT))}/app/clients/maven -q -f java test "
+            "-Dtest=CasesTest",
     "php": "php -d memory_limit=1G cases_test.php",
     "ruby": "ruby cases_test.rb",
 }
@@ -28,7 +31,8 @@ COMMANDS = {
 
 def _run(language, folder, cases):
     (folder / "cases.json").write_text(json.dumps(cases))
-    return subprocess.run(COMMANDS[language].split(), cwd=folder, env=os.environ | GO_VARIABLES,
+    command = shlex.split(COMMANDS[language])
+    return subprocess.run(command, cwd=folder, env=os.environ | GO_VARIABLES,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8")
 
 
@@ -63,10 +67,16 @@ def test_the_random_facts_reach_each_action_and_field_of_the_written_cases(cases
     assert any(case["outdated"] for case in cases)
 
 
-@pytest.mark.parametrize("language", [one for one in COMMANDS if one != "ruby"])
+@pytest.mark.parametrize("language", ["go", "php"])
 def test_the_plans_equal_those_of_ruby(folder, cases, language):
     result = _run(language, folder, cases)
     if first := re.search(r"case (\d+): .*", result.stdout):
         pytest.fail(f"{language}, {first[0]}\nRuby's case: {json.dumps(cases[int(first[1])])}")
     assert result.returncode == 0, result.stdout[-2000:]
     assert f"{COUNT} of {COUNT} cases agree" in result.stdout
+
+
+@pytest.mark.group("mirror/java_agrees_on_random_inputs")
+@pytest.mark.needs("java")
+def test_the_plans_of_java_equal_those_of_ruby(folder, cases):
+    test_the_plans_equal_those_of_ruby(folder, cases, "java")

@@ -1,8 +1,9 @@
 #!/usr/bin/python3 -B
 """Measures the processor time of an idle run of the mirror, with one node and PostgreSQL.
 
-It needs `make`, `deploy/packages mirror` and tests/mirror/setup-go. Each job's process is already
-running, and has made one run. Rollcall's time is that of nginx, the workers, the node and Redis.
+It needs `make`, `deploy/packages mirror`, and setup-go and setup-java in this folder. Each job's
+process is already running, and has made one run, or 30 in Java, whose JVM has its default options.
+Rollcall's time is that of nginx, the workers, the node and Redis.
 
 With --customers, it instead times a run for all of them, side by side with the mirror of 0.10.0,
 which tests/upgrade/build unpacks.
@@ -18,7 +19,7 @@ from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
 
-from job import ROOT, Job, build
+from job import JAVA_OPTIONS, ROOT, Job, build
 
 
 def processor_ms(pid):
@@ -48,7 +49,8 @@ def measure(c, job, folder, rounds):
     def used():
         return [sum(map(processor_ms, part)) for part in parts]
 
-    job.call("catch_up", c.org)
+    for _ in range(30 if job.is_java else 1):
+        job.call("catch_up", c.org)
     parts = [[job.process.pid], pids([Path(os.environ["PGDATA"], "postmaster.pid")]),
              pids(folder.rglob("*.pid"))]
     revision = c.shop.sql("SELECT revision FROM rollcall_directories")
@@ -96,8 +98,8 @@ def compare(folder, options):
         print("| seconds | 0.10.0 | now | ratio | log entries |" if options.customers
               else "| processor time, ms | the job | PostgreSQL | Rollcall |")
         first = c.jobs[0]
-        for language in "Go", "Ruby", "PHP":
-            command = build(language.lower(), folder)
+        for language in ["Go", "Ruby", "PHP"] + ([] if options.customers else ["Java"]):
+            command = [word for word in build(language.lower(), folder) if word not in JAVA_OPTIONS]
             job = Job(command, first.log, first.defaults["url"], first.defaults["token"])
             with closing(job):
                 if options.customers:

@@ -7,13 +7,14 @@ import pytest
 from customer import EACH_LANGUAGE, Customer
 from scim import same
 from server import before, failing_requests, response
-from shop import DATABASES, pairs
+from shop import DATABASES, SERVERS, pairs
 
 LANGUAGES = [language for language, _ in EACH_LANGUAGE]
+PAIRS = pairs(LANGUAGES, DATABASES) + pairs(["java"], SERVERS)
 pytestmark = [
     pytest.mark.group("mirror/clocks_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", pairs(LANGUAGES, DATABASES), scope="module"),
+    pytest.mark.parametrize("language, database", PAIRS, scope="module"),
 ]
 YEAR_S = 365 * 86400
 SKEWS_S = [60, 3000, -YEAR_S]

@@ -30,7 +30,8 @@ def new_customer(request: pytest.FixtureRequest, install: Install,
 
 @pytest.fixture(scope="module")
 def old_job(new_customer: Callable[[], Customer], language: str) -> Iterator[Job]:
-    with closing(released_job(language)) as job:
+    """0.10.0 has no mirror in Java, so Java shares its tables with that release's Go."""
+    with closing(released_job("go" if language == "java" else language)) as job:
         yield job
 
 

@@ -16,13 +16,15 @@ from harness import STACK
 from job import ROOT, Job, build, has_domains
 from scim import FRONT, same
 from server import api, new_token, url_of
-from shop import DATABASES, Shop
+from shop import DATABASES, Shop, pairs
 
 sys.path.append(str(ROOT / "deploy/examples"))
 from provider import Entra, Okta  # noqa: E402
 
 PROVIDERS = {"entra": Entra, "okta": Okta}
 EACH_LANGUAGE = [("go", "postgresql"), ("ruby", "postgresql"), ("php", "mariadb")]
+#: Java has no older release, no callbacks and no SQLite, so only some tests include it.
+JAVA = pairs(["java"], ["postgresql"])
 numbers = itertools.count(1)
 #: Adds the mirror's tables to the shop, builds a program in a folder, and returns its command.
 Install = Callable[[Shop, Path], list]
@@ -35,7 +37,10 @@ class Member(NamedTuple):
 
 def by_the_guide(language: str) -> Install:
     def install(shop: Shop, folder: Path) -> list:
-        shop.follow_guide()
+        if language == "java":
+            shop.migrate_for_java()
+        else:
+            shop.follow_guide()
         return build(language, folder)
 
     return install

@@ -1,13 +1,13 @@
 """`accept`, with the stores of the guide and the examples."""
 import pytest
 
-from customer import EACH_LANGUAGE, Customer
+from customer import EACH_LANGUAGE, JAVA, Customer
 from scim import same
 
 pytestmark = [
     pytest.mark.group("mirror/invitations_in_{language}"),
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module"),
+    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]
 
 

@@ -2,9 +2,10 @@
 import pytest
 
 from life import *  # noqa: F401, F403
-from shop import DATABASES, pairs
+from shop import DATABASES, SERVERS, pairs
 
 PAIRS = pairs(["go", "ruby", "php"], DATABASES) + pairs(["pgx"], ["postgresql"])
+PAIRS += pairs(["java"], SERVERS)
 
 pytestmark = [
     pytest.mark.group("mirror/life_in_{language}_on_{database}"),

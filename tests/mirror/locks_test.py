@@ -6,14 +6,14 @@ import pytest
 
 from customer import Customer
 from scim import same
-from shop import pairs
+from shop import SERVERS, pairs
 from web import PATIENCE_S
 
 pytestmark = [
     pytest.mark.group("mirror/locks_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize(
-        "language, database", pairs(["go", "ruby", "php"], ["postgresql", "mariadb", "mysql"]),
+        "language, database", pairs(["go", "ruby", "php", "java"], SERVERS),
         scope="module"),
 ]
 LIMIT_S = 5
@@ -77,7 +77,7 @@ def test_disconnect_still_waits_when_the_job_has_given_up(c: Customer) -> None:
 
 def test_a_run_leaves_the_limit_of_the_callers_transaction(c: Customer, language: str) -> None:
     if language != "php":
-        pytest.skip("Go joins no transaction, and rails_test.py has this test for Ruby")
+        pytest.skip("Go and Java join no transaction, and rails_test.py has this test for Ruby")
     c.begin("ann")
     c.leave("ann")
     _set_limit(c, 3001)

@@ -21,10 +21,11 @@ from shop import DATABASES, Shop
 from waiting import wait_until
 from web import PATIENCE_S
 
+LANGUAGES = ["go", "php", "ruby", pytest.param("java", marks=pytest.mark.needs("java"))]
 pytestmark = [
     pytest.mark.group("mirror/logins_cases_in_{language}"),
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language", ["go", "php", "ruby"], scope="module"),
+    pytest.mark.parametrize("language", LANGUAGES, scope="module"),
 ]
 
 FILE = json.loads((ROOT / "app/clients/logins.json").read_text())
@@ -51,6 +52,7 @@ def start(language: str) -> Iterator[Start]:
         if database not in started:
             shop = cleanup.enter_context(DATABASES[database]())
             create_tables(shop)
+            command = build(language, STACK, program="logins")
             settings = (["env", f"MIRROR_DATABASE={database}", *command], STACK / "job.log",
                         url_of(FRONT), new_token("support"))
             jobs = [cleanup.enter_context(closing(Job(*settings))) for _ in range(2)]
@@ -61,7 +63,6 @@ def start(language: str) -> Iterator[Start]:
         return started[database]
 
     with local_stack.running(), ExitStack() as cleanup:
-        command = build(language, STACK, program="logins")
         granted = {role for case in CASES for step in case["steps"] if step["do"] == "grant"
                    for role in step["roles"]}
         for role in sorted(granted | {"admin", "member"}):

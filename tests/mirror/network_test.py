@@ -1,9 +1,9 @@
-"""All three mirrors treat proxies, authorities, connections and refused announcements alike."""
+"""All mirrors treat proxies, authorities, connections and refused announcements alike."""
 import re
 
 import pytest
 
-from customer import Customer
+from customer import JAVA, Customer
 from harness import STACK
 from job import MIRROR, ROOT, Refused, raises
 from relays import HOST, relay, removes_ann
@@ -11,16 +11,22 @@ from scim import same
 from server import api
 from shop import pairs
 
+PAIRS = pairs(["go", "ruby", "php"], ["postgresql"]) + JAVA
 pytestmark = [
     pytest.mark.group("mirror/network_in_{language}"),
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", pairs(["go", "ruby", "php"], ["postgresql"]),
-                            scope="module"),
+    pytest.mark.parametrize("language, database", PAIRS, scope="module"),
 ]
 
 
 def trust() -> dict[str, str]:
     return {"SSL_CERT_FILE": str(STACK / "authority.pem")}
+
+
+@pytest.fixture
+def reads_variables(language: str) -> None:
+    if language == "java":
+        pytest.skip("the JVM has properties instead, which JvmSettingsTest.java tests")
 
 
 @pytest.fixture
@@ -50,6 +56,7 @@ def test_a_connection_that_was_closed_without_notice_is_replaced(left: Customer)
         removes_ann(left, front)
 
 
+@pytest.mark.usefixtures("reads_variables")
 def test_a_private_authority_is_trusted_only_with_ssl_cert_file(left: Customer) -> None:
     with relay("https") as front:
         with raises(Refused, "certificate"):
@@ -64,6 +71,7 @@ def uses_proxy(c: Customer, scheme: str, variable: str, **others: str) -> bool:
     return proxy.connections > 0
 
 
+@pytest.mark.usefixtures("reads_variables")
 def test_https_obeys_only_https_proxy(left: Customer) -> None:
     assert uses_proxy(left, "https", "https_proxy")
     assert uses_proxy(left, "https", "HTTPS_PROXY")
@@ -71,6 +79,7 @@ def test_https_obeys_only_https_proxy(left: Customer) -> None:
     assert not uses_proxy(left, "https", "https_proxy", no_proxy=HOST)
 
 
+@pytest.mark.usefixtures("reads_variables")
 def test_http_obeys_only_http_proxy(left: Customer) -> None:
     assert uses_proxy(left, "http", "http_proxy")
     assert not uses_proxy(left, "http", "https_proxy")

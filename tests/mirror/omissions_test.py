@@ -3,7 +3,7 @@ from time import sleep
 
 import pytest
 
-from customer import EACH_LANGUAGE, Customer
+from customer import EACH_LANGUAGE, JAVA, Customer
 from job import Refused, raises
 from scim import same
 from server import api, before, response
@@ -13,7 +13,7 @@ pytestmark = [
     pytest.mark.needs("mirror"),
     # Only SQLite stores any bytes as text.
     pytest.mark.parametrize(
-        "language, database", [(language, "sqlite") for language, _ in EACH_LANGUAGE],
+        "language, database", [(language, "sqlite") for language, _ in EACH_LANGUAGE] + JAVA,
         scope="module"),
 ]
 MALFORMED = [{}, None, "", 0, {"0": {"id": 1}}, [None], [{}], [[]], [7], [{"id": None}]]
@@ -24,6 +24,8 @@ def test_a_member_is_announced_whatever_its_name(c: Customer) -> None:
     texts = [*kept, "x" * 1025, "é" * 513, "x" * 2_000_000, "", " \t", "\u00a0\u3000", "a\nb",
              "a\0b", "\x1b[0m", "a\x7f", "a\u0085", "\uffff"]
     names = [*map(str.encode, texts), b"Zo\xeb", b"\xff" * 1000, b"\xed\xa0\x80"]
+    if c.shop.database == "postgresql":
+        names = [text for text in texts if "\0" not in text]
     for number, name in enumerate(names):
         c.shop.sql("UPDATE logins SET name = CAST(%s AS text) WHERE id = %s",
                    name, c.invite(f"p{number}"))

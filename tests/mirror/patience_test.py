@@ -11,7 +11,7 @@ from scim import same
 from shop import pairs
 from web import PATIENCE_S
 
-LANGUAGES = [language for language, _ in EACH_LANGUAGE]
+LANGUAGES = [language for language, _ in EACH_LANGUAGE] + ["java"]
 pytestmark = [
     pytest.mark.group("mirror/patience_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),

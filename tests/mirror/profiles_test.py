@@ -1,16 +1,15 @@
 """Attributes and managers by login: rule 18 of app/clients/mirror/README.md."""
 import pytest
 
-from customer import EACH_LANGUAGE, Customer
+from customer import EACH_LANGUAGE, JAVA, Customer
 from job import Refused, raises
 from scim import ENTERPRISE, patch_body, request, same
-from server import (api, back_up, before, delete, failing_requests, last_index, response,
-                    restore)
+from server import api, back_up, before, delete, failing_requests, response, restore
 
 pytestmark = [
     pytest.mark.group("mirror/profiles_in_{language}"),
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module"),
+    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
     pytest.mark.cluster(ROLLCALL_ATTRIBUTES="costCenter=Cost center,manager=Manager"),
 ]
 WITH_BOB = {"owner": None, "ann": "bob", "bob": None}
@@ -50,7 +49,7 @@ def bob(c: Customer) -> str:
 def test_both_constructors_return_profiles_and_write_nothing(c: Customer, bob: str) -> None:
     def stored() -> list:
         tables = [c.shop.sql(f"SELECT * FROM rollcall_{one}") for one in ("links", "directories")]
-        return [last_index(), c.members(), tables]
+        return [c.members(), tables]
 
     c.join("cem")
     c.invite("cem")
@@ -59,8 +58,11 @@ def test_both_constructors_return_profiles_and_write_nothing(c: Customer, bob: s
     expected = {
         c.members()["ann"].login: {"attributes": {"costCenter": "Zürich 0047"}, "manager": bob},
         bob: {"attributes": {"costCenter": None}, "manager": None}}
-    same([_profiles(c), _profiles(c, watch=lambda **_: "run")], [expected, expected])
-    same(stored(), earlier)
+    writes = []
+    with before("^(?!GET)", lambda: writes.append(True)) as url:
+        same(_profiles(c, url=url), expected)
+        same(_profiles(c, url=url, watch=lambda **_: "run"), expected)
+    same([stored(), writes], [earlier, []])
 
 
 @pytest.mark.parametrize("manager", ["bob", "announced", "guest", "waiting", "unverified"])

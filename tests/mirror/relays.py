@@ -92,6 +92,8 @@ def removes_ann(c: Customer, front: Relay, **variables: str) -> None:
     usual = c.jobs[0]
     unset = [f"--unset={name}" for one in PROXY_VARIABLES for name in (one, one.upper())]
     command = ["env", *unset, *map("=".join, variables.items()), *usual.command]
-    with closing(Job(command, usual.log, front.url, usual.defaults["token"])) as job:
+    # To Java, HOST means the address of the machine's name, and not loopback.
+    url = front.url.replace(HOST, "127.0.0.1") if usual.is_java else front.url
+    with closing(Job(command, usual.log, url, usual.defaults["token"])) as job:
         job.call("catch_up", c.org)
     same(list(c.members()), ["owner"])

@@ -8,7 +8,7 @@ from threading import Event
 import pytest
 
 import server
-from customer import EACH_LANGUAGE, Customer
+from customer import EACH_LANGUAGE, JAVA, Customer
 from harness import STACK, down, up
 from job import Refused, raises
 from scim import request, same
@@ -20,7 +20,7 @@ from waiting import wait_until
 pytestmark = [
     pytest.mark.group("mirror/reports_in_{language}"),
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module"),
+    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]
 
 

@@ -25,7 +25,7 @@ from contextlib import nullcontext
 
 import pytest
 
-from customer import EACH_LANGUAGE
+from customer import EACH_LANGUAGE, JAVA
 from job import Refused
 from server import failing_requests
 
@@ -295,7 +295,7 @@ class Story:
 @pytest.mark.group("mirror/stories_in_{language}")
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module")
+@pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module")
 def test_a_story_keeps_the_rules(c, seed):
     story = Story(c, seed)
     try:

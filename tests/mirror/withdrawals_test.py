@@ -4,7 +4,7 @@ from collections.abc import Callable
 import pytest
 
 import server
-from customer import EACH_LANGUAGE, Customer
+from customer import EACH_LANGUAGE, JAVA, Customer
 from job import Job
 from scim import request, same
 from server import api, before, response
@@ -12,7 +12,7 @@ from server import api, before, response
 pytestmark = [
     pytest.mark.group("mirror/withdraws_in_{language}"),
     pytest.mark.needs("mirror", "0.10.0"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module"),
+    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]
 
 

@@ -1,0 +1,88 @@
+package rollcall.mirror;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.google.gson.FieldNamingPolicy;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Runs cases.json, which the mirrors in all languages share. */
+class CasesTest {
+  private static final Gson GSON =
+      new GsonBuilder()
+          .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
+          .create();
+
+  @Test
+  void eachCaseGivesItsPlan() throws IOException {
+    List<Json> cases = Json.parse(Files.readString(Path.of("../cases.json"))).items();
+    long agreeing = cases.stream().filter(CasesTest::agrees).count();
+    System.out.println(agreeing + " of " + cases.size() + " cases agree");
+    assertFalse(cases.isEmpty());
+    assertEquals(cases.size(), agreeing);
+  }
+
+  @Test
+  void loginsAreSortedLikeTheirUtf8() {
+    List<String> sorted =
+        List.of("1", "10", "9", Character.toString(0xff21), Character.toString(0x1f600));
+    Map<String, Link> links =
+        sorted.stream().collect(Collectors.toMap(login -> login, login -> Link.EMPTY));
+    var facts = new Facts(true, true, false, links, Map.of(), List.of(), List.of(), Domains.UNREAD);
+    assertEquals(sorted, facts.logins());
+  }
+
+  private static boolean agrees(Json one) {
+    Facts facts = facts(one.get("facts"));
+    Plan plan = Decision.decide(facts);
+    List<String> outdated = Placeholders.outdated(facts, plan.unmanaged());
+    boolean agrees =
+        one.get("expect").is(shorten(plan))
+            && (one.get("outdated").isNull() || one.get("outdated").is(outdated));
+    if (!agrees) {
+      System.out.println(
+          one.get("name").text() + ": got " + GSON.toJson(List.of(shorten(plan), outdated)));
+    }
+    return agrees;
+  }
+
+  private static Facts facts(Json fields) {
+    JsonObject others = fields.element().getAsJsonObject().deepCopy();
+    others.remove("domains");
+    Facts facts = GSON.fromJson(others, Facts.class);
+    if (fields.get("domains_unknown").flagOrFalse()) {
+      return facts.with(Domains.UNKNOWN);
+    }
+    Json names = fields.get("domains");
+    return facts.with(names.isNull() ? Domains.UNREAD : Domains.of(names.texts()));
+  }
+
+  private static Map<String, Object> shorten(Plan plan) {
+    Stream<Step> steps = Stream.concat(plan.removals().stream(), plan.changes().stream());
+    return Map.of(
+        "steps", steps.map(CasesTest::shortenStep).toList(),
+        "waiting", plan.waiting().stream().map(Person::id).toList(),
+        "announce", plan.announce(),
+        "unmanaged", plan.unmanaged(),
+        "differing", plan.differing());
+  }
+
+  private static Map<String, Object> shortenStep(Step step) {
+    return Map.of(
+        "action", step.action().name().toLowerCase(Locale.ROOT),
+        "login", step.login(),
+        "link", step.link(),
+        "email", step.person() == null ? "" : step.person().email());
+  }
+}

@@ -1,0 +1,15 @@
+"""The Java library's own JUnit tests."""
+import os
+import subprocess
+
+import pytest
+
+from job import MIRROR, ROOT
+
+pytestmark = [pytest.mark.group("mirror/java_passes_its_unit_tests"), pytest.mark.needs("java")]
+
+
+def test_the_unit_tests_pass(tmp_path):
+    subprocess.run([ROOT / "app/clients/maven", "-q", "-f", ROOT / MIRROR / "java", "test",
+                    "-DargLine=-XX:TieredStopAtLevel=1"],
+                   env=os.environ | {"JAVA_TARGET": str(tmp_path)}, check=True)
