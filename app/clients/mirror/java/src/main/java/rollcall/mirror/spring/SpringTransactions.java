@@ -9,6 +9,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -30,13 +31,16 @@ public final class SpringTransactions implements Transactions {
   private final PlatformTransactionManager manager;
   private final DataSource source;
 
-  /** Takes the manager and the data source of the memberships' database. */
+  /**
+   * Takes the manager and the data source of the memberships' database. Every transaction fails
+   * unless the manager binds this data source, as those for JPA and JDBC do. JTA is not supported.
+   */
   public SpringTransactions(PlatformTransactionManager manager, DataSource source) {
-    this.manager = manager;
+    this.manager = Objects.requireNonNull(manager, "Rollcall: `manager` is null");
     this.source =
         source instanceof TransactionAwareDataSourceProxy proxy
             ? Objects.requireNonNull(proxy.getTargetDataSource())
-            : source;
+            : Objects.requireNonNull(source, "Rollcall: `source` is null");
   }
 
   @Override
@@ -46,26 +50,30 @@ public final class SpringTransactions implements Transactions {
 
   /**
    * With open-in-view, a web request's EntityManager would serve every transaction, even a new one.
-   * Callbacks would then read the request's stale entities, and commit its unsaved edits. So it is
-   * put aside meanwhile.
+   * The store would then read the request's stale entities, and commit its unsaved edits. So that
+   * EntityManager is unbound while the work runs.
    */
   @Override
   public <T> T run(Work<T> work) throws Exception {
-    Object factory =
-        manager instanceof ResourceTransactionManager owner && !isActive()
-            ? owner.getResourceFactory()
-            : null;
-    Object requests =
-        factory == null
-            ? null
-            : TransactionSynchronizationManager.unbindResourceIfPossible(factory);
+    if (!(manager instanceof ResourceTransactionManager owner) || !wouldReuseResource(owner)) {
+      return inTransaction(work);
+    }
+    Object factory = owner.getResourceFactory();
+    Object resource = TransactionSynchronizationManager.unbindResource(factory);
     try {
       return inTransaction(work);
     } finally {
-      if (requests != null) {
-        TransactionSynchronizationManager.bindResource(factory, requests);
-      }
+      TransactionSynchronizationManager.bindResource(factory, resource);
     }
+  }
+
+  /**
+   * A synchronized resource belongs to a transaction, or to a method with SUPPORTS or
+   * NOT_SUPPORTED. Spring suspends such a resource itself, and fails if it is already unbound.
+   */
+  private static boolean wouldReuseResource(ResourceTransactionManager owner) {
+    Object bound = TransactionSynchronizationManager.getResource(owner.getResourceFactory());
+    return bound instanceof ResourceHolderSupport holder && !holder.isSynchronizedWithTransaction();
   }
 
   private <T> T inTransaction(Work<T> work) throws Exception {
