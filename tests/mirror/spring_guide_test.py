@@ -1,0 +1,130 @@
+"""Follows provisioning.md and spring.md from an empty folder, with Maven and two instances."""
+import json
+import os
+import re
+import shlex
+import subprocess
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+
+import pytest
+
+from customer import Customer
+from harness import STACK
+from job import ROOT
+from scim import FRONT, same
+from server import delete, url_of
+from shop import Shop, on_postgresql
+from spring_app import JAVA, QUICK, Instance, block, compile_quickly, guide_files, save, started
+from waiting import wait_until
+
+pytestmark = pytest.mark.needs("mirror", "java")
+FOLDER = STACK / "shop"
+#: Maven does not lock its local repository, which other tests share.
+MAVEN = shlex.join(["flock", f"{JAVA}/repository.lock", f"{ROOT}/app/clients/maven",
+                    f"-DargLine={' '.join(QUICK)}"])
+
+
+class Terminal:
+    """Runs the pages' commands on the test's servers, and keeps their variables and functions."""
+
+    def __init__(self, shop: Shop) -> None:
+        self.env = dict(os.environ)
+        self.replacements = {"http://localhost:8080": url_of(FRONT), "../rollcall/": '"$ROOT"/',
+                             "localhost:5432": shop.jdbc_url().split("/")[2],
+                             "PGHOST=localhost": "", "mvn ": f"{MAVEN} "}
+
+    def run(self, commands: str) -> str:
+        for old, new in self.replacements.items():
+            commands = commands.replace(old, new)
+        done = subprocess.run(["bash", "-aec", f"{commands}\nenv -0 >../variables"], cwd=FOLDER,
+                              env=self.env, capture_output=True, text=True)
+        assert done.returncode == 0, done.stdout + done.stderr
+        variables = (STACK / "variables").read_text().split("\0")[:-1]
+        self.env = dict(one.split("=", 1) for one in variables)
+        return done.stdout
+
+
+@pytest.fixture
+def cleanup(own_cluster: object) -> Iterator[ExitStack]:
+    with ExitStack() as stack:
+        yield stack
+
+
+def common_steps() -> list[str]:
+    page = (ROOT / "docs/guides/provisioning.md").read_text()
+    return re.findall(r"(?:^    .*\n)+", re.sub(r"```.*?```", "", page, flags=re.S), re.M)
+
+
+def accept_at_both(c: Customer, instances: list[Instance]) -> None:
+    """The person repeats a request that a run of the job has overtaken."""
+    def accept(instance: Instance) -> str | None:
+        result = instance.call("accept", c.org, email=c.email("outsider"))
+        return None if result["refusal"] == "UNAVAILABLE" else result["login"] or "refused"
+
+    c.join("outsider")
+    with ThreadPoolExecutor() as pool:
+        results = list(pool.map(lambda one: wait_until(lambda: accept(one)), instances))
+    same(sorted(results), [c.login("outsider"), "refused"])
+
+
+@pytest.mark.group("mirror/spring_{boot}_from_an_empty_folder")
+@pytest.mark.parametrize("boot", [3, 4])
+def test_two_pages_lead_to_a_confirmed_removal(boot: int, cleanup: ExitStack) -> None:
+    import psycopg2
+    prepare, assign, go_live, leave = common_steps()
+    shop = cleanup.enter_context(on_postgresql())
+    terminal = Terminal(shop)
+    save(guide_files(boot, "Invitations"), FOLDER)
+    output = terminal.run(prepare + block("# Unpack the library") + block("# Build and test"))
+    assert "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0" in output
+
+    # Both instances begin their runs in the same second, as they do with the guide's schedule.
+    arguments = [*block("# Start").split()[1:-1], "--rollcall.cron=*/2 * * * * *"]
+    instances = [cleanup.enter_context(started(arguments, FOLDER / name, terminal.env))
+                 for name in ("first.log", "second.log")]
+    owner, _ = (instance.browser() for instance in instances)
+    shop.connection = psycopg2.connect(dbname="shop")
+    shop.connection.autocommit = True
+    c = Customer(shop, instances, "maple")
+
+    terminal.run(block("# Add an owner"))
+    assert owner.signs_in(c.email("owner"))
+    assert "/setup" in owner.submit("/orgs/maple/provisioning", provider="okta").location
+    same(json.loads(owner.visit("/orgs/maple/provisioning/status").text)["state"], "REHEARSAL")
+
+    terminal.run(assign + go_live)
+    same(wait_until(lambda: c.members().get("ann")).role, "admin")
+    terminal.run(block("# Give Ann a password"))
+    sessions = [instance.session(c.email("ann")) for instance in instances]
+    same([session.visit("/orgs/maple").status for session in sessions], [200, 200])
+    terminal.run(leave)
+    wait_until(c.is_confirmed)
+    same([session.visit("/orgs/maple").status for session in sessions], [403, 403])
+
+    c.use("okta")
+    crowd = [f"person{number}" for number in range(12)]
+    c.join(*crowd)
+    wait_until(lambda: set(c.members()) == {"owner", *crowd})
+    accept_at_both(c, instances)
+    wait_until(lambda: (c.login("outsider"),) in shop.sql("SELECT login FROM rollcall_links"))
+    c.leave("outsider", *crowd)
+    wait_until(c.is_confirmed)
+    same(list(c.members()), ["owner"])
+    same([instance.errors() for instance in instances], [[], []])
+
+    delete("maple")
+    page = owner.visit("/orgs/maple/provisioning/status")
+    assert page.status == 409 and "Rollcall: " in page.text, page
+
+
+@pytest.mark.group("mirror/spring_code_passes_the_linters")
+def test_the_guide_is_formatted_and_the_routes_pass_the_analysis(tmp_path) -> None:
+    linter = ROOT / "tests/lint/java"
+    save(guide_files(4), tmp_path)
+    subprocess.run([linter, "check-format", *tmp_path.rglob("*.java")], check=True)
+    save(guide_files(4, "Invitations", "Traps"), tmp_path)
+    env = os.environ | {"CLASSPATH": compile_quickly(tmp_path, "boot4-postgresql")}
+    routes = [*tmp_path.rglob("Invitations.java"), *tmp_path.rglob("Traps.java")]
+    subprocess.run([linter, "analyse", *routes], env=env, check=True)
