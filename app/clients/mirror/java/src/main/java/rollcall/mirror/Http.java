@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -91,9 +92,13 @@ final class Http {
 
   /**
    * A request's own timeout ends when the headers arrive, so it would not end a body that stalls.
+   * And {@code sendAsync} delivers its answer through the JVM's common pool, which the application
+   * may keep busy. So each request gets a thread, whose interruption closes the connection.
    */
   private HttpResponse<String> send(String route, HttpRequest request) {
-    var response = client.sendAsync(request, HttpResponse.BodyHandlers.ofString(UTF_8));
+    var response =
+        new FutureTask<>(() -> client.send(request, HttpResponse.BodyHandlers.ofString(UTF_8)));
+    new Thread(response, "rollcall-request").start();
     try {
       return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException failed) {

@@ -10,6 +10,8 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,9 @@ class JvmSettingsTest {
 
   /** Sends a request to each URL, and prints the errors. */
   public static void main(String[] urls) {
+    if (Boolean.getBoolean("occupyCommonPool")) {
+      occupyCommonPool();
+    }
     for (String url : urls) {
       System.out.println(
           Fakes.failureOfConnect(Fakes.builder(url, Fakes.TOKEN).timeout(Duration.ofMinutes(1))));
@@ -77,6 +82,30 @@ class JvmSettingsTest {
               "-Djavax.net.ssl.trustStorePassword=" + PASSWORD);
       String answer = request(options, server.url("https"));
       assertTrue(answer.contains("status 418"), answer);
+    }
+  }
+
+  /** With fewer than three processors, Java 17 would not use that pool for its futures. */
+  @Test
+  void aBusyCommonPoolDelaysNoAnswer() throws Exception {
+    try (var server = new FakeServer(ANSWER)) {
+      List<String> options = List.of("-XX:ActiveProcessorCount=4", "-DoccupyCommonPool=true");
+      String answer = request(options, server.url("http"));
+      assertTrue(answer.contains("status 418"), answer);
+    }
+  }
+
+  /** Blocks each of the pool's threads, as an application's parallel stream can. */
+  private static void occupyCommonPool() {
+    var started = new Semaphore(0);
+    Runnable block =
+        () -> {
+          started.release();
+          new Semaphore(0).acquireUninterruptibly();
+        };
+    for (int i = 0; i < ForkJoinPool.getCommonPoolParallelism(); i++) {
+      ForkJoinPool.commonPool().execute(block);
+      started.acquireUninterruptibly();
     }
   }
 
