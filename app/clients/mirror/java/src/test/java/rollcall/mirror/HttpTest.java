@@ -8,6 +8,7 @@ import static rollcall.mirror.Fakes.assertShowsWithoutToken;
 import static rollcall.mirror.Fakes.failureOfConnect;
 
 import java.io.IOException;
+import java.net.Authenticator;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
@@ -104,6 +105,20 @@ class HttpTest {
   void aClientThatFollowsRedirectsIsRefused() {
     HttpClient client = HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NORMAL).build();
     assertRefused("redirects", Fakes.builder(UNUSED_URL, TOKEN).httpClient(client));
+  }
+
+  @Test
+  void aClientWithAnAuthenticatorIsRefusedUnlessItSendsTheToken() throws IOException {
+    HttpClient client = HttpClient.newBuilder().authenticator(new Authenticator() {}).build();
+    try (var server = new FakeServer(FakeServer.answer(418, ""))) {
+      Mirror.Builder builder = Fakes.builder(server.url("http"), TOKEN).httpClient(client);
+      if (Runtime.version().feature() < 24) {
+        assertRefused("Authenticator", builder);
+      } else {
+        assertEquals(418, failureOfConnect(builder).status());
+        assertTrue(server.heads.get(0).contains("Bearer " + TOKEN));
+      }
+    }
   }
 
   private static void assertRefused(String reason, Mirror.Builder builder) {
