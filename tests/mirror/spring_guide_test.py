@@ -118,6 +118,10 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, cleanup: ExitStack) ->
     page = owner.visit("/orgs/maple/provisioning/status")
     assert page.status == 409 and "Rollcall: " in page.text, page
 
+    shop.sql("DROP TABLE rollcall_directories")
+    page = owner.visit("/orgs/maple/provisioning/status")
+    assert page.status == 500 and "rollcall_directories" not in page.text, page
+
 
 @pytest.mark.group("mirror/spring_code_passes_the_linters")
 def test_the_guide_is_formatted_and_the_routes_pass_the_analysis(tmp_path) -> None:
