@@ -15,6 +15,11 @@ report_has_the_steps() {
     [ $count = 4 ] && grep -qw idp report
 }
 
+resume_as_printed() {
+    under 'After a restore' typed /webhooks/ID 'TOKEN localhost:8080/webhooks/ID' \
+        "$token localhost:8080/webhooks/$(jq -r .id "$work/webhook.json")"
+}
+
 lost_host() {
     step 'the host fails' eval 'no_backup_is_lost && cut_power'
     step 'a new one is started without a restore' eval 'new_host next && typed "compose up"'
@@ -30,7 +35,7 @@ lost_host() {
     step "the report still has the page's four steps, and names the token" report_has_the_steps
     start_receiver users
     step 'the doctor reports the paused webhook' is_diagnosed webhooks_paused
-    step 'which is resumed' resume_webhook
+    step "which the page's request resumes" resume_as_printed
     step "the provider's URL and token still work" eval 'ann_leaves && joins dee'
     step "the leaver's webhook arrives" within 60 receiver_has_active 0
     step 'backups go on under a new name' note_cluster
@@ -60,6 +65,23 @@ host_taken_back() {
     step 'the old data and its local backups are deleted' delete_former_data "$good"
 }
 
+# Types every command of `page` in order, from the top of the source tree. The test already has the engine and the
+# image, so their commands must only equal those of the set-up.
+paste_on() { # a new host
+    local commands command
+    mapfile -t commands < <(sed -n 's/^    //p' <<<"$page")
+    go_to "$1" && cd "$root" || return 1
+    for command in "${commands[@]}"; do
+        case $command in
+        'apt install '* | 'make image') section one-host 'Set it up' | grep -xF "    $command" ;;
+        'cd '*) typed "$command" && adapt_copy ;;
+        *--from-remote) with_key typed "$command" ;;
+        *'shown only now'*) is_serving && take_token "$command" ;;
+        *) typed "$command" SAVED "$work/saved.env" ;;
+        esac || return 1
+    done
+}
+
 second_loss() {
     local uncopied
     step 'that host is lost too' lose_host
@@ -69,7 +91,8 @@ second_loss() {
     step 'verify fails there' refuses AccessDenied with_key typed 'container verify'
     step 'and the doctor says so' is_diagnosed backup_uncopied
     step 'it is lost before its first copy' lose_host
-    step 'the same command restores again' eval 'new_host fourth && restore_unnamed && start_new_host && is_up_to_date'
+    step 'the section for a lost host is pasted on a new one' under 'Replace a lost host' paste_on fourth
+    step 'which brings the users back' is_up_to_date
     step 'from the same cluster' report_has "restored $current/"
     step 'backups go on' note_cluster
     step 'under a name that the lost host did not have' [ "$current" != "$uncopied" ]
