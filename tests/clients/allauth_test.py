@@ -22,7 +22,8 @@ def test_the_cases_pass_on_postgresql(tmp_path: Path) -> None:
     shop.mkdir()
     (shop / "__init__.py").touch()
     shutil.move(tmp_path / "models.py", shop)
-    page, _ = (ROOT / "docs/guides/django.md").read_text().split("\n## Invite guests\n")
+    whole = (ROOT / "docs/guides/django.md").read_text()
+    page, _ = whole.split("\n## Invite people outside the domains\n")
     # The later definitions replace the earlier ones.
     blocks = re.findall(r"```python\n# shop/members\.py\b.*?\n(.*?)```", page, re.S)
     (shop / "members.py").write_text("\n".join(blocks))

@@ -28,7 +28,8 @@ def _write_project():
     Path("shop").mkdir()
     Path("shop/__init__.py").touch()
     Path("shop/models.py").write_text(MODELS)
-    page, _ = (ROOT / "docs/guides/django.md").read_text().split("\n## Invite guests\n")
+    whole = (ROOT / "docs/guides/django.md").read_text()
+    page, _ = whole.split("\n## Invite people outside the domains\n")
     for name, code in re.findall(r"```python\n# (\S+)\n(.*?)```", page, re.S):
         with open(name, "a") as file:
             file.write(code)
