@@ -61,14 +61,12 @@ def applied_index(stack: MembersStack) -> int:
 
 
 def print_ratios(costs: dict[Side, list[Cost]], entries: Counter[Side]) -> None:
-    """Each ratio compares two runs of the same round."""
     report.print_heading([f"this tree / {RELEASE}"], ["time", "processor time", "log entries"])
     for side in CURRENT:
-        pairs = list(zip(costs[side], costs[Side(side.kind, is_released=True)]))
-        times = [new.wall_ms / old.wall_ms for new, old in pairs]
-        used = [sum(new.processor_ms.values()) / sum(old.processor_ms.values())
-                for new, old in pairs]
-        report.print_row(str(side), report.spread(times), report.spread(used), str(entries[side]))
+        both = costs[side], costs[Side(side.kind, is_released=True)]
+        times = [[[one.wall_ms for one in rounds]] for rounds in both]
+        used = [[[sum(one.processor_ms.values()) for one in rounds]] for rounds in both]
+        report.print_row(str(side), report.ratio(*times), report.ratio(*used), str(entries[side]))
 
 
 def start_warm(stack: MembersStack, side: Side) -> Client:

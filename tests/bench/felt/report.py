@@ -19,8 +19,18 @@ def rounded(figure: float) -> str:
     return f"{figure:,.0f}" if figure >= 10 else f"{figure:#.2g}"
 
 
-def spread(values: list[float]) -> str:
-    return f"{rounded(median(values))} ({rounded(min(values))} to {rounded(max(values))})"
+def printed_median(values: list[float]) -> float:
+    return float(rounded(median(values)).replace(",", ""))
+
+
+def ratio(above: list[list[float]], below: list[list[float]]) -> str:
+    """Divides two sums of printed medians, so that a reader can check the result.
+
+    Each inner list has one figure for each round. The range is that of the rounds' own ratios.
+    """
+    each = [sum(top) / sum(bottom) for top, bottom in zip(zip(*above), zip(*below))]
+    whole = sum(map(printed_median, above)) / sum(map(printed_median, below))
+    return f"{rounded(whole)} ({rounded(min(each))} to {rounded(max(each))})"
 
 
 def print_row(*cells: str) -> None:
@@ -48,30 +58,28 @@ def print_times(results: Results) -> None:
         print_row(work, *(cell(rounds, work) for rounds in results.values()))
 
 
-def ratios(ours: Round, polis: Round) -> dict[str, float]:
-    def relative_time(*works: str) -> float:
-        our_ms = sum(ours[work].wall_ms for work in works)
-        return our_ms / sum(polis[work].wall_ms for work in works)
+def ratios(ours: list[Round], polis: list[Round]) -> dict[str, str]:
+    def times(rounds: list[Round], *works: str) -> list[list[float]]:
+        return [[costs[work].wall_ms for costs in rounds] for work in works]
 
     found = {
-        "speed of a first sync": 1 / relative_time(ACCOUNT, MEMBER),
-        "speed of its accounts alone": 1 / relative_time(ACCOUNT),
-        "time of a deactivation": relative_time(DEACTIVATION),
+        "speed of a first sync": ratio(times(polis, ACCOUNT, MEMBER), times(ours, ACCOUNT, MEMBER)),
+        "speed of its accounts alone": ratio(times(polis, ACCOUNT), times(ours, ACCOUNT)),
+        "time of a deactivation": ratio(times(ours, DEACTIVATION), times(polis, DEACTIVATION)),
     }
-    if CHECK in ours:
-        found["time of a request's check"] = relative_time(CHECK)
+    if CHECK in ours[0]:
+        found["time of a request's check"] = ratio(times(ours, CHECK), times(polis, CHECK))
     return found
 
 
 def print_ratios(results: Results) -> None:
-    """Each ratio compares two runs of the same round."""
     libraries = [side for side in results if side != "Polis"]
     if not libraries or "Polis" not in results:
         return
-    columns = [list(map(ratios, results[side], results["Polis"])) for side in libraries]
+    columns = [ratios(results[side], results["Polis"]) for side in libraries]
     print_heading(["Rollcall / Polis"], libraries)
-    for name in columns[0][0]:
-        print_row(name, *(spread([one[name] for one in column]) for column in columns))
+    for name in columns[0]:
+        print_row(name, *(column[name] for column in columns))
 
 
 def print_costs(results: Results) -> None:
