@@ -29,7 +29,7 @@ import (
 )
 
 // Version is the release of Rollcall that this file belongs to.
-const Version = "0.12.0"
+const Version = "0.13.0"
 
 // App has the callbacks that the application implements. The argument "org" is a customer's id, and "login" is the id
 // of an account in the application.
