@@ -100,7 +100,14 @@ class Directory:
         last = list(self.names)[-1]
         assert self.rename(last, f"first {last}")["name"] == f"first {last}"
         assert self.scim(200, "GET", f"Users/{last}")["displayName"] == self.names[last]
-        self.repeat({user: self.scim(200, "GET", f"Users/{user}") for user in self.names})
+        self.repeat({user: self.merged(user) for user in self.names})
+
+    def merged(self, user: str) -> Any:
+        """Release 0.3.0 stored an added email twice. A later PUT merges them, which is a change."""
+        document = self.scim(200, "GET", f"Users/{user}")
+        if len(document["emails"]) == 1:
+            return document
+        return self.scim(200, "PUT", f"Users/{user}", document)
 
     def repeat(self, documents: dict[str, Any]) -> None:
         """Some providers write every user again at each sync."""
