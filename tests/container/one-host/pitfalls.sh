@@ -11,7 +11,7 @@ three_nodes_have() { # a condition for jq
 
 check_pages() {
     step "the manual's lasting containers have a bounded log" all_commands_have 'run -d ' '--log-driver json-file --log-opt max-size='
-    step 'those that print a key or a backup have none' all_commands_have 'age-keygen| cat ' '--log-driver none'
+    step 'those that print a key or a backup have none' all_commands_have 'age-keygen| cat | print ' '--log-driver none'
     step 'the three nodes have a bounded log' three_nodes_have '.logging.options["max-size"]'
     step "and do not ask the host's resolver for each other" \
         three_nodes_have '.network_mode == "none" or (.dns_search == ["."] and .dns_opt == ["ndots:1"])'
