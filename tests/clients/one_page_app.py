@@ -14,6 +14,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 from urllib.parse import urlencode
 
+from old_django import for_installed_django
 from packages import LANGUAGES, ROOT, install, tree_of
 from postgres import postgres, query
 from scim import FRONT, same
@@ -65,7 +66,7 @@ class Guide:
         self.has_form = framework == "django" and release not in ("0.9.0", "0.10.0", "0.11.0")
         self.hosts = tree_of(release) / "tests/clients/one_page"
         guides = tree_of(release) / "docs/guides"
-        self.page = (guides / f"{framework}.md").read_text()
+        self.page = for_installed_django((guides / f"{framework}.md").read_text())
         commands = _commands_of(self.page)
         if release in ("0.9.0", "0.10.0", "0.11.0"):  # The framework's page has all commands.
             _, self.prepare, *self.migrate, self.assign, self.go_live, self.leave = commands

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Measures `Members` with the guides' callbacks, beside the last release and Polis.
+"""Measures `Members` with the guides' code, beside the last release and Polis.
 
 It needs `make LTO=yes all clients` and tests/frameworks/setup.
 tests/bench/README.md has the method.
