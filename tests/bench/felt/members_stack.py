@@ -50,7 +50,10 @@ def prepare() -> None:
 
 
 class MembersStack(Stack):
-    """The application of `side` gets the webhooks."""
+    """The application of `side` gets the webhooks.
+
+    Both releases use the tables of today's Express guide, whose code needs further columns.
+    """
 
     def __init__(self, cleanup: ExitStack, side: Side) -> None:
         super().__init__(cleanup)
@@ -58,7 +61,7 @@ class MembersStack(Stack):
         self.side = side
         self._prepare_rollcall(["admin", "member"], batch=100)
         if side.kind != "django":
-            self.query(files_of(side.tree, "express", "sql")["schema.sql"])
+            self.query(files_of(ROOT, "express", "sql")["schema.sql"])
         self.app_folder = self._start_application(side, self.app_port)
         self.admin.ask("PATCH", self.endpoint, {"paused": False})
 
