@@ -25,7 +25,7 @@ def taken(cluster: Path) -> list[str]:
         "RCLONE_CONFIG": "/dev/null", "RCLONE_CONFIG_VAULT_TYPE": "local",
     }
     shell(f"{SCRIPT} --and-copy && rm node-1/wal/backed-up && {SCRIPT} --if-due")
-    shell("mkdir saved bin && cp -a near far saved")
+    shell("mkdir saved && cp -a near far saved")
     base, changes = sorted(path.name for path in NEAR.glob("rollcall-*"))
     assert ".since_" in changes
     return [base, changes]
@@ -33,11 +33,19 @@ def taken(cluster: Path) -> list[str]:
 
 @pytest.fixture(autouse=True)
 def changes_wait_for_their_copy(taken: list[str]) -> None:
-    shell("rm -rf near far && cp -a saved/* .")
+    shell("rm -rf bin near far && cp -a saved/* .")
 
 
 def copy(variables: str = "") -> list[str]:
     return re.findall(r"copied \S+/(\S+)", shell(f"{variables} {SCRIPT} --copy 2>&1"))
+
+
+def with_program(name: str, text: str) -> str:
+    """The script searches ROLLCALL_BIN first. PATH may come after the system's own folder."""
+    shell('mkdir bin && ln -s "$ROLLCALL_BIN/rollcallctl" bin')
+    (STACK / "bin" / name).write_text(text)
+    (STACK / "bin" / name).chmod(0o700)
+    return f"ROLLCALL_BIN={STACK}/bin"
 
 
 @pytest.mark.parametrize("loss", ["rm -r far", "rm {}", "mv {0} {0}.old", "truncate -s -1 {}",
@@ -62,22 +70,20 @@ def test_a_truncated_local_base_replaces_no_good_copy(taken):
 
 @pytest.mark.parametrize("listing", ["echo AccessDenied; exit 1", "exit 5", "echo '-1;{}'; exit"])
 def test_only_changes_are_copied_without_a_listing_of_sizes(taken, listing):
-    (STACK / "bin/rclone").write_text(f"""#!/bin/sh
-        if [ "$1" = lsf ]; then {listing.format(taken[0])}; fi
+    variables = with_program("rclone", f"""#!/bin/sh
+        if [ "$1" = lsf ]; then touch bin/listed; {listing.format(taken[0])}; fi
         exec {shutil.which("rclone")} "$@"
         """)
-    (STACK / "bin/rclone").chmod(0o700)
-    same(copy('PATH="$PWD/bin:$PATH"'), taken[1:])
+    same(copy(variables), taken[1:])
+    assert (STACK / "bin/listed").exists()
     assert not (WAL / "uncopied").exists()
 
 
 def test_a_listing_that_hangs_gets_less_time_than_an_upload(taken):
     """The stand-in for `timeout` notes the limit of each listing, and lets it expire at once."""
-    shell("mkdir expiring")
-    (STACK / "expiring/timeout").write_text(f"""#!/bin/sh
+    variables = with_program("timeout", f"""#!/bin/sh
         case "$*" in *" lsf "*) echo $4 >>limits; exit 124 ;; esac
         exec {shutil.which("timeout")} "$@"
         """)
-    (STACK / "expiring/timeout").chmod(0o700)
-    same(copy('PATH="$PWD/expiring:$PATH"'), taken[1:])
+    same(copy(variables), taken[1:])
     same(shell("cat limits").split(), ["20", "60"])
