@@ -3,7 +3,6 @@ import re
 from contextlib import closing
 from types import SimpleNamespace
 
-import psycopg2
 import pytest
 
 from company import Company, sql
@@ -32,6 +31,7 @@ def _list(db, org, ids):
 @pytest.fixture
 def guide(app, monkeypatch):
     """The job and the requests use different connections, so the job must commit."""
+    import psycopg2  # pytest also imports this module on machines that lack the driver.
     monkeypatch.syspath_prepend(DEPLOY / "clients/python")
     from rollcall_client import Members
 
