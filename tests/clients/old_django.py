@@ -20,6 +20,6 @@ def for_installed_django(page: str) -> str:
     """Returns a guide with the code that its reader would write for the installed Django."""
     if not CONSTRAINT.search(page) or not version("django").startswith("3."):
         return page
-    [index] = re.findall(r"`CREATE UNIQUE INDEX (.*?)`", page)
-    migration = MIGRATION.format(statement=f"CREATE UNIQUE INDEX IF NOT EXISTS {index}")
+    [statement] = re.findall(r"`(CREATE UNIQUE INDEX .*?)`", page)
+    migration = MIGRATION.format(statement=statement)
     return CONSTRAINT.sub(lambda _: migration, page)
