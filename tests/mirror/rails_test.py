@@ -58,6 +58,8 @@ def test_the_guides_job_caches_an_overtaken_status_without_an_alarm(c: Customer)
         RollcallJob.perform_now('{c.org}')
         Rails.cache.read('rollcall/{c.org}').then {{ |one| [one.failing, one.overtaken, one.size] }}
     """
+    # Rails must not boot while the job's request waits, because the guide allows that only 10 s.
+    c.jobs[1].call("sql", c.org, query="SELECT 1")
     with server.before("/events", lambda: c.jobs[1].call("catch_up", c.org)) as url:
         same(ruby(c, code, url=url), [[login], True, 7])
 
