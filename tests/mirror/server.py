@@ -51,7 +51,9 @@ def load(org):
 
 def response(body, status=200):
     content = body if isinstance(body, bytes) else json.dumps(body).encode()
-    return b"HTTP/1.0 %d X\r\nContent-Length: %d\r\n\r\n%s" % (status, len(content), content)
+    # Without `Connection`, Java reuses the connection while it closes, and may lose a request.
+    head = f"HTTP/1.0 {status} X\r\nConnection: close\r\nContent-Length: {len(content)}\r\n\r\n"
+    return head.encode() + content
 
 
 @contextmanager
