@@ -1,0 +1,134 @@
+"""What deploy/packages says on other systems. Stand-ins on the PATH describe each system.
+
+tests/portable/run lets the script install on a real Debian.
+"""
+import os
+import shlex
+import shutil
+import subprocess
+
+import pytest
+
+from local_stack import ROOT
+
+CONTAINER = "docker compose -f deploy/container/try/compose.yml up --build"
+
+
+class System:
+    def __init__(self, folder):
+        self.folder = folder
+        self.variables = {name: value for name, value in os.environ.items()
+                          if name not in ("CC", "COMPILER", "ROLLCALL_REDIS")}
+        self.variables["PATH"] = f"{folder}:{os.environ['PATH']}"
+
+    def has(self, program, script):
+        (self.folder / program).write_text(f"#!/bin/sh\n{script}\n")
+        (self.folder / program).chmod(0o755)
+
+    def has_header(self, name, text):
+        (self.folder / name).write_text(text)
+        self.variables["CPPFLAGS"] = f"-I{self.folder}"
+
+    def has_utf8proc(self, major, minor):
+        self.has_header("utf8proc.h", f"#define UTF8PROC_VERSION_MAJOR {major}\n"
+                                      f"#define UTF8PROC_VERSION_MINOR {minor}\n")
+
+    def run(self, *command):
+        done = subprocess.run(command, env=self.variables, cwd=ROOT, text=True, capture_output=True)
+        assert (done.returncode != 0) == bool(done.stderr), done
+        return done.stderr
+
+    def check(self, groups, shell="sh"):
+        return self.run(shell, "deploy/packages", "--check", *groups.split())
+
+    def refuses(self, reason, shell="sh"):
+        [sentence] = self.check("build run", shell).splitlines()
+        assert reason in sentence and sentence.endswith(CONTAINER)
+
+
+@pytest.fixture
+def system(tmp_path):
+    return System(tmp_path)
+
+
+@pytest.mark.parametrize("shell", ["sh", "bash"])
+@pytest.mark.parametrize("name", ["Darwin", "MINGW64_NT-10.0", "FreeBSD"])
+def test_only_linux_builds_the_server_and_every_system_the_clients(system, name, shell):
+    system.has("uname", f"echo {name}")
+    system.refuses(f"needs Linux, but this system is {name}", shell)
+    assert system.check("examples", shell) == ""
+
+
+@pytest.mark.parametrize("target", ["run", "demo", "test"])
+def test_make_refuses_before_it_builds(system, target):
+    system.has("uname", "echo Darwin")
+    for name in [name for name in system.variables if name.startswith(("MAKE", "MFLAGS"))]:
+        del system.variables[name]
+    said = system.run("make", target, f"B={system.folder}/build")
+    assert said.count(CONTAINER) == 1
+    assert not (system.folder / "build").exists()
+
+
+def test_a_system_with_musl_is_refused(system):
+    system.has("ldd", "echo 'musl libc (x86_64)' >&2; exit 1")
+    system.refuses("needs glibc, but this system has musl")
+
+
+def test_a_compiler_for_musl_is_refused(system):
+    system.has_header("features.h", "#define _FEATURES_H\n")
+    system.variables["CC"] = "gcc -nostdinc"
+    system.refuses("has musl")
+
+
+@pytest.mark.parametrize("version, is_fit", [
+    ("nginx/1.18.0 (Ubuntu)", False), ("nginx/1.19.4", False), ("openresty/1.19.3.2", False),
+    ("nginx/1.9.15", False), ("nginx/1.19.5", True), ("nginx/1.19.10", True),
+    ("freenginx/1.27.2", True), ("nginx/2.0.0", True), ("unknown", True)])
+def test_nginx_needs_the_option_for_its_error_log(system, version, is_fit):
+    system.has("nginx", f"echo 'nginx version: {version}' >&2")
+    if is_fit:
+        assert system.check("build run") == ""
+    else:
+        system.refuses("needs nginx 1.19.5 or later")
+        assert system.check("build") == ""
+
+
+@pytest.mark.parametrize("version, is_fit", [
+    ("Redis server v=6.0.16", False), ("Redis server v=5.0.14", False),
+    ("Redis server v=6.2.0", True), ("Redis server v=10.0.1", True), ("Server v=7.2.5", True)])
+def test_redis_needs_the_directives_of_its_configuration(system, version, is_fit):
+    system.has("redis-server", f"echo '{version} sha=00000000:0 malloc=jemalloc-5.2.1 bits=64'")
+    if not is_fit:
+        system.refuses(f"needs Redis 6.2 or later, but this system has {version.split('=')[1]}")
+        system.variables["ROLLCALL_REDIS"] = "127.0.0.1:6379"
+    assert system.check("build run") == ""
+
+
+@pytest.mark.parametrize("major, minor, is_fit", [(2, 7, False), (2, 8, True), (2, 10, True),
+                                                  (3, 0, True)])
+def test_utf8proc_is_judged_by_its_header(system, major, minor, is_fit):
+    system.has_utf8proc(major, minor)
+    if is_fit:
+        assert system.check("build run") == ""
+    else:
+        system.refuses("needs utf8proc 2.8 or later, but this system has 2.7")
+        assert system.check("build") == ""
+
+
+def test_the_compiler_is_the_one_that_cc_names(system):
+    system.has("gcc", "exit 1")
+    system.has("cross-cc", f'exec {shutil.which("gcc")} "$@"')
+    system.variables["CC"] = "cross-cc -O1"
+    assert system.check("build run") == ""
+    system.variables["CC"] = "absent-cc"
+    assert "the compiler 'absent-cc' does not run" in system.check("build")
+
+
+@pytest.mark.skipif(not shutil.which("apt-get"), reason="only systems with apt get a command")
+def test_the_printed_command_is_this_script_with_its_path_and_compiler(system):
+    script = system.folder / "O'Brien's José" / "packages"
+    script.parent.mkdir()
+    shutil.copy(ROOT / "deploy/packages", script)
+    system.variables["COMPILER"] = "gcc-99"
+    command = system.run(script, "--check", "build", "examples").splitlines()[-1]
+    assert shlex.split(command) == ["sudo", "env", "CC=gcc-99", str(script), "build", "examples"]
