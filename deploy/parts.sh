@@ -75,13 +75,18 @@ check_root() { # folder, the addresses to listen on…
 # Whether only this machine can reach an address:port.
 is_loopback() { [[ $1 =~ ^(127\.[0-9]+\.[0-9]+\.[0-9]+|localhost|\[::1\]):[0-9]+$ ]]; }
 
-# The folder of a node stands in nginx.conf, in socket addresses and in command lines.
-check_dir() {
-    [[ $1 =~ ^[A-Za-z0-9/._+@:,=~-]+$ ]] ||
-        fail "--dir $1: only letters, digits and / . _ + @ : , = ~ - are allowed"
-    local socket=$1/redis.sock
-    [ ${#socket} -le 107 ] ||
-        fail "--dir $1 is too long: a unix socket's path has at most 107 bytes, and $socket has ${#socket}; choose a shorter one"
+# The folder of a node stands in nginx.conf, in socket addresses and in command lines. Into `unfit` why it cannot.
+is_fit_dir() {
+    local LC_ALL=C socket=$1/redis.sock
+    unfit=
+    [ ${#socket} -le 107 ] || unfit=" is too long: a unix socket's path has at most 107 bytes, and $socket has ${#socket}; choose a shorter one"
+    [[ $1 =~ ^[A-Za-z0-9/._+@:,=~-]+$ ]] || unfit=': only letters, digits and / . _ + @ : , = ~ - are allowed'
+    [ -z "$unfit" ]
+}
+
+check_dir() { # folder, advice
+    local unfit
+    is_fit_dir "$1" || fail "--dir $1$unfit${2-}"
 }
 
 check_address() { # option, value

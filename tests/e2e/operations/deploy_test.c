@@ -202,7 +202,7 @@ Test(deploy, bad_options_are_refused_by_name, .timeout = 60)
     expect_failure(&stack, "ROLLCALL_UP_SECONDS=x " LOCAL "up --dir $D", "ROLLCALL_UP_SECONDS=x");
     expect_failure(&stack, LOCAL "up --dir", "--dir needs a value");
     expect_failure(&stack, LOCAL "sideways",
-                   "say up, run, down, status, reload, config, member or migrate");
+                   "say up, run, down, status, reload, check, config, member or migrate");
     expect_failure(&stack, NODE "up --id 1", "--dir is missing");
     expect_failure(&stack, NODE "up --id one --dir $N", "--id");
     expect_failure(&stack, NODE "up --id 1 --dir $N --http 8080", "--http 8080");
