@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 /* A test's own clock is there for a hang, and for nothing else: how fast the machine is, nobody
@@ -49,11 +50,31 @@ static bool is_in_share(const struct criterion_test *test)
     return pattern == NULL || fnmatch(pattern, test->data->identifier_, FNM_EXTMATCH) == 0;
 }
 
+/* An ordinary user's PATH lacks nginx and other servers, and may open only 1,024 files.
+ * tests/support/needs.py does the same for the tests in Python. */
+static void lift_user_limits(void)
+{
+    const rlim_t open_files = 20000;
+    const char *path = getenv("PATH");
+    struct rlimit limit;
+    char *longer;
+
+    if (asprintf(&longer, "%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin") >= 0) {
+        setenv("PATH", longer, 1);
+        free(longer);
+    }
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < open_files) {
+        limit.rlim_cur = limit.rlim_max < open_files ? limit.rlim_max : open_files;
+        setrlimit(RLIMIT_NOFILE, &limit);
+    }
+}
+
 /* With TESTS_LIST, the program only prints the name and the file of each test, for tests/run. */
 ReportHook(PRE_ALL)(struct criterion_test_set *all)
 {
     bool lists = getenv("TESTS_LIST") != NULL;
 
+    lift_user_limits();
     FOREACH_SET(struct criterion_suite_set * suite, all->suites)
     {
         FOREACH_SET(struct criterion_test * test, suite->tests)

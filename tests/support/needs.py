@@ -1,5 +1,6 @@
 """What a test may need beyond the packages of `make test`, and how to get it."""
 import os
+import resource
 import subprocess
 import sys
 from functools import cache
@@ -11,6 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 RELEASES = dict(line.split() for line in (ROOT / "tests/upgrade/releases").read_text().splitlines()
                 if not line.startswith("#"))
 NAMESPACES = "unshare --net --pid --fork --mount-proc --kill-child"
+OPEN_FILES = 20000
 
 
 class Need(NamedTuple):
@@ -74,7 +76,11 @@ NEEDS = {
     "dirsrv": Need("deploy/packages --check dirsrv",
                    "`deploy/packages dirsrv` has not installed 389 Directory Server",
                    "deploy/packages dirsrv"),
-    "mounts": Need("unshare -rm true", "this machine permits no mounts", launcher="unshare -rm"),
+    "zsh": Need("command -v zsh", "`deploy/packages zsh` has not installed zsh",
+                "deploy/packages zsh"),
+    "mounts": Need("unshare -rm mount -t tmpfs probe /tmp",
+                   "this machine permits this user no mounts, as AppArmor on Ubuntu does",
+                   launcher="unshare -rm"),
     "namespaces": Need(f"{NAMESPACES} true", "namespaces need root", launcher=NAMESPACES),
     "btrfs": Need("command -v mkfs.btrfs && grep -w btrfs /proc/filesystems && losetup --find",
                   "this machine has no btrfs, or no loop device"),
@@ -94,9 +100,21 @@ def is_met(name: str) -> bool:
     return check.returncode == 0
 
 
+def lift_user_limits() -> None:
+    """An ordinary user's PATH lacks nginx and other servers, and may open only 1,024 files.
+
+    tests/runner.c does the same for the tests in C.
+    """
+    folders = os.environ["PATH"].split(":")
+    os.environ["PATH"] = ":".join(dict.fromkeys([*folders, "/usr/sbin", "/sbin"]))
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, OPEN_FILES)), hard))
+
+
 def enter_tree() -> None:
     """Goes to the top of the tree, and lets tests find Valkey under the names of Redis."""
     os.chdir(ROOT)
+    lift_user_limits()
     script = '. tests/valkey.sh; printf %s "$PATH"'
     os.environ["PATH"] = subprocess.check_output(["bash", "-c", script], text=True)
 

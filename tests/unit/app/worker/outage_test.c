@@ -446,6 +446,8 @@ Test(outage, by_slow_readers_is_none_for_others)
 
 Test(outage, with_too_many_waiting_refuses_the_rest_at_once)
 {
+    if (sysconf(_SC_OPEN_MAX) < 1200)
+        cr_skip_test("it needs 1,200 open files, and `ulimit -Hn` permits fewer");
     struct stage *stage =
         stage_start((struct stage_options){.without_node = true, .deadline_ms = patience_ms()});
     static int fds[1100];

@@ -84,8 +84,7 @@ static void path_in(const struct stage *stage, const char *name, char ret_path[1
     snprintf(ret_path, 128, "%s/%s", stage->dir, name);
 }
 
-/* Beside this test's own binary. */
-static void program_path(char ret_path[512])
+void stage_program(char ret_path[512])
 {
     char self[400] = "";
     cr_assert(readlink("/proc/self/exe", self, sizeof(self) - 1) > 0);
@@ -118,7 +117,7 @@ void stage_write_tokens(const struct stage *stage, const char *text)
 void stage_app_start(struct stage *stage, struct stage_options options)
 {
     char program[512], node[128], pids[128], log[128], deadline[16], workers[16];
-    program_path(program);
+    stage_program(program);
     path_in(stage, "raft.sock", node);
     path_in(stage, "app.pid", pids);
     path_in(stage, "app.log", log);

@@ -34,6 +34,9 @@ struct stage_options {
     bool nginx;
 };
 
+/* The worker's program: in ROLLCALL_BIN, or else beside this test's own binary. */
+void stage_program(char ret_path[512]);
+
 struct stage *stage_start(struct stage_options options);
 void stage_stop(struct stage *stage);
 

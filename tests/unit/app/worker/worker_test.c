@@ -503,13 +503,10 @@ Test(worker, forgets_a_write_whose_client_left_while_it_waited)
 
 Test(worker, without_a_listening_socket_says_so)
 {
-    char self[400] = "", command[512], line[256] = "";
-    cr_assert(readlink("/proc/self/exe", self, sizeof(self) - 1) > 0);
-    *strrchr(self, '/') = '\0';
-    const char *given = getenv("ROLLCALL_BIN");
-    snprintf(command, sizeof(command), "%s/rollcall-app 2>&1 </dev/null",
-             given != NULL ? given : self);
-    FILE *output = popen(command, "r");
+    char program[512], line[256] = "";
+    stage_program(program);
+    cr_assert(eq(int, setenv("PROGRAM", program, 1), 0));
+    FILE *output = popen("\"$PROGRAM\" 2>&1 </dev/null", "r");
     cr_assert(output != NULL && fgets(line, sizeof(line), output) != NULL);
     cr_assert(strstr(line, "standard input is not a listening socket") != NULL, "%s", line);
     cr_assert(eq(int, WEXITSTATUS(pclose(output)), 2));

@@ -242,17 +242,14 @@ Test(supervisor, runs_under_a_spawn_fcgi_that_leaves)
 {
     struct stage *stage = stage_start((struct stage_options){.workers = 2});
     cr_assert(eq(int, stage_app_stop(stage), 0));
-    char command[2048], program[512] = "", master[128];
-    const char *given = getenv("ROLLCALL_BIN");
-    cr_assert(given != NULL || readlink("/proc/self/exe", program, sizeof(program) - 1) > 0);
-    if (given == NULL)
-        *strrchr(program, '/') = '\0';
+    char command[2048], program[512], master[128];
+    stage_program(program);
+    cr_assert(eq(int, setenv("PROGRAM", program, 1), 0));
     snprintf(master, sizeof(master), "%s/app-master.pid", stage->dir);
     snprintf(command, sizeof(command),
-             "rm -f %s; spawn-fcgi -s %s -F 1 -P %s -- %s/rollcall-app --workers 2 "
+             "rm -f %s; spawn-fcgi -s %s -F 1 -P %s -- \"$PROGRAM\" --workers 2 "
              "--pid-file %s/app.pid --node %s/raft.sock >/dev/null 2>%s/app.log </dev/null",
-             stage->app_sock, stage->app_sock, master, given != NULL ? given : program, stage->dir,
-             stage->dir, stage->dir);
+             stage->app_sock, stage->app_sock, master, stage->dir, stage->dir, stage->dir);
     FILE *shell = popen(command, "r");
     cr_assert(shell != NULL && pclose(shell) == 0);
     WAIT_UNTIL(is_whole_without(stage, 0), 5000);

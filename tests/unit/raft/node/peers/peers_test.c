@@ -330,8 +330,9 @@ Test(peers, try_every_address_of_a_name)
     net_free(net);
 }
 
-/* To a network namespace that is new. */
-static void give_address(const char *interface, const char *text)
+/* To a network namespace that is new. Returns false if that is not permitted: AppArmor on Ubuntu
+ * lets a user create a namespace, but denies the capabilities in it. */
+static bool give_address(const char *interface, const char *text)
 {
     struct ifreq request = {.ifr_flags = 0};
     struct sockaddr_in *address = (struct sockaddr_in *)&request.ifr_addr;
@@ -339,17 +340,20 @@ static void give_address(const char *interface, const char *text)
     snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", interface);
     address->sin_family = AF_INET;
     must(inet_pton(AF_INET, text, &address->sin_addr) == 1);
-    must(ioctl(fd, SIOCSIFADDR, &request) == 0);
+    bool is_given = ioctl(fd, SIOCSIFADDR, &request) == 0;
+    must(is_given || errno == EPERM || errno == EACCES);
     request.ifr_flags = IFF_UP;
-    must(ioctl(fd, SIOCSIFFLAGS, &request) == 0);
+    must(!is_given || ioctl(fd, SIOCSIFFLAGS, &request) == 0);
     close(fd);
+    return is_given;
 }
 
 Test(peers, wait_for_an_address_that_the_machine_does_not_have_yet)
 {
     if (unshare(CLONE_NEWNET) != 0 && unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0)
-        cr_skip("no network namespaces here");
-    give_address("lo", "127.0.0.1"); /* without any address it may bind to all */
+        cr_skip_test("no network namespaces here");
+    if (!give_address("lo", "127.0.0.1")) /* without any address it may bind to all */
+        cr_skip_test("this user may not configure a network namespace, as under AppArmor");
     struct net *net = net_new();
     for (int i = 0; i < 2; i++)
         snprintf(net->side[i].address, sizeof(net->side[i].address), "10.9.8.7:%d", 7001 + i);
@@ -357,7 +361,7 @@ Test(peers, wait_for_an_address_that_the_machine_does_not_have_yet)
     net_open(net, 1, "a");
     net_turns(net, 300);
     cr_assert_not(peers_connected(net->side[0].peers, (raft_node_id){1}));
-    give_address("lo:1", "10.9.8.7");
+    must(give_address("lo:1", "10.9.8.7"));
     WAIT_FOR(net, net->side[0].up == 1 && net->side[1].up == 1);
     cr_assert(peers_connected(net->side[0].peers, (raft_node_id){1}));
     net_free(net);
