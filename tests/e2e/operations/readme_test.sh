@@ -44,10 +44,8 @@ follow() { # page, [pattern of headings], [further edits for sed]
     . "$D/requests"
 }
 
-# The reader types each command of the tour once, so its first output must be the promised one.
 follow_the_tour() {
-    follow README.md 'Rollcall|A tour' '/^make /d; s|; await |; prints |'
-    sed '/^kill /q' requests | grep -q '"allowed":false' || { echo 'the tour shows no leaver first' && exit 1; }
+    (cd "$ROOT" && tests/e2e/operations/readme_tour "s|:8080|:$P|g; s|build/state|$D|; s|^deploy/local up|& --dir $D|" bash -e)
 }
 
 # Runs a page's commands without a pause. Together they must print its blocks of text, in which
