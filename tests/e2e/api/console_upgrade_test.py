@@ -56,7 +56,7 @@ def load_pages() -> None:
 @pytest.mark.group("console/loads_during_an_upgrade_from_{release}")
 @pytest.mark.needs("browser")
 @pytest.mark.parametrize("release", [pytest.param(release, marks=pytest.mark.needs(release))
-                                     for release in ("0.11.0", "0.12.0")])
+                                     for release in ("0.11.0", "0.12.0", "0.13.0")])
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")
 def test_the_pages_of_either_release_load(release: str) -> None:
