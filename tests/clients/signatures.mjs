@@ -20,6 +20,7 @@ const OPTIONS = {
     typeRoots: [`${modules}/@types`],
 };
 const PRELUDE = `
+    import type * as Classes from './classes.mjs';
     type Fits<Given extends Wanted, Wanted> = Given;
     type Db = { connection: true };
     type Mapper<First> = (first: First, index: number, all: First[]) => unknown;
@@ -63,12 +64,13 @@ function* callablesOf(checker, file) {
 
 /**
  * Two copies of a class with private members never fit each other. So in the released type of a
- * parameter or result, each class is replaced by the new class of that name.
+ * parameter or result, each class is replaced by the new class of that name, which any entry point
+ * may export.
  */
-function withNewClasses(type, derived) {
+function withNewClasses(type, derived, db) {
     const parts = type.isUnion() ? type.types : [type];
     if (!parts.every(part => part.symbol?.flags & ts.SymbolFlags.Class)) return derived;
-    const names = parts.map(part => `NEW.${part.symbol.name}${part.typeArguments?.length ? '<Db>' : ''}`);
+    const names = parts.map(part => `Classes.${part.symbol.name}${part.typeArguments?.length ? `<${db}>` : ''}`);
     return names.join(' | ');
 }
 
@@ -77,8 +79,10 @@ function* checksOf(checker, { name, type, signature, constructs }) {
     const before = type.replace('MODULE', 'OLD');
     const after = type.replace('MODULE', 'NEW');
     const parametersOf = constructs ? 'ConstructorParameters' : 'Parameters';
+    // In the types derived from a generic function, its type parameter becomes `unknown`.
+    const db = signature.typeParameters && !constructs ? 'unknown' : 'Db';
     const olds = signature.parameters.map((parameter, index) =>
-        withNewClasses(checker.getTypeOfSymbol(parameter), `${parametersOf}<${before}>[${index}]`));
+        withNewClasses(checker.getTypeOfSymbol(parameter), `${parametersOf}<${before}>[${index}]`, db));
     // An application both passes and reads values of derived types, so they must not widen either.
     for (const [index, old] of olds.entries()) {
         const derived = `${parametersOf}<${after}>[${index}]`;
@@ -88,7 +92,7 @@ function* checksOf(checker, { name, type, signature, constructs }) {
     const counts = [before, after].map(one => `${parametersOf}<${one}>['length']`);
     yield [`${name} needs no further argument`, `Fits<${counts.join(', ')}>`];
     if (constructs) return;
-    const result = withNewClasses(signature.getReturnType(), `ReturnType<${before}>`);
+    const result = withNewClasses(signature.getReturnType(), `ReturnType<${before}>`, db);
     yield [`${name} keeps its result`, `Fits<ReturnType<${after}>, ${result}>`];
     // `map` also passes an index, which a new optional parameter may refuse.
     if (olds.length === 1) yield [`${name} can be passed to map`, `Fits<Maps<${after}, ${olds[0]}>, true>`];
@@ -111,6 +115,8 @@ for (const [index, { release, entry, path }] of pairs.entries()) {
         }
     }
 }
+const reexports = ENTRIES.map(entry => `export * from './new/node_modules/rollcall-client/dist/${entry}.js';`);
+writeFileSync('classes.mts', reexports.join('\n'));
 writeFileSync('checks.mts', lines.join('\n'));
 
 // Only the generated file is checked, which is several times faster than compiling the releases.
