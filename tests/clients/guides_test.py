@@ -295,7 +295,7 @@ def test_processes_share_the_tables_with_0_7_0(framework: str) -> None:
 
 @pytest.mark.group("clients/processes_of_{framework}_share_the_tables_with_{release}")
 @pytest.mark.parametrize("release", [pytest.param(one, marks=pytest.mark.needs(one))
-                                     for one in ("0.8.0", "0.9.0", "0.10.0", "0.12.0")])
+                                     for one in ("0.8.0", "0.9.0", "0.10.0", "0.12.0", "0.13.0")])
 @in_both_frameworks
 def test_processes_share_the_tables_with_a_later_release(framework: str, release: str) -> None:
     _follow_a_customer(framework, "mixed", release)

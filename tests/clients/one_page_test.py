@@ -123,6 +123,7 @@ RELEASED = pytest.mark.group("clients/the_{framework}_guide_of_{release}_runs_un
     pytest.param("0.10.0", marks=[RELEASED, pytest.mark.needs("0.10.0")]),
     pytest.param("0.11.0", marks=[RELEASED, pytest.mark.needs("0.11.0")]),
     pytest.param("0.12.0", marks=[RELEASED, pytest.mark.needs("0.12.0")]),
+    pytest.param("0.13.0", marks=[RELEASED, pytest.mark.needs("0.13.0")]),
 ])
 @pytest.mark.parametrize("framework", ["django", "express"])
 def test_the_guide_serves_a_customer(own_cluster, framework: str, release: str | None) -> None:

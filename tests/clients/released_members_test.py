@@ -15,6 +15,7 @@ from vendor import ask, bearer
 pytestmark = [pytest.mark.needs("clients"),
               pytest.mark.parametrize("framework", ["django", "express"])]
 
+RELEASES = ["0.9.0", "0.10.0", "0.11.0", "0.12.0", "0.13.0"]
 SETTLED = {"owner": "owner", "ann": "admin", "cy": "member", "cy2": "member", "joiner": "member"}
 UNSETTLED = SETTLED | {"dee2": "member", "eve2": "member"}
 APPLICATION_ROWS = """
@@ -181,7 +182,7 @@ def the_stored_databases_of_both_languages_open_without_their_directory(guide):
 
 @pytest.mark.group("clients/members_in_{framework}_shares_its_rows_with_{release}")
 @pytest.mark.parametrize("release", [pytest.param(release, marks=pytest.mark.needs(release))
-                                     for release in ("0.9.0", "0.10.0", "0.11.0", "0.12.0")])
+                                     for release in RELEASES])
 def test_both_libraries_share_the_rows(own_cluster, framework: str, release: str) -> None:
     guide = Guide(framework, release)
     with deployed(guide, "old", "new"):

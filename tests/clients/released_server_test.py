@@ -16,6 +16,7 @@ FEATURES = {
                "without_reports.py", "without_withdrawals.py"],
     "0.11.0": ["without_unicode_names.py"],
     "0.12.0": ["members_status_test.py", "members_profiles_test.py"],
+    "0.13.0": ["members_status_test.py", "members_profiles_test.py"],
 }
 
 

@@ -16,7 +16,7 @@ from scripted import Scripted
 
 pytestmark = pytest.mark.needs("clients")
 
-RELEASES = ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.12.0"]
+RELEASES = ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.12.0", "0.13.0"]
 TOOLS = ROOT / "deploy/examples/app/node_modules"
 # This compiles if the new types accept what an application passed, and give what it received.
 TYPES = """
@@ -44,11 +44,12 @@ EXACT_TYPES = """
     Account AdmitOptions Claims ConnectOptions Database<Db> Detail Details Group MemberReason
     Options<Db> PrismaTransaction<Db> Profile Provider Reason Resource Role SamlProfile SignIn
     WarningKind""".split()
+# Each copy of the package has its own type for the symbol of the internal method of `checkLogins`.
 MEMBERS_TYPES = """
     export type MembersChecks = [
         Fits<Old.MembersOptions<Db>, New.MembersOptions<Db>>,
         Fits<Old.MembersConnectOptions, New.MembersConnectOptions>,
-        Fits<New.Members<Db>, Omit<Old.Members<Db>, 'rollcall'>>,
+        Fits<New.Members<Db>, Omit<Old.Members<Db>, 'rollcall' | symbol>>,
     ];"""
 # Applications also derive types from signatures. signatures_test.py compares all of them since
 # 0.10.0, which widened a customer's id from a string. Of 0.9.0, these types are still the same.
@@ -63,6 +64,10 @@ DERIVED_IN_0_9_0 = """
         Fits<Old.MembersConnectOptions, Parameters<New.Members<Db>['connect']>[1]>,
     ];"""
 EXACT_MEMBERS_TYPES = "MembersStatus PolisOptions PolisProfile Row Waiting".split()
+EXACT_TYPES_SINCE = {
+    "0.12.0": ["PoolOptions"],
+    "0.13.0": "Acceptance AcceptOptions LoginRow LoginStore<Db> MemberProfile Refusal".split(),
+}
 AROUND_CASTS = """
     declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
 LATER_FIELDS = """
@@ -219,7 +224,8 @@ def test_the_released_types_fit_and_the_casts_of_the_manual_compile(pair):
     types = TYPES + (MEMBERS_TYPES if has_members else "")
     types += DERIVED_IN_0_9_0 if pair.release == "0.9.0" else ""
     names = EXACT_TYPES + (EXACT_MEMBERS_TYPES if has_members else [])
-    names += ["PoolOptions"] if pair.release == "0.12.0" else []
+    for release in RELEASES[:RELEASES.index(pair.release) + 1]:
+        names += EXACT_TYPES_SINCE.get(release, [])
     checks = [f"Fits<Old.{name}, New.{name}>, Fits<New.{name}, Old.{name}>" for name in names]
     exact = f"type Exact = [{', '.join(checks)}];" if pair.provisions else ""
     Path("types.mts").write_text(types + AROUND_CASTS + casts + exact)

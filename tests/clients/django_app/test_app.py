@@ -105,7 +105,7 @@ class AppTest(TransactionTestCase):
 
     def test_migrate_adopts_the_released_rows(self):
         for name in ("0.9.0/python", "0.9.0/typescript", "0.10.0/python", "0.10.0/typescript",
-                     "0.12.0/python", "0.12.0/typescript"):
+                     "0.12.0/python", "0.12.0/typescript", "0.13.0/python", "0.13.0/typescript"):
             drop_tables()
             dump = (RELEASED / f"{name}.sql").read_text().replace("public.", "")
             inserts = re.findall("^INSERT .*", dump, re.M)
