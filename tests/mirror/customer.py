@@ -23,7 +23,7 @@ from provider import Entra, Okta  # noqa: E402
 
 PROVIDERS = {"entra": Entra, "okta": Okta}
 EACH_LANGUAGE = [("go", "postgresql"), ("ruby", "postgresql"), ("php", "mariadb")]
-#: Java has no older release, no callbacks and no SQLite, so only some tests include it.
+#: Java has no release before 0.13.0, no callbacks and no SQLite, so only some tests include it.
 JAVA = pairs(["java"], ["postgresql"])
 numbers = itertools.count(1)
 #: Adds the mirror's tables to the shop, builds a program in a folder, and returns its command.

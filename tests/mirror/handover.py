@@ -12,12 +12,13 @@ from server import new_token, url_of
 from takeovers import Silent
 
 
-def marks(release: str, **variables: object) -> list:
+def marks(release: str, *further: object, **variables: object) -> list:
+    """`further` has the languages, with their databases, that older releases lack."""
     return [
         pytest.mark.group("mirror/{language}_shares_its_links_with_" + release.replace(".", "_")),
         pytest.mark.needs("mirror", release),
         pytest.mark.cluster(RELEASE=release, **variables),
-        pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module"),
+        pytest.mark.parametrize("language, database", [*EACH_LANGUAGE, *further], scope="module"),
     ]
 
 
