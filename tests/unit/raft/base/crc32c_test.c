@@ -47,6 +47,27 @@ Test(crc32c, gives_the_examples_of_the_rfc)
     cr_assert(eq(u32, crc32c(0, bytes_of_text("123456789")), 0xe3069283));
 }
 
+static uint32_t crc32c_bit_by_bit(uint32_t before, uint8_t byte)
+{
+    uint32_t crc = ~before ^ byte;
+    for (int bit = 0; bit < 8; bit++)
+        crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82f63b78u : 0);
+    return ~crc;
+}
+
+/* For one value of `before`, the 256 bytes select each entry of the table once. */
+Test(crc32c, follows_the_polynomial_for_each_entry_of_the_table)
+{
+    static const uint32_t befores[] = {0, UINT32_MAX, 0xe3069283};
+    for (size_t i = 0; i < ARRAY_LEN(befores); i++)
+        for (unsigned value = 0; value < 256; value++) {
+            uint8_t byte = (uint8_t)value;
+            uint32_t wanted = crc32c_bit_by_bit(befores[i], byte);
+            cr_assert(eq(u32, crc32c_portable(befores[i], bytes_of(&byte, 1)), wanted));
+            cr_assert(eq(u32, crc32c(befores[i], bytes_of(&byte, 1)), wanted));
+        }
+}
+
 Test(crc32c, is_the_same_by_instruction_and_by_table)
 {
     uint8_t at[300];
