@@ -591,9 +591,9 @@ int node_client_open(uv_loop_t *loop, const char *path, uint64_t deadline_ms,
         client->free_slots[i] = (uint16_t)i;
     int error =
         uv_timer_init(loop, &client->leaving_timer) | uv_timer_init(loop, &client->deadline_timer) |
-        uv_prepare_init(loop, &client->before_wait) | uv_check_init(loop, &client->after_wait) |
-        uv_prepare_start(&client->before_wait, on_before_wait) |
-        uv_check_start(&client->after_wait, on_after_wait);
+        uv_prepare_init(loop, &client->before_wait) | uv_check_init(loop, &client->after_wait);
+    error |= uv_prepare_start(&client->before_wait, on_before_wait) |
+             uv_check_start(&client->after_wait, on_after_wait);
     assert(error == 0); /* these only fill structures in */
     const struct node_link_events events = {
         .client = client, .on_up = on_up, .on_down = on_down, .on_call = on_call};
