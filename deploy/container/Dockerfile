@@ -6,6 +6,8 @@ WORKDIR /src
 COPY deploy/packages deploy/
 RUN apt-get update && apt-get install -y --no-install-recommends make && deploy/packages build
 COPY . .
+# Git for Windows checks a symbolic link out as a text file. `make install` follows only this one.
+RUN ln -sfn ../../../../app/clients/typescript/src deploy/examples/app/src/rollcall-client
 # The names of the libraries' packages differ between releases of Debian, so dpkg is asked for them.
 # Only tests need machine code in the objects, because the programs are optimised when they are linked.
 RUN make install LTO=yes DESTDIR=/out CFLAGS='-g0 -fno-fat-lto-objects' && \
