@@ -17,12 +17,14 @@ NOT_READ_IN_C = ["*.md", "docs/*", "app/clients/*", "deploy/examples/*",
                  "|mutants|senders|sources|stories)/*"]
 #: Besides the groups that read everything, only these groups read these folders.
 FOLDER_READERS = {
+    "tests/arm64/*": ["step:arm64"],
     "tests/bench/*": ["ratios/*"],
     "tests/certbot/*": ["step:certbot"],
     "tests/container/*": ["step:@(chart|container|one-host)"],
     "tests/frameworks/*": ["step:@(frameworks|old_python)/*", "django:*"],
     "tests/installed/*": ["step:@(certbot|chart|container|installed|one-host)"],
     "tests/mutants/*": ["step:mutant"],
+    "tests/portable/*": ["step:newcomer"],
     "tests/schema/*": ["step:schema"],
     "tests/senders/*": ["step:senders/*"],
 }

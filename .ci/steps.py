@@ -7,7 +7,7 @@ from groups import Group, matches
 
 GATE_JOBS = ["static", "quick", "simulations", "clients", "browser", "server"]
 RELEASE_JOBS = ["installed", "interop", "frameworks", "old_python", "senders", "containers",
-                "schema", "sanitizers", "mutants"]
+                "machines", "schema", "sanitizers", "mutants"]
 
 DEBIAN = "TESTS_PYTHON=/usr/bin/python3 DRIVERS='psycopg2 django sqlalchemy asyncpg'"
 ASAN = "VARIANT=asan CFLAGS=-g1"
@@ -38,6 +38,8 @@ def steps() -> list[Group]:
         step("installed", "installed", "PATIENCE=5 make test-installed", ["root"]),
         # This replaces build/deb, build/clients and build/docs, which other groups read.
         step("installed", "dist", "deploy/packages java && make check-dist", slots="last"),
+        step("machines", "newcomer", "tests/portable/run readme", ["root"]),
+        step("machines", "arm64", "make test-arm64", ["root"]),
         *(step("containers", name, f"PATIENCE=5 make test-{name}")
           for name in ("container", "one-host", "chart")),
         step("interop", "certbot", "deploy/packages acme && PATIENCE=5 tests/certbot/run",
