@@ -226,7 +226,8 @@ static void found_cluster(struct split *split)
 {
     /* An "old" node runs the new code, so as the first leader it would set the newest format. */
     elect(split, split->is_old ? split->leader : any_node(split), split->all);
-    grow_log(split, any_node(split), world_between(split->world, 2, 25));
+    uint64_t entries = world_between(split->world, 2, 25);
+    grow_log(split, any_node(split), entries);
     AWAIT(split, are_all_equal(split), "a new cluster does not come up");
     crash(split, split->all);
 }

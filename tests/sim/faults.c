@@ -137,11 +137,12 @@ static void rot_log(struct world *world, struct machine *machine, bool misdirect
     note_damage(world, machine);
     machine->disk_damaged = machine->disk_unsound = true;
     machine->rotten_life = machine->life;
-    if (misdirected)
+    if (misdirected) {
         fake_disk_misdirect(&machine->disk, name, offset, other, other_offset);
-    else
-        fake_disk_rot(&machine->disk, name, offset + world_below(world, 256),
-                      1 + world_below(world, 16), &world->random);
+    } else {
+        uint64_t len = 1 + world_below(world, 16);
+        fake_disk_rot(&machine->disk, name, offset + world_below(world, 256), len, &world->random);
+    }
     TELL(world, machine->id,
          misdirected ? "a sector of its log, at %, went to %" : "a sector of its log rots, at %",
          offset, other_offset);

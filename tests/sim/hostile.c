@@ -47,9 +47,9 @@ void hostile_done(struct hostile *hostile)
 static void come_later(struct world *world)
 {
     struct hostile *hostile = &world->hostile;
-    world_push(world, world->now_us + 1 + hostile_below(world, 2 * hostile->every_us),
-               (struct sim_event){.kind = SIM_HOSTILE,
-                                  .node = (uint8_t)(1 + hostile_below(world, world->nodes))});
+    uint8_t node = (uint8_t)(1 + hostile_below(world, world->nodes));
+    uint64_t at_us = world->now_us + 1 + hostile_below(world, 2 * hostile->every_us);
+    world_push(world, at_us, (struct sim_event){.kind = SIM_HOSTILE, .node = node});
 }
 
 void hostile_begin(struct world *world)

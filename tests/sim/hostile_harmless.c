@@ -26,11 +26,9 @@ static bool of_an_old_term(void)
         l.m.append_entries.round = lie_any();
         break;
     case RAFT_APPEND_ENTRIES_RESPONSE:
-        l.m.append_entries_response =
-            (struct raft_append_entries_response){.accepted = (uint8_t)lie_below(2),
-                                                  .round = lie_any(),
-                                                  .match = {at},
-                                                  .hint_term = {old}};
+        l.m.append_entries_response = (struct raft_append_entries_response){
+            .accepted = (uint8_t)lie_below(2), .match = {at}, .hint_term = {old}};
+        l.m.append_entries_response.round = lie_any();
         break;
     case RAFT_READ_INDEX:
         l.m.read_index.token = lie_any();
@@ -55,14 +53,13 @@ static bool pre_vote(void)
 {
     lie_begin(lie_below(2) == 0 ? RAFT_REQUEST_PRE_VOTE : RAFT_REQUEST_PRE_VOTE_RESPONSE);
     l.m.term.n = lie_term() + (lie_below(16) == 0);
+    raft_term next = {lie_term() + lie_below(3)};
     if (l.m.kind == RAFT_REQUEST_PRE_VOTE)
-        l.m.request_pre_vote =
-            (struct raft_request_pre_vote){{lie_term() + lie_below(3)},
-                                           {lie_near(l.status.last.n) % RAFT_INDEX_MAX},
-                                           {lie_term()}};
+        l.m.request_pre_vote = (struct raft_request_pre_vote){
+            next, {lie_near(l.status.last.n) % RAFT_INDEX_MAX}, {lie_term()}};
     else
-        l.m.request_pre_vote_response = (struct raft_request_pre_vote_response){
-            {lie_term() + lie_below(3)}, (uint8_t)lie_below(2)};
+        l.m.request_pre_vote_response =
+            (struct raft_request_pre_vote_response){next, (uint8_t)lie_below(2)};
     return lie_message(false);
 }
 
@@ -126,14 +123,13 @@ static bool log_position(void)
 {
     struct raft_cluster_id cluster = replica_identity(l.victim->replica).cluster;
     bool says = lie_below(2) == 0;
-    l.control =
-        (struct peer_control){.kind = PEER_LOG_POSITION,
-                              .log_position = {.asks = (uint8_t)lie_below(2),
-                                               .question = lie_any(),
-                                               .term = lie_term() + lie_below(RAFT_TERM_LEAP),
-                                               .last = lie_near(l.status.last.n) % RAFT_INDEX_MAX,
-                                               .cluster_high = says ? cluster.high : 0,
-                                               .cluster_low = says ? cluster.low : 0}};
+    struct peer_log_position position = {.cluster_high = says ? cluster.high : 0,
+                                         .cluster_low = says ? cluster.low : 0};
+    position.asks = (uint8_t)lie_below(2);
+    position.question = lie_any();
+    position.term = lie_term() + lie_below(RAFT_TERM_LEAP);
+    position.last = lie_near(l.status.last.n) % RAFT_INDEX_MAX;
+    l.control = (struct peer_control){.kind = PEER_LOG_POSITION, .log_position = position};
     return lie_note(false);
 }
 
@@ -156,19 +152,21 @@ static bool about_snapshots(void)
         }
         l.control = (struct peer_control){
             .kind = PEER_SNAPSHOT_CHUNK_REQUEST,
-            .snapshot_chunk_request = {index, lie_near(lie_below(100)), lie_any()}};
+            .snapshot_chunk_request = {.index = index, .after = lie_near(lie_below(100))}};
+        l.control.snapshot_chunk_request.answers_from = lie_any();
         break;
     }
     case 2:
-        l.control = (struct peer_control){
-            .kind = PEER_SNAPSHOT_END,
-            .snapshot_end = {lie_near(applied) % RAFT_INDEX_MAX, (uint8_t)lie_below(2)}};
+        l.control =
+            (struct peer_control){.kind = PEER_SNAPSHOT_END,
+                                  .snapshot_end = {.index = lie_near(applied) % RAFT_INDEX_MAX}};
+        l.control.snapshot_end.installed = (uint8_t)lie_below(2);
         break;
     default:
         l.control = (struct peer_control){.kind = PEER_SNAPSHOT_CHUNK,
-                                          .snapshot_chunk = {.index = 1 + lie_below(applied + 9),
-                                                             .after = lie_any() / 2,
-                                                             .rows = lie_text(40)}};
+                                          .snapshot_chunk = {.index = 1 + lie_below(applied + 9)}};
+        l.control.snapshot_chunk.after = lie_any() / 2;
+        l.control.snapshot_chunk.rows = lie_text(40);
     }
     return lie_note(false);
 }
@@ -225,10 +223,10 @@ static bool refused_by_who_was_not_asked(void)
     if (l.status.role != RAFT_LEADER &&
         (!lie_leader_is_known() || node_id_equal(l.lie->from, l.status.leader)))
         return false;
+    struct request_id request = clients_request_id(lie_below(l.world->clients.ops + 1));
     l.control = (struct peer_control){
         .kind = PEER_FORWARD_REFUSED,
-        .forward_refused = {clients_request_id(lie_below(l.world->clients.ops + 1)),
-                            (uint8_t)lie_below(8), l.victim->replica->writes.ticket}};
+        .forward_refused = {request, (uint8_t)lie_below(8), l.victim->replica->writes.ticket}};
     const struct pending *p = TAILQ_FIRST(&l.victim->replica->writes.sent);
     for (; p != NULL; p = TAILQ_NEXT(p, link)) { /* it was asked before this leader was */
         if (request_id_equal(&p->id, &l.control.forward_refused.request) &&

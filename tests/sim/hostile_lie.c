@@ -108,7 +108,9 @@ struct bytes lie_command(uint8_t at[USERS_REQUEST_BYTES_MAX])
 {
     static const char *const names[] = {"Eve", "Mallory", "", "\xff"};
     struct users_request request = {.time_ms = lie_below(4) == 0 ? lie_any() : 1700000000000};
-    uint64_t words[2] = {lie_any(), lie_any()};
+    uint64_t words[2];
+    words[0] = lie_any();
+    words[1] = lie_any();
     memcpy(request.id.at, words, sizeof(request.id.at));
     request.command.kind = lie_below(2) == 0 ? USERS_CREATE : USERS_DELETE;
     if (request.command.kind == USERS_CREATE)

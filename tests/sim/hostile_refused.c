@@ -286,6 +286,13 @@ static bool life_that_cannot_be(void)
     return lie_note(true);
 }
 
+/* Returns a length that is not a multiple of an index's eight bytes. */
+static size_t length_of_no_indexes(void)
+{
+    size_t whole = 8 * lie_below(9);
+    return whole + 1 + lie_below(7);
+}
+
 static bool control_that_cannot_be(void)
 {
     l.control = (struct peer_control){.kind = PEER_LOG_POSITION};
@@ -315,7 +322,7 @@ static bool control_that_cannot_be(void)
     case 6:
         l.control.kind = PEER_ENTRIES_REQUEST;
         l.control.entries_request.indexes =
-            bytes_of(l.text, lie_below(2) == 0 ? 8 * lie_below(9) + 1 + lie_below(7)
+            bytes_of(l.text, lie_below(2) == 0 ? length_of_no_indexes()
                                                : 8 * (PEER_ENTRIES_REQUEST_MAX + 1));
         break;
     case 7:
@@ -330,7 +337,8 @@ static bool control_that_cannot_be(void)
     default: /* a chunk that does not go on, or holds nothing */
         l.control.kind = PEER_OLD_CHUNK;
         l.control.old_chunk = (struct peer_old_chunk){
-            .index = 5, .after = 7, .next_after = lie_below(2) == 0 ? 7 : 6, .items = lie_text(30)};
+            .index = 5, .after = 7, .next_after = lie_below(2) == 0 ? 7 : 6};
+        l.control.old_chunk.items = lie_text(30);
         if (lie_below(2) == 0)
             l.control.old_chunk = (struct peer_old_chunk){.index = 5, .next_after = 7};
         break;

@@ -5,9 +5,9 @@
 
 static struct raft_configuration any_configuration(void)
 {
-    struct raft_configuration c = {.voters = 1 + (uint32_t)lie_below(3),
-                                   .outgoing = lie_below(4) == 0 ? (uint32_t)lie_below(4) : 0,
-                                   .learners = lie_below(4) == 0 ? (uint32_t)lie_below(4) : 0};
+    struct raft_configuration c = {.voters = 1 + (uint32_t)lie_below(3)};
+    c.outgoing = lie_below(4) == 0 ? (uint32_t)lie_below(4) : 0;
+    c.learners = lie_below(4) == 0 ? (uint32_t)lie_below(4) : 0;
     uint64_t first = lie_below(SIM_NODES);
     for (uint32_t i = 0; i < 4; i++) {
         c.voter[i].n = 1 + (first + i) % SIM_NODES;
@@ -75,11 +75,13 @@ static bool vote(void)
 {
     lie_begin(lie_below(2) == 0 ? RAFT_REQUEST_VOTE : RAFT_REQUEST_VOTE_RESPONSE);
     l.m.term.n = any_term();
-    if (l.m.kind == RAFT_REQUEST_VOTE)
-        l.m.request_vote = (struct raft_request_vote){
-            {lie_near(l.status.last.n)}, {lie_below(l.m.term.n + 1)}, (uint8_t)lie_below(2)};
-    else
+    if (l.m.kind == RAFT_REQUEST_VOTE) {
+        l.m.request_vote.last.n = lie_near(l.status.last.n);
+        l.m.request_vote.last_term.n = lie_below(l.m.term.n + 1);
+        l.m.request_vote.transfer = (uint8_t)lie_below(2);
+    } else {
         l.m.request_vote_response.granted = 1;
+    }
     return lie_message(false);
 }
 
@@ -88,12 +90,14 @@ static bool pre_vote(void)
     lie_begin(lie_below(2) == 0 ? RAFT_REQUEST_PRE_VOTE : RAFT_REQUEST_PRE_VOTE_RESPONSE);
     l.m.term.n = any_term();
     uint64_t next = lie_term() + lie_below(3);
-    if (l.m.kind == RAFT_REQUEST_PRE_VOTE)
-        l.m.request_pre_vote = (struct raft_request_pre_vote){
-            {next}, {lie_near(l.status.last.n)}, {lie_below(next + 1)}};
-    else
+    if (l.m.kind == RAFT_REQUEST_PRE_VOTE) {
+        l.m.request_pre_vote.next_term.n = next;
+        l.m.request_pre_vote.last.n = lie_near(l.status.last.n);
+        l.m.request_pre_vote.last_term.n = lie_below(next + 1);
+    } else {
         l.m.request_pre_vote_response =
             (struct raft_request_pre_vote_response){{next}, (uint8_t)lie_below(2)};
+    }
     return lie_message(false);
 }
 
@@ -101,15 +105,14 @@ static bool acknowledgement(void)
 {
     lie_begin(RAFT_APPEND_ENTRIES_RESPONSE);
     l.m.term.n = any_term();
-    l.m.append_entries_response = (struct raft_append_entries_response){
-        .accepted = (uint8_t)lie_below(2),
-        .round = lie_near(l.status.role == RAFT_LEADER ? l.raft->leader.round : 3),
-        .match = {lie_near(l.status.last.n)},
-        .prev = {lie_near(l.status.last.n)},
-        .hint = {lie_near(l.status.last.n)},
-        .hint_term = {lie_below(l.m.term.n + 1)},
-        .recovering = lie_below(4) == 0,
-    };
+    struct raft_append_entries_response *response = &l.m.append_entries_response;
+    response->accepted = (uint8_t)lie_below(2);
+    response->round = lie_near(l.status.role == RAFT_LEADER ? l.raft->leader.round : 3);
+    response->match.n = lie_near(l.status.last.n);
+    response->prev.n = lie_near(l.status.last.n);
+    response->hint.n = lie_near(l.status.last.n);
+    response->hint_term.n = lie_below(l.m.term.n + 1);
+    response->recovering = lie_below(4) == 0;
     return lie_message(false);
 }
 
@@ -122,13 +125,16 @@ static bool word_of_the_leader(void)
     lie_begin(kinds[lie_below(ARRAY_LEN(kinds))]);
     l.m.term.n = any_term();
     uint64_t token = l.victim->replica->reads.token + lie_below(2);
-    if (l.m.kind == RAFT_READ_INDEX)
+    if (l.m.kind == RAFT_READ_INDEX) {
         l.m.read_index.token = token;
-    else if (l.m.kind == RAFT_READ_INDEX_RESPONSE)
-        l.m.read_index_response = (struct raft_read_index_response){
-            token, (uint8_t)lie_below(2), {lie_near(l.status.last.n)}};
-    else if (l.m.kind == RAFT_FORGOT && lie_below(8) == 0)
-        l.m.forgot = (struct raft_forgot){{lie_near(l.status.last.n)}, {lie_below(l.m.term.n + 1)}};
+    } else if (l.m.kind == RAFT_READ_INDEX_RESPONSE) {
+        l.m.read_index_response.token = token;
+        l.m.read_index_response.granted = (uint8_t)lie_below(2);
+        l.m.read_index_response.index.n = lie_near(l.status.last.n);
+    } else if (l.m.kind == RAFT_FORGOT && lie_below(8) == 0) {
+        l.m.forgot.index.n = lie_near(l.status.last.n);
+        l.m.forgot.index_term.n = lie_below(l.m.term.n + 1);
+    }
     return lie_message(false);
 }
 
@@ -152,7 +158,8 @@ static bool forward(void)
 static bool digest(void)
 {
     l.control = (struct peer_control){
-        .kind = PEER_DIGEST, .digest = {lie_near(l.victim->replica->driver.applied), lie_any()}};
+        .kind = PEER_DIGEST, .digest = {.index = lie_near(l.victim->replica->driver.applied)}};
+    l.control.digest.digest = lie_any();
     return lie_note(false);
 }
 
@@ -161,14 +168,13 @@ static bool log_position(void)
 {
     const struct replica *replica = l.victim->replica;
     uint64_t term = lie_below(4) == 0 ? lie_near(RAFT_TERM_LEAP) : any_term();
-    l.control = (struct peer_control){
-        .kind = PEER_LOG_POSITION,
-        .log_position = {.question = replica->driver.options.random + replica->rejoin.questions,
-                         .term = term,
-                         .last = lie_near(l.status.last.n),
-                         .last_term = lie_below(term + 1),
-                         .cluster_high = lie_below(2) == 0 ? 0 : lie_any(),
-                         .cluster_low = lie_below(2)}};
+    struct peer_log_position position = {
+        .question = replica->driver.options.random + replica->rejoin.questions, .term = term};
+    position.last = lie_near(l.status.last.n);
+    position.last_term = lie_below(term + 1);
+    position.cluster_high = lie_below(2) == 0 ? 0 : lie_any();
+    position.cluster_low = lie_below(2);
+    l.control = (struct peer_control){.kind = PEER_LOG_POSITION, .log_position = position};
     return lie_note(false);
 }
 
@@ -178,20 +184,19 @@ static bool life(void)
     const struct replica *replica = l.victim->replica;
     bool ours = lie_below(2) == 0;
     uint64_t term = any_term() % RAFT_TERM_MAX;
-    l.control = (struct peer_control){
-        .kind = PEER_LIFE,
-        .life = {.asks = (uint8_t)lie_below(2),
-                 .disk = lie_any() | 1u,
-                 .start = 1 + lie_below(8),
-                 .number = lie_any(),
-                 .term = any_term() % RAFT_TERM_MAX,
-                 .rolled_back = (uint8_t)lie_below(2),
-                 .seen_disk = ours ? wal_identity(replica->driver.wal).disk : lie_any() | 1u,
-                 .seen_start = lie_near(wal_start(replica->driver.wal)) % PEER_START_MAX,
-                 .seen_number = lie_below(2) == 0 ? replica->driver.options.random : lie_any(),
-                 .seen_term = term,
-                 .seen_last = lie_near(l.status.last.n) % RAFT_INDEX_MAX,
-                 .seen_last_term = lie_below(term + 1)}};
+    struct peer_life said = {.seen_term = term};
+    said.asks = (uint8_t)lie_below(2);
+    said.disk = lie_any() | 1u;
+    said.start = 1 + lie_below(8);
+    said.number = lie_any();
+    said.term = any_term() % RAFT_TERM_MAX;
+    said.rolled_back = (uint8_t)lie_below(2);
+    said.seen_disk = ours ? wal_identity(replica->driver.wal).disk : lie_any() | 1u;
+    said.seen_start = lie_near(wal_start(replica->driver.wal)) % PEER_START_MAX;
+    said.seen_number = lie_below(2) == 0 ? replica->driver.options.random : lie_any();
+    said.seen_last = lie_near(l.status.last.n) % RAFT_INDEX_MAX;
+    said.seen_last_term = lie_below(term + 1);
+    l.control = (struct peer_control){.kind = PEER_LIFE, .life = said};
     return lie_note(false);
 }
 
@@ -199,15 +204,13 @@ static bool life(void)
 static bool leading(void)
 {
     const struct replica *replica = l.victim->replica;
-    l.control = (struct peer_control){
-        .kind = PEER_LEADING,
-        .leading = {.disk = replica->lives.seen[lie_below(RAFT_PEERS_MAX)].disk,
-                    .term = any_term() % RAFT_TERM_MAX,
-                    .last = lie_near(l.status.last.n) % RAFT_INDEX_MAX,
-                    .seen_disk =
-                        lie_below(4) == 0 ? lie_any() : wal_identity(replica->driver.wal).disk,
-                    .seen_term = lie_below(2) == 0 ? lie_term() : any_term() % RAFT_TERM_MAX,
-                    .seen_last = lie_near(l.status.last.n) % RAFT_INDEX_MAX}};
+    struct peer_leading said = {.disk = replica->lives.seen[lie_below(RAFT_PEERS_MAX)].disk};
+    said.term = any_term() % RAFT_TERM_MAX;
+    said.last = lie_near(l.status.last.n) % RAFT_INDEX_MAX;
+    said.seen_disk = lie_below(4) == 0 ? lie_any() : wal_identity(replica->driver.wal).disk;
+    said.seen_term = lie_below(2) == 0 ? lie_term() : any_term() % RAFT_TERM_MAX;
+    said.seen_last = lie_near(l.status.last.n) % RAFT_INDEX_MAX;
+    l.control = (struct peer_control){.kind = PEER_LEADING, .leading = said};
     return lie_note(false);
 }
 
@@ -243,8 +246,8 @@ static bool snapshot(void)
             .snapshot_offer = {.index = l.status.commit.n + 1 + summary.index + far,
                                .rows = summary.rows,
                                .digest = summary.digest,
-                               .term = 1 + lie_below(lie_term() + 1),
-                               .members = lie_configuration(any_configuration(), at)}};
+                               .term = 1 + lie_below(lie_term() + 1)}};
+        l.control.snapshot_offer.members = lie_configuration(any_configuration(), at);
         return lie_note(false);
     }
     if (receive->phase != RECEIVE_FETCHING || receive->summary.digest != summary.digest)
@@ -266,9 +269,10 @@ static bool mutated(void)
     if (packet == NULL || packet->len == 0)
         return false;
     memcpy(l.text, packet->bytes, packet->len);
-    for (uint64_t i = lie_below(4); i > 0; i--)
-        l.text[lie_below(lie_below(2) == 0 ? packet->len : 1 + packet->len / 4)] ^=
-            (uint8_t)(1u << lie_below(8));
+    for (uint64_t i = lie_below(4); i > 0; i--) {
+        uint8_t bit = (uint8_t)(1u << lie_below(8));
+        l.text[lie_below(lie_below(2) == 0 ? packet->len : 1 + packet->len / 4)] ^= bit;
+    }
     if (packet->from != l.victim->id)
         l.lie->from.n = packet->from;
     return lie_frame(packet->kind, bytes_of(l.text, packet->len), false);

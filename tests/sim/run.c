@@ -100,13 +100,11 @@ struct world *faults_world(uint64_t seed, uint32_t nodes)
     if (nodes == 0)
         nodes = usual[fake_random(&random) % ARRAY_LEN(usual)];
     struct world *world = world_new(seed, nodes);
-    struct machine_settings settings = {
-        .election_ms = (uint32_t)ONE_OF(world, 100, 300, 1000),
-        .snapshot_entries = ONE_OF(world, 20, 100, 1000, 100000),
-        .answers_max = ANSWERS_MAX,
-        .segment_bytes = (uint32_t)ONE_OF(world, 8192, 16384, 65536, 262144),
-        .snapshot_bytes = ONE_OF(world, 0, 0, 30000),
-    };
+    struct machine_settings settings = {.answers_max = ANSWERS_MAX};
+    settings.election_ms = (uint32_t)ONE_OF(world, 100, 300, 1000);
+    settings.snapshot_entries = ONE_OF(world, 20, 100, 1000, 100000);
+    settings.snapshot_bytes = ONE_OF(world, 0, 0, 30000);
+    settings.segment_bytes = (uint32_t)ONE_OF(world, 8192, 16384, 65536, 262144);
     settings.piece_bytes = seed % 2 == 0 ? 0 : 8192; /* a snapshot comes in one, or in many */
     settings.heartbeat_ms = settings.election_ms / (uint32_t)ONE_OF(world, 5, 10);
     for (uint32_t id = 1; id <= nodes; id++)

@@ -101,8 +101,8 @@ static void set_add_token(struct draw *draw, uint64_t now_ms, struct users_comma
         .name = bytes_of_text("provider"),
         .role = bound ? TOKEN_WRITE : TOKEN_ADMIN,
         .directory = bound ? ledger_name(any_name(draw)) : bytes_of_text(""),
-        .expires_ms = below(draw, 6) == 0 ? now_ms + below(draw, 3000) : 0,
     };
+    command->add_token.expires_ms = below(draw, 6) == 0 ? now_ms + below(draw, 3000) : 0;
     if (below(draw, 6) == 0)
         command->add_token.role = bound ? TOKEN_READ : (uint8_t)(TOKEN_READ + below(draw, 2));
     command->keyed = true;
@@ -363,10 +363,9 @@ struct bytes wishes_command(struct world *world, uint64_t number, bool plain)
         if (below(&draw, 4) == 0 && !ledger_need(&command).global)
             command.scope = scope; /* The key may be known in another directory. */
     } else {
-        command = (struct users_command){
-            .scope = scope,
-            .keyed = below(&draw, 3) == 0,
-            .key = {clients_request_id(1 + below(&draw, KEYS)), clients_request_id(number)}};
+        command = (struct users_command){.scope = scope, .keyed = below(&draw, 3) == 0};
+        uint64_t key = 1 + below(&draw, KEYS);
+        command.key = (struct users_key){clients_request_id(key), clients_request_id(number)};
         if (global) {
             command.key.id = clients_request_id(KEYS + number);
             set_global(&draw, world->rules.model.time_ms, &command);

@@ -140,6 +140,10 @@ void world_run(struct world *world, uint64_t until_us);
 
 void world_push(struct world *world, uint64_t at_us, struct sim_event event);
 
+/*
+ * Draw at most once among the arguments of a call, the operands of an operator or the fields of an
+ * initialiser. C leaves their order open, so a seed would give another run on another processor.
+ */
 uint64_t world_random(struct world *world);
 /* In [0, limit); 0 when that is 0. */
 uint64_t world_below(struct world *world, uint64_t limit);

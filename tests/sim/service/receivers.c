@@ -44,6 +44,12 @@ struct receivers *receivers_new(void)
     return receivers;
 }
 
+static void change_temper(struct application *app)
+{
+    enum temper temper = (enum temper)service_below(TEMPERS);
+    app->temper[service_below(world_now->service->names)] = temper;
+}
+
 void receivers_change(void)
 {
     struct service *service = world_now->service;
@@ -54,7 +60,7 @@ void receivers_change(void)
     else if (dice < 5)
         app->away_until_us = world_now->now_us + service_below(4 * SECOND_US);
     else
-        app->temper[service_below(service->names)] = (enum temper)service_below(TEMPERS);
+        change_temper(app);
 }
 
 /* Returns the status, or 0 if there is no answer. */

@@ -13,9 +13,10 @@ static struct users_webhook any_settings(uint8_t verb)
                                      1u << EVENT_USER_DEACTIVATED,
                                      1u << EVENT_USER_ROLES_CHANGED,
                                      1u << EVENT_GROUP_DELETED | 1u << EVENT_DIRECTORY_DELETED};
-    return (struct users_webhook){.verb = verb,
-                                  .types = types[service_below(ARRAY_LEN(types))],
-                                  .batch = batches[service_below(ARRAY_LEN(batches))]};
+    struct users_webhook webhook = {.verb = verb};
+    webhook.types = types[service_below(ARRAY_LEN(types))];
+    webhook.batch = batches[service_below(ARRAY_LEN(batches))];
+    return webhook;
 }
 
 void customer_add_endpoint(struct customer *c)

@@ -16,6 +16,16 @@ static bool is_new(const struct customer *c, uint64_t nth)
     return c->view->counters.format >= FORMAT_EVIDENCE && c->view->index % nth == 0;
 }
 
+static void end_run(struct customer *c, uint64_t run, struct bytes code)
+{
+    struct admin_source source = {run, .refused = c->view->index % 4 == 0,
+                                  .items = bytes_of_text("1 g1 g1:2")};
+    source.error = bytes_of_text(CHANCE(3) ? c->mark : "");
+    source.held = CHANCE(2) ? code : bytes_of_text("");
+    source.memo = is_new(c, 3) ? code : bytes_of_text("");
+    ask_source(c, ADMIN_END_RUN, source);
+}
+
 static void continue_run(struct customer *c, struct source_row source, struct bytes code)
 {
     char document[160];
@@ -35,12 +45,7 @@ static void continue_run(struct customer *c, struct source_row source, struct by
     else if (is_new(c, 5))
         ask_source(c, ADMIN_RENEW_RUN, (struct admin_source){.run = run});
     else
-        ask_source(c, ADMIN_END_RUN,
-                   (struct admin_source){run, .error = bytes_of_text(CHANCE(3) ? c->mark : ""),
-                                         .held = CHANCE(2) ? code : bytes_of_text(""),
-                                         .memo = is_new(c, 3) ? code : bytes_of_text(""),
-                                         .refused = c->view->index % 4 == 0,
-                                         .items = bytes_of_text("1 g1 g1:2")});
+        end_run(c, run, code);
 }
 
 static void manage_source(struct customer *c, struct source_row source, struct bytes code)

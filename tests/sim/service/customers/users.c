@@ -236,22 +236,22 @@ void customer_read_directory(struct customer *c)
     }
     uint8_t consistency = CHANCE(2) ? CALL_STALE : CALL_LINEARIZABLE;
     bool scim = !CHANCE(3);
+    uint8_t by = CHANCE(3) ? CALL_BY_REFUSALS : CHANCE(4) ? CALL_BY_SIGN_INS : CALL_BY_ID;
+    uint64_t after = CHANCE(2) ? 0 : c->view->index;
+    uint32_t wait_ms = CHANCE(4) ? 200 : 0;
+    uint8_t order = scim && CHANCE(2) ? EVENTS_ASCENDING : 0;
     const struct call calls[] = {
         {CALL_QUERY, .query = {.consistency = consistency,
                                .types = 3,
                                .links = 3,
                                .limit = 1000,
                                .scope = c->scope}},
-        {CALL_LIST, .list = {.consistency = consistency,
-                             .by = CHANCE(3)   ? CALL_BY_REFUSALS
-                                   : CHANCE(4) ? CALL_BY_SIGN_INS
-                                               : CALL_BY_ID,
-                             .scope = c->scope}},
-        {CALL_FOLLOW, .follow = {.after = CHANCE(2) ? 0 : c->view->index,
+        {CALL_LIST, .list = {.consistency = consistency, .by = by, .scope = c->scope}},
+        {CALL_FOLLOW, .follow = {.after = after,
                                  .consistency = consistency,
-                                 .wait_ms = CHANCE(4) ? 200 : 0,
+                                 .wait_ms = wait_ms,
                                  .scim = scim,
-                                 .events.order = scim && CHANCE(2) ? EVENTS_ASCENDING : 0,
+                                 .events.order = order,
                                  .scope = c->scope}},
         {CALL_FOLLOW,
          .follow = {.consistency = consistency,
