@@ -1,22 +1,39 @@
 // Follows the steps that deploy/demo prints, in Chromium, and ends it with Ctrl-C.
 //
 //     node tests/stories/demo.js PORT [FOLDER_FOR_SCREENSHOTS]
+//
+// For the trial container, DEMO_COMMAND replaces deploy/demo, and DEMO_TERMINAL is the shell for the printed commands.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { stripVTControlCharacters } from 'node:util';
 
 const { chromium } = createRequire(import.meta.url)('playwright-core');
 const [port, screenshots] = process.argv.slice(2);
 const shell = command => execFileSync('bash', ['-c', command], { encoding: 'utf8' }).trim();
 
 const browser = await chromium.launch({ executablePath: shell('command -v chromium-headless-shell || command -v chromium') });
-const demo = spawn(fileURLToPath(new URL('../../deploy/demo', import.meta.url)), [port],
-    { detached: true, stdio: ['ignore', 'pipe', 'inherit'] });
+const [program, ...options] = process.env.DEMO_COMMAND?.split(' ') ??
+    [fileURLToPath(new URL('../../deploy/demo', import.meta.url)), port];
+const demo = spawn(program, options, { detached: true, stdio: ['ignore', 'pipe', 'inherit'] });
 const ended = once(demo, 'exit');
 let printed = '';
+
+/** Returns the demo's steps, without the container's name that Compose puts before each line. */
+function readSteps() {
+    let output = '';
+    return new Promise((resolve, reject) => {
+        demo.stdout.on('data', chunk => {
+            output += chunk;
+            if (!output.includes('Ctrl-C stops the demo')) return;
+            resolve(stripVTControlCharacters(output).replace(/^rollcall-demo +\| /gm, ''));
+        });
+        demo.stdout.on('end', () => reject(new Error(`the demo has ended:\n${output}`)));
+    });
+}
 
 async function newPage() {
     const page = await browser.newPage({ viewport: { width: 400, height: 560 } });
@@ -40,7 +57,8 @@ async function signIn(page, name, ...accountAndRoles) {
 
 /** Runs commands with the function `okta` that the demo has printed. */
 function run(...commands) {
-    shell(['set -e', printed.match(/okta\(\).*/)[0], ...commands].join('\n'));
+    const input = ['set -e', printed.match(/okta\(\).*/)[0], ...commands].join('\n');
+    execFileSync('bash', ['-c', process.env.DEMO_TERMINAL ?? 'bash'], { input });
 }
 
 function row(page, name) {
@@ -109,7 +127,7 @@ async function anInvitedPersonGetsThatAccountWhenAssigned(ann, eve) {
 }
 
 try {
-    for await (const chunk of demo.stdout) if ((printed += chunk).includes('Ctrl-C')) break;
+    printed = await readSteps();
     const [assignCy, assignDee, deactivate, hire] = printed.match(/^ {4}okta .*/gm);
     const ann = await newPage();
     const colleague = await newPage();

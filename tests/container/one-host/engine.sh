@@ -1,6 +1,6 @@
 # The hosts' engine. It is Docker with Compose 2, from tests/container/docker. If that cannot start, or with ENGINE=podman,
 # it is podman with conda-forge's Compose. DOCKER_HOST always names a socket that `start_engine` has made.
-# shellcheck shell=bash disable=SC2154,SC2034,SC2317
+# shellcheck shell=bash disable=SC2154,SC2034,SC2317,SC2119,SC2120
 
 docker_tree=$root/build/docker
 terminal=()
@@ -56,15 +56,15 @@ end_docker() {
 }
 
 # The work folder becomes a shared mount, so that the engines see what later steps mount in it.
-start_docker() {
+start_docker() { # [a command that enters the engine's network]…
     local groups
     [ -e "$docker_tree.made" ] || { tail "$work/docker.log"; return 1; }
     groups=$(findmnt --noheadings --first-only --output TARGET --types cgroup2) &&
         groups+=$(sed -n 's/^0:://p' /proc/self/cgroup) && control_group=$(mktemp -d "$groups/rollcall-XXXXXX") || return 1
     [ -e "$control_group/cgroup.kill" ] || { echo 'it needs Linux 5.14'; return 1; }
     mount --bind "$work" "$work" && mount --make-shared "$work" && cd "$work" || return 1
-    start_engine api || { tail "$work/engine-api.log"; return 1; }
-    docker run --rm rollcall true
+    start_engine api "$@" || { tail "$work/engine-api.log"; return 1; }
+    [ -n "${BUILD_ONLY-}" ] || docker run --rm rollcall true
 }
 
 choose_engine() {
