@@ -42,7 +42,7 @@ check-install: # nginx judges its configuration as it is when installed
 	@$(MAKE) install-connector DESTDIR=build/check PREFIX=/usr >/dev/null
 	@grep -rhoE 'share/doc/rollcall[A-Za-z/-]*\.md' $(addprefix deploy/,connector container manual units) | \
 	  (cd build/check/usr && xargs ls >/dev/null)
-	@grep -rhoE '\.\./(app/clients/mirror[^)#]*|deploy/examples/[a-z-]*/README\.md)' docs | \
+	@grep -rhoE '\.\./(app/clients/(go|java|mirror|php|ruby)[^)#]*|deploy/examples/[a-z-]*/README\.md)' docs | \
 	  (cd build/check/usr/share/doc/rollcall/docs && xargs ls >/dev/null)
 	@echo "  OK    install, nginx.conf, the pages that units and manual pages name, the mirror"
 

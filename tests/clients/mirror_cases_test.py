@@ -1,4 +1,4 @@
-"""Runs app/clients/mirror/cases.json as a vendor would."""
+"""Runs app/clients/mirror/cases.json by each language's usual command, in both forms."""
 
 import json
 import subprocess
@@ -6,14 +6,20 @@ from pathlib import Path
 
 import pytest
 
-MIRROR = Path(__file__).resolve().parents[2] / "app/clients/mirror"
+CLIENTS = Path(__file__).resolve().parents[2] / "app/clients"
 
 
 @pytest.mark.group("mirror/each_language_passes_the_cases")
 @pytest.mark.needs("mirror")
-@pytest.mark.parametrize("command", ["go test -v", "ruby cases_test.rb", "php cases_test.php"])
-def test_all_cases_agree(command: str) -> None:
-    count = len(json.loads((MIRROR / "cases.json").read_text()))
+@pytest.mark.parametrize("folder, command, summary", [
+    ("go", "go test -v", "{0} of {0} cases agree"),
+    ("ruby", "rake", "{0} runs"),
+    ("php", "phpunit", "{0} assertions"),
+    ("mirror", "go test -v", "{0} of {0} cases agree"),
+    ("mirror", "ruby cases_test.rb", "{0} runs"),
+    ("mirror", "php cases_test.php", "{0} of {0} cases agree")])
+def test_all_cases_agree(folder: str, command: str, summary: str) -> None:
+    count = len(json.loads((CLIENTS / "mirror/cases.json").read_text()))
     assert count > 0
-    result = subprocess.run(command.split(), cwd=MIRROR, capture_output=True, text=True)
-    assert result.returncode == 0 and f"{count} of {count} cases agree" in result.stdout, result
+    result = subprocess.run(command.split(), cwd=CLIENTS / folder, capture_output=True, text=True)
+    assert result.returncode == 0 and summary.format(count) in result.stdout, result

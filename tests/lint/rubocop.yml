@@ -4,6 +4,10 @@ AllCops:
   NewCops: enable
   SuggestExtensions: false
 
+# Each file opens the module again, and lib/rollcall.rb documents it.
+Style/Documentation:
+  AllowedConstants: [Rollcall]
+
 # `members` is the field's name in the cases and in the other languages.
 Lint/StructNewOverride:
   Enabled: false

@@ -18,7 +18,7 @@ import pytest
 from needs import NAMESPACES
 
 ROOT = Path(__file__).resolve().parents[2]
-LIBRARY = ROOT / "app/clients/mirror/java"
+LIBRARY = ROOT / "app/clients/java"
 GUIDE = ROOT / "docs/guides/spring.md"
 #: This local repository keeps Maven's downloads between runs, but never the library.
 DOWNLOADS = ROOT / "build/java/applications-repository"

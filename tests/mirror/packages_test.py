@@ -15,11 +15,11 @@ from server import new_token, url_of
 
 PACK = '"$ROOT"/app/clients/pack none rollcall/build/clients'
 VERSIONS = {
-    "mirror/rollcall.go": r'Version += "(.*)"',
-    "mirror/rollcall.php": r"VERSION = '(.*)'",
-    "mirror/rollcall.rb": r"VERSION = '(.*)'",
-    "mirror/rollcall-mirror.gemspec": r"spec.version = '(.*)'",
-    "mirror/composer.json": r'"version": "(.*)"',
+    "go/rollcall.go": r'Version += "(.*)"',
+    "php/src/constants.php": r"VERSION = '(.*)'",
+    "ruby/lib/rollcall/records.rb": r"VERSION = '(.*)'",
+    "ruby/rollcall-mirror.gemspec": r"spec.version = '(.*)'",
+    "php/composer.json": r'"version": "(.*)"',
     "python/pyproject.toml": r'\nversion = "(.*)"',
     "typescript/package.json": r'"version": "(.*)"',
 }
@@ -49,8 +49,10 @@ class TestContents:
         text = (ROOT / "app/clients" / file).read_text()
         assert re.findall(VERSIONS[file], text) == [_version()]
 
-    def test_the_licence_is_the_trees(self) -> None:
-        assert (ROOT / MIRROR / "LICENSE").read_text() == (ROOT / "LICENSE").read_text()
+    @pytest.mark.parametrize("folder", ["go", "java", "mirror", "php", "python", "ruby"])
+    def test_the_licence_is_the_trees(self, folder: str) -> None:
+        licence = ROOT / "app/clients" / folder / "LICENSE"
+        assert licence.read_text() == (ROOT / "LICENSE").read_text()
 
     def test_missing_tools_are_named_and_the_rest_is_packed(self, tmp_path: Path) -> None:
         tools, built = tmp_path / "bin", tmp_path / "rollcall/build/clients"

@@ -1,3 +1,5 @@
+// Code generated from app/clients/go/cases_test.go. DO NOT EDIT.
+
 package rollcall
 
 import (

@@ -1,12 +1,28 @@
 <?php
 
-/** Runs cases.json against Rollcall\decide. */
+// Code generated from app/clients/php/tests. DO NOT EDIT.
+
+/** Runs cases.json without PHPUnit. */
 
 declare(strict_types=1);
 
 namespace Rollcall;
 
+use ErrorException;
+
 require __DIR__ . '/rollcall.php';
+
+set_error_handler(fn (int $level, string $message) => throw new ErrorException($message, severity: $level));
+$passed = 0;
+foreach (cases() as $case) {
+    if (outcome($case) === expected($case)) {
+        $passed++;
+    } else {
+        printf("%s: got %s\n", $case['name'], json_encode(outcome($case)));
+    }
+}
+printf("%d of %d cases agree\n", $passed, count(cases()));
+exit($passed === count(cases()) ? 0 : 1);
 
 /** @param array<string, mixed> $fields */
 function personFrom(array $fields): Person
@@ -44,18 +60,22 @@ function shorten(Plan $plan): array
     return [...(array) $plan, 'steps' => $steps, 'waiting' => array_column($plan->waiting, 'id')];
 }
 
-set_error_handler(fn (int $level, string $message) => throw new \ErrorException($message, severity: $level));
-$cases = json_decode(file_get_contents(__DIR__ . '/cases.json'), true, flags: JSON_THROW_ON_ERROR);
-$passed = 0;
-foreach ($cases as $case) {
+/** @return list<array<string, mixed>> */
+function cases(): array
+{
+    return json_decode(file_get_contents(__DIR__ . '/cases.json'), true, flags: JSON_THROW_ON_ERROR);
+}
+
+/** @param array<string, mixed> $case */
+function expected(array $case): array
+{
+    return [$case['expect'], $case['outdated'] ?? null];
+}
+
+/** @param array<string, mixed> $case */
+function outcome(array $case): array
+{
     $facts = factsFrom($case['facts']);
     $plan = decide($facts);
-    $got = [shorten($plan), isset($case['outdated']) ? outdated($facts, $plan) : null];
-    if ($got === [$case['expect'], $case['outdated'] ?? null]) {
-        $passed++;
-    } else {
-        printf("%s: got %s\n", $case['name'], json_encode($got));
-    }
+    return [shorten($plan), isset($case['outdated']) ? outdated($facts, $plan) : null];
 }
-printf("%d of %d cases agree\n", $passed, count($cases));
-exit($passed === count($cases) ? 0 : 1);

@@ -1,3 +1,5 @@
+// Code generated from app/clients/go/logins_test.go. DO NOT EDIT.
+
 // These tests cover what the cases in ../logins.json cannot express, such as the mistakes that only Go permits.
 
 package rollcall

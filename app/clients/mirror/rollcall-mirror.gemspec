@@ -1,3 +1,5 @@
+# Code generated from app/clients/ruby/rollcall-mirror.gemspec. DO NOT EDIT.
+
 # frozen_string_literal: true
 
 Gem::Specification.new do |spec|

@@ -1,10 +1,15 @@
+// Code generated from app/clients/go. DO NOT EDIT.
+// This file works alone, but LoginStore is in rollcall_logins.go.
+
 // SPDX-License-Identifier: Apache-2.0
 
 // Package rollcall makes an application's memberships follow each customer's directory in Rollcall.
 //
-// Require the module or copy this file, implement App, and call CatchUp every minute for each
-// customer. Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
-// The file has four parts: the decision, the job, the tables and the requests.
+// Implement LoginStore, pass it to NewLoginsMirror, and call CatchUp every minute for each customer. The mirror then
+// holds the rules that keep a stranger or a former employee out of a login. An application that implements App instead
+// must keep those rules itself.
+//
+// Rollcall's docs/guides/go.md has the steps. Comments cite the rules of app/clients/mirror/README.md by number.
 package rollcall
 
 import (
@@ -28,11 +33,11 @@ import (
 	"time"
 )
 
-// Version is the release of Rollcall that this file belongs to.
+// Version is the release of Rollcall that this package belongs to.
 const Version = "0.13.0"
 
-// App has the callbacks that the application implements. The argument "org" is a customer's id, and "login" is the id
-// of an account in the application.
+// App has the three callbacks, which NewLoginsMirror makes from a LoginStore. The argument "org" is a customer's id,
+// and "login" is the id of an account in the application.
 type App interface {
 	// List returns all of the customer's members, by login.
 	List(ctx context.Context, db *sql.DB, org string) (map[string]Member, error)
@@ -115,7 +120,7 @@ func lowerASCII(letter rune) rune {
 	return letter
 }
 
-// Part 1: the decision. This part is pure: it uses neither the database nor the network.
+// The decision is pure: it uses neither the database nor the network.
 //
 // cases.json is a list of {"name", "facts", "expect"}. "facts" is the input of decide, in which "domains" and
 // "domains_unknown" are optional. "expect" is the plan that decide must return, in this shortened form:
@@ -644,8 +649,6 @@ func outdated(f facts, p plan) []string {
 	}
 	return ids
 }
-
-// Part 2: the job.
 
 // A Mirror serves all customers, and is safe for concurrent use. Write this package's structs with field names,
 // because a later release may add fields.
@@ -1297,8 +1300,6 @@ func orDefault(value, fallback time.Duration) time.Duration {
 	return value
 }
 
-// Part 3: the tables.
-
 // A Dialect is a kind of database.
 type Dialect int
 
@@ -1599,8 +1600,6 @@ func (r *run) saveLink(ctx context.Context, tx *sql.Tx, login string, l link) er
 	_, err := tx.ExecContext(ctx, r.Dialect.Bind(query), l.ID, l.Key, l.State, r.org, login)
 	return err
 }
-
-// Part 4: the requests.
 
 type directory struct {
 	Created  string

@@ -1,10 +1,16 @@
 <?php
 
+// Code generated from app/clients/php/src. DO NOT EDIT.
+// This file works alone, but LoginStore is in rollcall_logins.php.
+
 /**
  * Makes an application's memberships follow each customer's directory in Rollcall.
  *
- * Install rollcall/mirror or copy this file, implement App, and call Mirror::catchUp every minute for each customer.
- * Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
+ * Extend LoginStore, pass it to LoginsMirror as `logins`, and call catchUp every minute for each customer. The mirror
+ * then holds the rules that keep a stranger or a former employee out of a login. An application that implements App
+ * instead must keep those rules itself.
+ *
+ * Rollcall's docs/guides/laravel.md has the steps. Comments cite the rules of app/clients/mirror/README.md by number.
  *
  * PHP turns the array key "7" into an integer, and evaluates "1e3" == "1000" as true. So a login that
  * comes from an array's key is cast to a string, and all comparisons are strict.

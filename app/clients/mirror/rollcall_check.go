@@ -1,7 +1,10 @@
+// Code generated from app/clients/go/check.go. DO NOT EDIT.
+// This file needs rollcall.go and rollcall_logins.go.
+
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests that an application's LoginStore does what the mirror's rules rely on. It needs rollcall.go and
-// rollcall_logins.go beside it. It returns an error instead of importing "testing", which the application would link.
+// CheckLogins tests that an application's LoginStore does what the mirror's rules rely on. It returns an error instead
+// of importing "testing", which the application would link.
 
 package rollcall
 

@@ -1,9 +1,10 @@
 <?php
 
+// Code generated from app/clients/php/src. DO NOT EDIT.
+// This file needs rollcall.php and rollcall_logins.php.
+
 /**
- * Tests that an application's LoginStore does what the rules of rollcall_logins.php rely on.
- *
- * Install rollcall/mirror, or copy this file and require it in your tests. Then call `checkLogins`.
+ * Tests that an application's LoginStore does what the rules of LoginsMirror rely on. Call `checkLogins` in a test.
  *
  * SPDX-License-Identifier: Apache-2.0
  */

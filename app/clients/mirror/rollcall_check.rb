@@ -1,3 +1,6 @@
+# Code generated from app/clients/ruby/lib. DO NOT EDIT.
+# This file needs rollcall.rb and rollcall_logins.rb.
+
 # frozen_string_literal: true
 
 # SPDX-License-Identifier: Apache-2.0

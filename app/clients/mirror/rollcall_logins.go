@@ -1,8 +1,10 @@
+// Code generated from app/clients/go. DO NOT EDIT.
+// This file needs rollcall.go.
+
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the rules that keep a stranger or a former employee out of a login. With it, an application
-// implements LoginStore instead of App, and only reads and writes its tables. It needs rollcall.go beside it.
-// Rollcall's docs/reference/logins.md lists the rules.
+// A LoginStore only reads and writes the application's tables. The mirror adds the rules that keep a stranger or a
+// former employee out of a login, which Rollcall's docs/reference/logins.md lists.
 
 package rollcall
 
@@ -181,8 +183,6 @@ func NewLoginsMirror(base Mirror, options LoginOptions) (LoginsMirror, error) {
 	base.Domains = true
 	return LoginsMirror{Mirror: base, rules: rules}, nil
 }
-
-// Part 1: the callbacks.
 
 // loginRules implements App over a LoginStore.
 type loginRules struct {
@@ -390,8 +390,6 @@ func (r loginRules) synced(ctx context.Context, tx Querier, org, id string, pers
 	}
 	return nil
 }
-
-// Part 2: invitations.
 
 // An Invitation asks the holder of an email to join a customer. The customer's administrator sets the two flags.
 type Invitation struct {

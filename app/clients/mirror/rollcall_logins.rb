@@ -1,3 +1,6 @@
+# Code generated from app/clients/ruby/lib. DO NOT EDIT.
+# This file needs rollcall.rb.
+
 # frozen_string_literal: true
 
 # SPDX-License-Identifier: Apache-2.0
@@ -5,7 +8,7 @@
 require_relative 'rollcall'
 
 # Adds LoginsMirror, which holds the rules of provisioning, so that the application only reads and writes its tables.
-# Rollcall's docs/guides/mirror.md has the steps, and docs/reference/logins.md lists the rules.
+# Rollcall's docs/guides/rails.md has the steps, and docs/reference/logins.md lists the rules.
 module Rollcall
   # A login (an account of the application), as a LoginStore returns it. Every field must be given.
   # @attr id [String]

@@ -1,5 +1,8 @@
 <?php
 
+// Generated from app/clients/php/example/shop.php.
+// In Rollcall's tree, edit that file instead.
+
 declare(strict_types=1);
 
 namespace Example;
@@ -11,8 +14,8 @@ use Rollcall\LoginsMirror;
 use Rollcall\LoginStore;
 
 /**
- * The store of docs/guides/mirror.md in PHP. Require rollcall.php and rollcall_logins.php first, and adapt it to your
- * own tables. They need unique indexes on `logins (email)` and on `memberships (login_id, org)`.
+ * The store of docs/guides/laravel.md for plain PDO. Load the package first, and adapt the store to your own tables.
+ * They need unique indexes on `logins (email)` and on `memberships (login_id, org)`.
  */
 final class Shop extends LoginStore
 {

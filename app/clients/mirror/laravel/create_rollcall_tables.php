@@ -1,5 +1,8 @@
 <?php
 
+// Generated from app/clients/php/laravel/create_rollcall_tables.php.
+// In Rollcall's tree, edit that file instead.
+
 declare(strict_types=1);
 
 use Illuminate\Database\Migrations\Migration;

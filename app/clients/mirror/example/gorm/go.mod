@@ -1,3 +1,6 @@
+// Generated from app/clients/go/example/gorm/go.mod.
+// In Rollcall's tree, edit that file instead.
+
 // This example is a module of its own, so that the mirror does not depend on GORM.
 module rollcall/example/gorm
 

@@ -1,5 +1,8 @@
 <?php
 
+// Generated from app/clients/php/example/laravel/Shop.php.
+// In Rollcall's tree, edit that file instead.
+
 declare(strict_types=1);
 
 namespace App;
@@ -11,7 +14,7 @@ use Rollcall\LoginRow;
 use Rollcall\LoginStore;
 
 /**
- * The store of docs/guides/mirror.md in Laravel. Its tables need unique indexes on `logins (email)` and on
+ * The store of docs/guides/laravel.md. Its tables need unique indexes on `logins (email)` and on
  * `memberships (login_id, org)`. The methods do not need $db, because Laravel's queries and models already run in the
  * mirror's transaction.
  */

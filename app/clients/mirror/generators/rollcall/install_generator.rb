@@ -1,3 +1,6 @@
+# Generated from app/clients/ruby/lib/generators/rollcall/install_generator.rb.
+# In Rollcall's tree, edit that file instead.
+
 # frozen_string_literal: true
 
 require 'rails/generators'

@@ -1,3 +1,6 @@
+# Generated from app/clients/ruby/lib/generators/rollcall/templates/create_rollcall_tables.rb.
+# In Rollcall's tree, edit that file instead.
+
 # frozen_string_literal: true
 
 # Creates the tables of Rollcall's mirror. Tables that already exist keep their rows.

@@ -26,7 +26,7 @@ class CasesTest {
 
   @Test
   void eachCaseGivesItsPlan() throws IOException {
-    List<Json> cases = Json.parse(Files.readString(Path.of("../cases.json"))).items();
+    List<Json> cases = Json.parse(Files.readString(Path.of("../mirror/cases.json"))).items();
     long agreeing = cases.stream().filter(CasesTest::agrees).count();
     System.out.println(agreeing + " of " + cases.size() + " cases agree");
     assertFalse(cases.isEmpty());

@@ -58,7 +58,7 @@
         <directory>src/main/resources</directory>
       </resource>
       <resource>
-        <directory>..</directory>
+        <directory>.</directory>
         <includes>
           <include>LICENSE</include>
         </includes>

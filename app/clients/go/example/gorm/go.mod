@@ -1,0 +1,11 @@
+// This example is a module of its own, so that the mirror does not depend on GORM.
+module rollcall/example/gorm
+
+go 1.19
+
+require (
+	gorm.io/gorm v1.31.2
+	rollcall v0.0.0
+)
+
+replace rollcall => ../..

@@ -1,0 +1,93 @@
+<?php
+
+declare(strict_types=1);
+
+namespace App;
+
+use Illuminate\Support\Collection;
+use Illuminate\Support\Facades\DB;
+use PDO;
+use Rollcall\LoginRow;
+use Rollcall\LoginStore;
+
+/**
+ * The store of docs/guides/laravel.md. Its tables need unique indexes on `logins (email)` and on
+ * `memberships (login_id, org)`. The methods do not need $db, because Laravel's queries and models already run in the
+ * mirror's transaction.
+ */
+class Shop extends LoginStore
+{
+    /** Returns a bcrypt hash whose password nobody knows. A session must end when the hash changes. */
+    public static function unknownPassword(): string
+    {
+        return '$2y$12$' . substr(bin2hex(random_bytes(27)), 1);
+    }
+
+    public function members(PDO $db, string $org): Collection
+    {
+        return $this->logins('org', $org);
+    }
+
+    /** If you anonymise logins instead of deleting them, leave those out here. */
+    public function login(PDO $db, string $org, string $id): ?LoginRow
+    {
+        return $this->logins('logins.id', $id)->first();
+    }
+
+    /** The sign-up stores emails in lower case. If yours does not, compare them without case. */
+    public function holders(PDO $db, string $org, string $email): Collection
+    {
+        return DB::table('logins')->where('email', $email)->pluck('id');
+    }
+
+    public function addLogin(PDO $db, string $org, string $email, string $name): int
+    {
+        return DB::table('logins')->insertGetId(['email' => $email, 'name' => $name, 'verified' => true]);
+    }
+
+    public function setEmail(PDO $db, string $org, string $id, string $email): void
+    {
+        DB::table('logins')->where('id', $id)->update(['email' => $email, 'verified' => true]);
+    }
+
+    /** If you store sessions, tokens to remember or reset a login, passkeys or API keys, delete them here. */
+    public function endCredentials(PDO $db, string $org, string $id): void
+    {
+        DB::table('logins')->where('id', $id)->update(['password_digest' => self::unknownPassword()]);
+    }
+
+    public function addMember(PDO $db, string $org, string $id, array $roles): void
+    {
+        DB::table('memberships')->insert(['org' => $org, 'login_id' => $id, 'role' => $roles[0]]);
+    }
+
+    public function setRoles(PDO $db, string $org, string $id, array $old, array $new): void
+    {
+        $unchanged = ['org' => $org, 'login_id' => $id, 'role' => $old[0]];
+        DB::table('memberships')->where($unchanged)->update(['role' => $new[0]]);
+    }
+
+    /** If members have API keys, also delete those for this customer. */
+    public function removeMember(PDO $db, string $org, string $id): void
+    {
+        DB::table('memberships')->where(['org' => $org, 'login_id' => $id])->delete();
+    }
+
+    /** @return Collection<LoginRow> */
+    private function logins(string $column, string $value): Collection
+    {
+        return DB::table('logins')
+            ->leftJoin('memberships', 'login_id', 'logins.id')
+            ->where($column, $value)
+            ->get(['logins.*', 'org', 'role'])
+            ->groupBy('id')
+            ->map(fn (Collection $rows): LoginRow => new LoginRow(
+                id: $rows[0]->id,
+                email: $rows[0]->email,
+                name: $rows[0]->name,
+                verified: (bool) $rows[0]->verified,
+                staff: (bool) $rows[0]->staff,
+                roles: $rows->whereNotNull('org')->pluck('role', 'org')->map(fn ($role): array => [$role])->all(),
+            ));
+    }
+}
