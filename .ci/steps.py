@@ -41,7 +41,7 @@ def steps() -> list[Group]:
         step("machines", "newcomer", "tests/portable/run readme", ["root"]),
         step("machines", "arm64", "make test-arm64", ["root"]),
         *(step("containers", name, f"PATIENCE=5 make test-{name}")
-          for name in ("container", "one-host", "chart")),
+          for name in ("container", "one-host", "chart", "try")),
         step("interop", "certbot", "deploy/packages acme && PATIENCE=5 tests/certbot/run",
              ["root"]),
         *each_file("frameworks", "tests/frameworks/run", ["frameworks"],
