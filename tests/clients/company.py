@@ -61,10 +61,11 @@ class Gateway:
     `before(path)` runs before the node is asked. If it returns a status, that is the answer.
     `after(path)` runs before the answer is passed on. `route(path)` is what the node is asked for.
     If `forge(path)` returns bytes, they are the answer, with the status 200.
+    `edit(body)` returns the body to pass on. `date()` returns the header Date, which may be absent.
     """
 
     def __init__(self, before=lambda path: None, after=lambda path: None, route=lambda path: path,
-                 forge=lambda path: None, **options):
+                 forge=lambda path: None, edit=lambda body: body, date=lambda: None, **options):
         self.paths = paths = []
 
         class Handler(BaseHTTPRequestHandler):
@@ -75,12 +76,13 @@ class Gateway:
                 if not status:
                     headers = {name: self.headers[name] for name in ("Authorization", "Accept")}
                     answer = request(self.command, route(self.path), body or None, headers | CLOSE)
-                    status, content = answer.status, answer.body
+                    status, content = answer.status, edit(answer.body)
                 if forged := forge(self.path):
                     status, content = 200, forged
                 after(self.path)
+                header = f"Date: {now}\r\n" if (now := date()) else ""
                 with suppress(ConnectionError):
-                    self.wfile.write(f"HTTP/1.0 {status} X\r\n\r\n".encode() + content)
+                    self.wfile.write(f"HTTP/1.0 {status} X\r\n{header}\r\n".encode() + content)
 
             do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 

@@ -16,8 +16,7 @@ from vendor import ask
 RELEASE = "0.12.0"
 pytestmark = pytest.mark.needs("clients", RELEASE)
 
-#: The counts include one report, which today's library remembers with 14 statements.
-PEOPLE = 20
+PEOPLE = 10
 ROWS = """SELECT to_jsonb(logins) FROM logins UNION ALL
           SELECT to_jsonb(memberships) FROM memberships ORDER BY 1"""
 

@@ -3,9 +3,14 @@
 `disconnect` stores the time of its call until Rollcall acknowledges the message, and the job
 repeats only such stored calls. That a customer is not connected proves no call, because a restored
 database may have lost a `connect`. Rollcall's warning is then true, and must stay.
+
+A restore can also bring back a stored call, although the customer has connected again since. So the
+job does not repeat a call if Rollcall has received a report after it. The call's time is the
+database's, which all hosts of the application share. The header `Date` relates it to Rollcall's.
 """
 import time
 from dataclasses import asdict, dataclass
+from datetime import datetime
 
 from ..engine.engine import Engine
 from ..errors import ApiError, Unavailable
@@ -14,13 +19,23 @@ from ..rules.messages import Json
 from ..storage.items import NO_CUSTOMER, Items
 from ..storage.sql import Sql
 from ..storage.store import Store
-from .last_report import is_unknown_report
+from .last_report import is_remembered
+
+#: The header `Date` has whole seconds.
+_DATE_STEP_MS = 1000
 
 
 @dataclass(frozen=True)
 class _Call:
     customer: str
+    #: The time of the call by the clock of the caller's host.
     time_ms: int
+    #: The same time by the database's clock. Libraries before 0.14.0 do not store it.
+    database_ms: int | None
+
+    @classmethod
+    def from_json(cls, data: Json) -> "_Call":
+        return cls(data["customer"], data["time_ms"], data.get("database_ms"))
 
     def to_json(self) -> Json:
         return asdict(self)
@@ -28,8 +43,9 @@ class _Call:
 
 def note_disconnection(engine: Engine) -> None:
     """Stores the call, in the caller's transaction."""
-    calls = _calls(engine.store.sql)
-    calls.put(engine.customer, _Call(engine.customer, int(time.time() * 1000)))
+    sql = engine.store.sql
+    calls = _calls(sql)
+    calls.put(engine.customer, _Call(engine.customer, _host_ms(), _database_ms(sql)))
     calls.flush()
 
 
@@ -71,12 +87,47 @@ def deliver_disconnection(engine: Engine, is_repeat: bool) -> bool:
 
 def _has_newer_report(engine: Engine, call: _Call) -> bool:
     """Returns True if a report arrived after the call, which a restore may have brought back."""
-    report = engine.api.hasty().request("GET", f"{path_of(engine.customer)}/report")
+    asked_ms = _now_ms(engine.store.sql, call)
+    report, date_ms = engine.api.hasty().request_dated("GET", f"{path_of(engine.customer)}/report")
+    answered_ms = _now_ms(engine.store.sql, call)
     if "received" not in report:
         raise Unavailable("The answer is not Rollcall's.")
-    return is_unknown_report(engine, report, call.time_ms)
+    if not report["received"]:
+        return False
+    received_ms = round(datetime.fromisoformat(report["received"]).timestamp() * 1000)
+    with engine.store.sql.committing():
+        if is_remembered(engine.store, received_ms):
+            return False
+    called_ms = call.time_ms if call.database_ms is None else call.database_ms
+    # A time in the future shows a wrong clock, and proves nothing.
+    return called_ms < received_ms - _skew_ms(date_ms, asked_ms, answered_ms) <= answered_ms
+
+
+def _skew_ms(date_ms: int | None, asked_ms: int, answered_ms: int) -> int:
+    """Returns the most by which Rollcall's clock can be ahead, or 0 if the clocks may agree."""
+    if date_ms is None or asked_ms - _DATE_STEP_MS <= date_ms <= answered_ms:
+        return 0
+    return date_ms + _DATE_STEP_MS - asked_ms
+
+
+def _now_ms(sql: Sql, call: _Call) -> int:
+    """Reads the kind of clock that has dated the call."""
+    if call.database_ms is None:
+        return _host_ms()
+    with sql.committing():
+        return _database_ms(sql)
+
+
+def _host_ms() -> int:
+    return int(time.time() * 1000)
+
+
+def _database_ms(sql: Sql) -> int:
+    if sql.is_sqlite:
+        return _host_ms()
+    [now] = sql.column("SELECT CAST(floor(extract(epoch FROM clock_timestamp()) * 1000) AS TEXT)")
+    return int(now)
 
 
 def _calls(sql: Sql) -> Items[_Call]:
-    store = Store(sql, NO_CUSTOMER)
-    return Items(store, "disconnect", lambda data: _Call(data["customer"], data["time_ms"]))
+    return Items(Store(sql, NO_CUSTOMER), "disconnect", _Call.from_json)

@@ -49,6 +49,8 @@ type FetchResponse = {
 };
 
 type Reply = { kind: 'reply'; status: number; headers: FetchResponse['headers']; body: string };
+/** An answer, and its header `Date` in milliseconds since 1970. A `fetch` may omit that header. */
+type Dated<T> = { answer: T; dateMs: number | null };
 type Failure = { kind: 'failure'; cause: unknown };
 
 /** Thrown if a request needs a new feature, and the Rollcall cluster is not yet fully upgraded. */
@@ -96,6 +98,11 @@ export class Api {
    * @throws {TypeError} If the token has a character that no token can have.
    */
   async request<T>(method: string, path: string, body?: object): Promise<T> {
+    return (await this.requestDated<T>(method, path, body)).answer;
+  }
+
+  /** Like `request`, but also returns the time at which Rollcall answered. */
+  async requestDated<T>(method: string, path: string, body?: object): Promise<Dated<T>> {
     const url = this.#options.url.trim().replace(/\/+$/, '') + path;
     const token = validToken(this.#options.token);
     const timeoutMs = this.#timeoutMs;
@@ -121,7 +128,9 @@ export class Api {
     if (method === 'GET' && isMalformedList(path, answer)) {
       throw new Unavailable(describeMalformed(path));
     }
-    return answer as T;
+    // A vendor's fake of `fetch` may give a successful response no headers at all.
+    const dateMs = Date.parse(result.headers?.get?.('Date') ?? '');
+    return { answer: answer as T, dateMs: Number.isNaN(dateMs) ? null : dateMs };
   }
 
   /** Looks up a user. The answer has either `user`, or the `reason` why there is none. */

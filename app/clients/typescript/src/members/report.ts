@@ -16,7 +16,7 @@ import { isMember, type Pair } from '../storage/rows.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
 import { deliverDisconnection, noteDisconnection } from './disconnection.js';
-import { noteReceived, noteSending } from './last-report.js';
+import { dropLastReport } from './last-report.js';
 
 /** Limits a run's time for preparing and sending reports, so that the next run is not delayed. */
 const REPORTING_MS_PER_CALL = 60_000;
@@ -35,7 +35,6 @@ export type StoredReport = {
   sequence: number | null;
   remaining: number | null;
   unmanaged: number | null;
-  received: string | null;
 };
 
 type Counts = { remaining: number; unmanaged: number };
@@ -97,7 +96,6 @@ export class Reports<C> {
   async send(turn: Turn): Promise<void> {
     const { engine } = this;
     const { name, stored } = turn;
-    await noteReceived(engine, name, stored);
     let people = null;
     if (needsList(stored)) {
       people = await this.#list(name);
@@ -116,10 +114,8 @@ export class Reports<C> {
     if (isStored(counts, stored) || !comparison.customer.connected) return;
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
     const report = { connected: true, sequence: stored.newest, ...counts };
-    await noteSending(engine, name, stored.newest);
-    if (await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report)) {
-      await noteReceived(engine, name, await readReport(engine.api, name));
-    }
+    await dropLastReport(engine, name);
+    await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report);
     // A concurrent `disconnect` may have told Rollcall that the customer is disconnected. The
     // request above may have overwritten that message, so send it again.
     if (await this.#isConnected(name)) return;
