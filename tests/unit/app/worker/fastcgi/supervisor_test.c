@@ -252,6 +252,9 @@ Test(supervisor, runs_under_a_spawn_fcgi_that_leaves)
              stage->app_sock, stage->app_sock, master, stage->dir, stage->dir, stage->dir);
     FILE *shell = popen(command, "r");
     cr_assert(shell != NULL && pclose(shell) == 0);
+    char pids[128];
+    snprintf(pids, sizeof(pids), "%s/app.pid", stage->dir);
+    WAIT_UNTIL(access(pids, F_OK) == 0, 5000);
     WAIT_UNTIL(is_whole_without(stage, 0), 5000);
     cr_expect(eq(int, post_status(stage), 201));
     int pid = 0;
