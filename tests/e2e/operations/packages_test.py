@@ -132,3 +132,28 @@ def test_the_printed_command_is_this_script_with_its_path_and_compiler(system):
     system.variables["COMPILER"] = "gcc-99"
     command = system.run(script, "--check", "build", "examples").splitlines()[-1]
     assert shlex.split(command) == ["sudo", "env", "CC=gcc-99", str(script), "build", "examples"]
+
+
+@pytest.mark.needs("mounts")
+@pytest.mark.parametrize("can_finish", [True, False])
+def test_an_interrupted_installation_is_finished_without_its_services(system, can_finish):
+    """The script sees empty folders in place of the system's, and apt ends after unpacking."""
+    state, link = system.folder / "state", "/etc/systemd/system/multi-user.target.wants/a.service"
+    state.write_text("")
+    system.has("dpkg-query", f"cat {state}")
+    system.has("apt-get", f"[ -s {state} ] || {{ echo unpacked a >{state}; kill $PPID; }}")
+    system.has("dpkg", f"""{str(can_finish).lower()} || exit
+        ! /usr/sbin/policy-rc.d a start || touch /etc/started
+        mkdir -p {os.path.dirname(link)} && ln -s a {link} && echo installed a >{state}""")
+    script = f"""for folder in /etc /run /usr/sbin /var/lib; do
+            mount -t tmpfs empty $folder || exit
+        done
+        mkdir /var/lib/dpkg && deploy/packages calc 2>&1
+        find /etc /usr/sbin ! -type d | sed 's/^/left /'; cat {state}"""
+    said = subprocess.check_output(["unshare", "-rm", "sh", "-c", script], env=system.variables,
+                                   cwd=ROOT, text=True)
+    assert "left " not in said
+    if can_finish:
+        assert said.endswith("sudo systemctl enable --now a\ninstalled a\n")
+    else:
+        assert "may start and enable their services: a\n" in said
