@@ -136,7 +136,7 @@ need_programs() {
         command -v "$program" >/dev/null || missing+=("$program")
     done
     [ ${#missing[@]} -eq 0 ] ||
-        fail "missing: ${missing[*]}; this installs them: sudo $here/packages run"
+        fail "missing: ${missing[*]}; this installs them: sudo $(printf %q "$here/packages") run"
 }
 
 # Valkey serves where Redis is not installed.
@@ -294,8 +294,15 @@ write_edge() { # address:port, further sed script, another template than nginx.c
                 $proxy_edits
                 $log_edits
                 ${2-}" "$new"/{nginx,listen,workers,guard,watchers}.conf &&
-        sed -i "s|alias .*|alias \"$(sed 's/[\\&|]/\\&/g' <<<"${here%/*}")/app/console/\";|" "$new/console.conf" &&
+        point_to_console "$new/console.conf" &&
         mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new" || { rm -rf -- "$new"; return 1; }
+}
+
+# nginx interprets " and \ in a path, and has no escape for $. It reaches such a tree through a link.
+point_to_console() { # console.conf
+    local console=${here%/*}/app/console
+    [[ $console != *[\"\\$]* ]] || { ln -sfT -- "$console" "$dir/console" && console=$dir/console; } || return
+    sed -i "s|alias .*|alias \"$(sed 's/[&|]/\\&/g' <<<"$console")/\";|" "$1"
 }
 
 # Prints a sed script for write_edge, with which nginx asks the workers of several nodes, least busy first: those of a

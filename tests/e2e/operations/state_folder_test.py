@@ -28,7 +28,8 @@ def run(tree, command, code=0):
     return done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("name", ["My Projects/josé", "R&D (O'Brien)", "long" * 20])
+@pytest.mark.parametrize("name", ["My Projects/josé", "R&D (O'Brien)", "long" * 20,
+                                  '"$x" #1 50% a:b|c\\t', "Projects [old]"])
 def test_the_state_moves_and_its_usual_path_leads_there(own_cluster, name):
     tree = copy_tree(own_cluster / name)
     try:
@@ -57,6 +58,7 @@ def test_a_fit_tree_gets_no_link(own_cluster):
 
 
 @pytest.mark.parametrize("command", ["make run DIR='my state'", "make run DIR=state",
+                                     "make run 'DIR=~/my state'",
                                      "mkdir -p build/state && make run"])
 def test_a_folder_that_was_chosen_or_exists_is_refused_before_the_build(own_cluster, command):
     tree = copy_tree(own_cluster / "My Projects")
