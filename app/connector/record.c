@@ -53,6 +53,12 @@ bool records_have_field(const struct records *records, enum record_field field)
     return field < RECORD_EMPLOYEE_NUMBER || (records->declared >> field & 1);
 }
 
+void records_omit_field(struct records *records, enum record_field field)
+{
+    assert(field >= RECORD_EMPLOYEE_NUMBER && records->count == 0);
+    records->declared &= ~(1u << field);
+}
+
 static bool usable(struct bytes text, size_t max)
 {
     return text.len == 0 || (json_utf8_fits(text, max) && !memchr(text.at, 0, text.len));

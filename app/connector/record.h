@@ -87,6 +87,8 @@ struct records {
 void records_done(struct records *records);
 /* Returns false for a field that needs a declaration and has none. It is "" in all records. */
 bool records_have_field(const struct records *records, enum record_field field);
+/* Makes a field of an empty set undeclared, so that the run leaves its stored values alone. */
+void records_omit_field(struct records *records, enum record_field field);
 
 /*
  * Adds a source's record and returns its number, or RECORD_NONE if the set has a `fault`. An

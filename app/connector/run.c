@@ -194,8 +194,9 @@ static void doubt_newcomers(struct connector_run *run)
 static bool read_both(struct connector_run *run)
 {
     struct error_text error;
-    run->source.declared = run->directory.declared = read_declared(run);
+    run->source.declared = read_declared(run);
     run->doubt.incomplete = read_source(run) != 0;
+    run->directory.declared = run->source.declared; /* The source may have omitted a field. */
     if (run->doubt.incomplete && run->source.users == 0 && !run->reader->is_disabled)
         return false;
     if (read_directory(run, &error) != 0) {

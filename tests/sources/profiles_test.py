@@ -101,19 +101,49 @@ def test_an_ldap_run_counts_several_and_unresolved_managers(c, s):
     assert managers(c.world, c.path) == {"ann": "first", "bob": "second"}
 
 
-def test_a_declared_cost_center_follows_google(g):
-    def cost_centers():
-        users = g.ask("GET", "/profiles")["users"]
-        return {user["attributes"]["costCenter"] for user in users} - {None}
+def cost_centers(g):
+    users = g.ask("GET", "/profiles")["users"]
+    return {user["attributes"]["costCenter"] for user in users} - {None}
 
+
+def write_cost_center(g, name, value):
+    g.patch(g.people()[name]["id"], ("add", ENTERPRISE + ":costCenter", value))
+
+
+def test_a_declared_cost_center_follows_google(g):
     w = g.workspace
     w.update("ada", organizations=[{"costCenter": "old"}, {"costCenter": "47", "primary": True}])
     g.connect()
-    assert cost_centers() == {"47"} and g.stays()["counts"]["written"] == 0
+    assert cost_centers(g) == {"47"} and g.stays()["counts"]["written"] == 0
     w.update("ada", organizations=[{"costCenter": "Süd"}])
-    assert g.run()["counts"]["written"] == 1 and cost_centers() == {"Süd"}
+    assert g.run()["counts"]["written"] == 1 and cost_centers(g) == {"Süd"}
     w.update("ada", organizations=[])
-    assert g.run()["counts"]["written"] == 1 and not cost_centers()
+    w.update("ben", organizations=[{"costCenter": "48"}])
+    assert g.run()["counts"]["written"] == 2 and cost_centers(g) == {"48"}
+
+
+def test_a_workspace_without_cost_centers_leaves_the_stored_ones_alone(g):
+    w = g.workspace
+    w.update("cy", organizations=[{"costCenter": ""}])
+    g.connect()
+    write_cost_center(g, "ada", "4711")
+    write_cost_center(g, "ben", "x" * 2000)
+    assert g.stays()["counts"]["written"] == 0
+    w.update("ada", organizations=[{"title": "Baker"}])
+    assert g.run()["counts"]["written"] == 1
+    assert g.people()["ada"]["title"] == "Baker" and "4711" in cost_centers(g)
+
+
+def test_a_cost_center_outside_the_selected_groups_counts_once_it_is_listed(g):
+    w = g.workspace
+    w.group("staff", "ada")
+    w.update("ben", organizations=[{"costCenter": "47"}], suspended=True)
+    g.connect("staff")
+    write_cost_center(g, "ada", "stale")
+    w.omit("ben")
+    g.stays()
+    w.heal()
+    assert g.run()["counts"]["written"] == 1 and not cost_centers(g)
 
 
 def test_ldap_leaves_a_declared_cost_center_alone(c, s):

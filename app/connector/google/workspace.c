@@ -5,6 +5,7 @@
  *  - `name.fullName` is the displayName. `name.givenName` and `name.familyName` keep their names.
  *  - A `suspended` or `archived` user is inactive. A user whose status is unreadable is skipped.
  *  - `title`, `department` and `costCenter` come from the primary organization, or else the first.
+ *    If nobody in the Workspace has a cost center, the stored ones stay as they are.
  *  - `employeeNumber` is the first of `externalIds` with the type `organization`, which the Admin
  *    console calls "Employee ID".
  *  - The first of `relations` with the type `manager` holds the manager's email. An alias only
@@ -201,6 +202,7 @@ static int add_row(struct workspace *workspace, enum record_class kind, struct b
         field[RECORD_DEPARTMENT] = pick_text(pick_member(organization, "department"), &out);
         if (records_have_field(&workspace->listed, RECORD_COST_CENTER))
             field[RECORD_COST_CENTER] = pick_text(pick_member(organization, "costCenter"), &out);
+        workspace->uses_cost_centers |= field[RECORD_COST_CENTER].len > 0;
         if (records_have_field(&workspace->listed, RECORD_EMPLOYEE_NUMBER))
             field[RECORD_EMPLOYEE_NUMBER] =
                 pick_text(first_of_type(row, "externalIds", "organization"), &out);
@@ -434,6 +436,13 @@ int workspace_read(struct workspace *workspace)
     struct google_list groups = {.kind = RECORD_GROUP, .customer = workspace->id.text};
     int r = google_each(&workspace->api, users, visit_user, workspace);
 
+    /*
+     * A vendor may write cost centers itself for a customer who keeps none in Google. All listed
+     * users count, so that the selection of groups does not decide who owns the attribute. If the
+     * listing has omitted everybody who has one, the change only waits for a later run.
+     */
+    if (!workspace->uses_cost_centers)
+        records_omit_field(workspace->copied, RECORD_COST_CENTER);
     if (workspace->selected.count == 0)
         copy_everybody(workspace, RECORD_NONE);
     if (r == 0)

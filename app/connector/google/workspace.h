@@ -20,6 +20,7 @@ struct workspace {
     struct records unlisted;   /* nested groups that Google's list of groups did not include */
     struct records *copied;    /* the run's record set, which receives the result */
     struct error_text missing; /* the error about a selected group that does not exist, or "" */
+    bool uses_cost_centers;    /* They are declared, and a user of `listed` has one. */
 };
 
 void workspace_init(struct workspace *workspace, struct records *copied);
