@@ -196,6 +196,18 @@ def test_a_broken_configuration_gets_the_files_and_a_warning():
     assert "fastcgi_buffer_size 16k;" in server_block()
 
 
+def test_the_warning_of_an_unreadable_configuration_has_a_remedy_that_works():
+    configure(http="fastcgi_busy_buffers_size 8k; include private.conf;")
+    done = run_site()
+    assert done.returncode == 0 and "fastcgi_buffer_size 16k;" in server_block()
+    for words in "private.conf", '"fastcgi_buffer_size 16k"', "run this again as root":
+        assert words in done.stderr
+    Path("private.conf").touch()
+    assert run_site().stderr == "" and "fastcgi_buffer_size 8k;" in server_block()
+    with running():
+        assert get("/users?cookies").status == 200
+
+
 def test_the_files_have_the_lines_that_a_recent_nginx_needs():
     configure(has_site=False)
     rename_directives(proxy_force_ranges="add_header_inherit")
