@@ -383,6 +383,8 @@ static void change_target(struct compiler *c, enum patch_verb verb, const struct
         if (!quirk_echoes(verb, path->attribute, value, is_member, c->ref))
             compile_refuse(c, "mutability", "`%.*s%s%.*s` is read-only", QUOTED(path->name),
                            path->sub.len > 0 ? "." : "", QUOTED(path->sub));
+        else if (attribute_name_is(path->name, "groups"))
+            compile_groups(c, value);
     } else if (compile_is_reserved(path)) {
         compile_refuse(c, "invalidPath", "a %s has no `%.*s`",
                        c->type == ITEM_USER ? "user" : "group", QUOTED(path->name));

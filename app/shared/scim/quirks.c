@@ -347,14 +347,13 @@ bool quirk_stays(const struct attribute *attribute)
 
 /* Some providers send read-only attributes back, which must not fail the request. Okta sends a
  * group's `id` (https://developer.okta.com/docs/reference/scim/scim-20/), and in a PUT also `meta`
- * and an empty `groups`. authentik sends `id` and `schemas` (goauthentik/authentik#23950). */
+ * and an empty `groups`. authentik sends `id` and `schemas` (goauthentik/authentik#23950). A
+ * client that deactivates a user by sending back the whole document repeats the user's `groups`. */
 bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struct bytes value,
                   bool is_member, uint64_t ref)
 {
     uint8_t memory[24];
     struct writer text = writer_of(memory, sizeof(memory));
-    struct reader in = reader_of(value);
-    struct bytes element;
     if (verb == PATCH_REMOVE)
         return false;
     if (is_member && value.at[0] == 'n')
@@ -363,7 +362,5 @@ bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struc
         struct bytes id = text_of(quirk_single(value), &text);
         return !text.bad && ref_read(id) == ref;
     }
-    if (strcmp(attribute->name, "groups") == 0)
-        return is_member && json_open_array(&in) && !json_next_element(&in, &element);
     return is_member || strcmp(attribute->name, "schemas") == 0;
 }

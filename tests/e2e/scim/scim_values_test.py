@@ -190,6 +190,46 @@ def test_ignored_groups_are_among_the_refusals(d: Directory):
     d.holds(other)
 
 
+def _without_path(verb, value):
+    return {"Operations": [{"op": verb, "value": value}]}
+
+
+@pytest.mark.parametrize("verb", ["replace", "Add"])
+def test_a_patch_deactivates_although_it_repeats_read_only_attributes(d: Directory, verb):
+    core = "urn:ietf:params:scim:schemas:core:2.0:User"
+    user = d.user()
+    group, other = d.group(user, name="a"), d.group(name="b")
+    read = d.get(user)
+    echoes = [read, {"GROUPS": read["groups"]}, {"groups": group}, {"groups": refs(group, other)},
+              {"groups": read["groups"][0]}, {f"{core}:groups": read["groups"][0]},
+              {core: {"groups": read["groups"], "meta": read["meta"]}}, {"groups.value": group},
+              {f'groups[value eq "{group}"].display': "a"}, {"groups": refs(group) * 2000},
+              {f"{core}:meta": read["meta"], "meta.version": "1", "ID": int(user), "Schemas": []}]
+    for echo in echoes:
+        answer = d.send(200, "PATCH", path_of(user), _without_path(verb, echo | {"active": False}))
+        same(answer.json | {"meta": None}, read | {"active": False, "meta": None})
+        d.patch(user, ("replace", "active", True))
+    d.holds(group, user)
+    d.holds(other)
+
+
+def test_a_patch_that_tries_to_add_memberships_is_among_the_refusals(d: Directory):
+    member, joiner, explicit = d.user("member"), d.user("joiner"), d.user("explicit")
+    group = d.group(member)
+    d.send(200, "PATCH", path_of(member), _without_path("replace", d.get(member)))
+    d.send(400, "PATCH", path_of(explicit),
+           patch_body(("replace", "active", False), ("add", "groups", refs(group))))
+    d.send(200, "PATCH", path_of(joiner), _without_path("add", {"groups": refs(group)}))
+
+    def noted():
+        return {(one["path"].split("/")[-1], one["status"])
+                for one in request("GET", f"{d.root}/refusals").json}
+    wanted = {(explicit, 400), (joiner, 200)}
+    wait_until(lambda: noted() >= wanted)
+    assert noted() == wanted and d.get(explicit)["active"]
+    d.holds(group, member)
+
+
 def test_adoption_stays_within_the_quota(d: Directory):
     request("POST", f"{d.root}/users", {"name": "Ann", "email": "ann@x.org"})
     used = request("GET", d.root).json["bytes"]

@@ -138,7 +138,9 @@ Test(compile, a_read_only_attribute_may_only_be_repeated)
     patch("{}", REMOVE("id"), "400 mutability*");
     patch("{}", OP("replace", "meta.created", "'x'"), "400 mutability: operation 1: `meta.cr*");
     patch("{}", OP("replace", "groups", "[]"), "400 mutability*");
-    patch("{}", MERGE("{'groups':[{'value':'g1'}]}"), "400 mutability*");
+    patch("{}", OP("add", "groups", "[{'value':'g1'}]"), "400 mutability*");
+    patch("{}", MERGE("{'groups':[{'value':'g1'}],'active':false}"), "{'active':false}");
+    patch_group(MERGE("{'groups':[{'value':'g1'}]}"), "400 invalidPath*");
 }
 
 Test(compile, each_name_of_a_value_without_path_is_a_path)
