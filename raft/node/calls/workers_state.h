@@ -283,7 +283,7 @@ void workers_open_metrics(struct worker_connection *connection, uint64_t call);
 void workers_sum_backlog(struct workers *workers);
 /* Each turn calls the first before workers_sum_backlog, and the second after it. */
 void workers_prepare_doctor(struct workers *workers, uint64_t now_ms);
-void workers_run_doctor(struct workers *workers, uint64_t now_ms);
+void workers_run_doctor(struct workers *workers, bool has_leader, uint64_t now_ms);
 /* Writes a call_member for each member. */
 void workers_put_members(const struct workers_options *options, const struct raft_status *status,
                          struct writer *out);

@@ -113,7 +113,7 @@ uint64_t workers_turn(struct workers *workers)
     workers_expire_base(workers, now_ms);
     workers_prepare_doctor(workers, now_ms);
     workers_sum_backlog(workers);
-    workers_run_doctor(workers, now_ms);
+    workers_run_doctor(workers, status.raft.leader_known, now_ms);
     bool leads = status.ready && status.raft.role == RAFT_LEADER;
     workers_watch_sender(workers, leads, now_ms);
     bool sweeps = leads && workers_upkeep(workers);

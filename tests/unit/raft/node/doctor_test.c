@@ -96,6 +96,48 @@ Test(doctor, forgets_what_passes_between_two_examinations)
     cr_expect_not(reports(&doctor, &starting, DOCTOR_MEMBER));
 }
 
+/* Does what the node does in a turn between two examinations, and returns the leader's state. */
+static enum call_finding_state watch(struct doctor *doctor, bool has_leader, uint64_t now_ms)
+{
+    struct doctor_facts facts = healthy;
+    facts.has_leader = facts.is_ready = has_leader;
+    facts.wal_stalled = true;
+    if (doctor_watch_leader(doctor, has_leader, now_ms) || doctor_has_faults(doctor))
+        doctor_review(doctor, &facts);
+    cr_expect(doctor->finding[DOCTOR_DISK].state != CALL_FINDING_PROBLEM);
+    return doctor->finding[DOCTOR_LEADER].state;
+}
+
+Test(doctor, reports_a_lost_leader_after_ten_seconds)
+{
+    struct doctor doctor = {0};
+    doctor_examine(&doctor, &healthy);
+    watch(&doctor, true, 0);
+    for (uint64_t lost_ms = 50000; lost_ms < 80000; lost_ms += 10000) {
+        cr_expect(watch(&doctor, false, lost_ms) == CALL_FINDING_OK);
+        cr_expect(watch(&doctor, false, lost_ms + 9999) == CALL_FINDING_OK);
+        watch(&doctor, true, lost_ms + 9999);
+    }
+    watch(&doctor, false, 80000);
+    cr_expect(watch(&doctor, false, 90000) == CALL_FINDING_PROBLEM);
+    cr_expect(watch(&doctor, false, 90001) == CALL_FINDING_PROBLEM);
+    cr_expect(watch(&doctor, true, 90002) == CALL_FINDING_OK);
+}
+
+Test(doctor, does_not_hurry_a_starting_node_or_an_ignored_check)
+{
+    struct doctor starting = {0}, ignoring = {.ignored = 1u << DOCTOR_LEADER};
+    struct doctor_facts facts = healthy;
+    facts.has_leader = false;
+    doctor_examine(&starting, &facts);
+    watch(&starting, false, 0);
+    cr_expect(watch(&starting, false, 29000) == CALL_FINDING_PENDING);
+    cr_expect(reports(&starting, &facts, DOCTOR_LEADER));
+    watch(&ignoring, true, 0);
+    watch(&ignoring, false, 1);
+    cr_expect(watch(&ignoring, false, 29000) == CALL_FINDING_IGNORED);
+}
+
 Test(doctor, waits_for_the_first_backup_and_distrusts_one_from_the_future)
 {
     struct doctor_facts facts = healthy;
