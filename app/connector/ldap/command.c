@@ -3,6 +3,7 @@
 #include "app/connector/ldap/reader.h"
 #include "app/connector/ldap/confirmation.h"
 #include "app/connector/ldap/credentials.h"
+#include "app/connector/ldap/environment.h"
 #include "app/connector/run.h"
 #include "raft/sys/settings.h"
 
@@ -19,7 +20,7 @@ struct command {
     struct session_settings server;
     struct scim_target target;
     struct run_options run;
-    const char *token_file, *to_ca;
+    const char *token_file, *to_ca, *settings_file;
     const char *base[2]; /* the last --base and --group-base, or their environment variables */
     struct credentials_secret token;
     char to_ca_copy[32];
@@ -51,6 +52,8 @@ static const struct setting rows[] = {
     {"group-filter", "FILTER", "ROLLCALL_LDAP_GROUP_FILTER", NULL, SETTING_TEXT,
      AT(server.filter[RECORD_GROUP]), 0, SESSION_FILTER_BYTES_MAX,
      "copy only the groups that match this LDAP filter"},
+    {"settings", "FILE", NULL, NULL, SETTING_TEXT, AT(settings_file), 1, 4000,
+     "take the variables from this ldap.conf, as the service does"},
     {"dry-run", NULL, NULL, NULL, SETTING_YES_NO, AT(run.dry_run), 0, 0,
      "print the plan of one run, and write nothing"},
     {"every", "SECONDS", "ROLLCALL_LDAP_EVERY", NULL, SETTING_U32, AT(run.every_s), 1, 604800,
@@ -94,15 +97,38 @@ static void add_lines(struct dn_index *bases, const char *text)
     }
 }
 
+static void list_options(struct option ret_options[ARRAY_LEN(rows) + 1])
+{
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        ret_options[i] =
+            (struct option){.name = rows[i].option, .has_arg = rows[i].argument != NULL};
+    ret_options[ARRAY_LEN(rows)] = (struct option){0};
+}
+
+/*
+ * Returns the value of --settings, or NULL. That file must be loaded before settings_read looks at
+ * the environment. Wrong options are left to settings_read.
+ */
+static const char *find_settings_file(int argc, char **argv)
+{
+    struct option options[ARRAY_LEN(rows) + 1];
+    const char *path = NULL;
+    list_options(options);
+    optind = 0;
+    for (int row, got; (got = getopt_long(argc, argv, "-:", options, &row)) != -1;)
+        if (got == 0 && rows[row].offset == AT(settings_file))
+            path = optarg;
+    return path;
+}
+
 /*
  * Collects every --base, or every --group-base. It parses argv again, because settings_read keeps
  * only the last value of a repeated option.
  */
 static void collect_bases(struct command *command, enum record_class kind, int argc, char **argv)
 {
-    struct option options[ARRAY_LEN(rows) + 1] = {{0}};
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-        options[i] = (struct option){.name = rows[i].option, .has_arg = rows[i].argument != NULL};
+    struct option options[ARRAY_LEN(rows) + 1];
+    list_options(options);
     struct dn_index *bases = &command->server.bases[kind];
     optind = 0;
     for (int row; getopt_long(argc, argv, "", options, &row) == 0;)
@@ -153,6 +179,14 @@ static int prepare(struct command *command, struct error_text *ret_error)
 
 int connector_ldap_main(int argc, char **argv)
 {
+    struct error_text error;
+    const char *path = find_settings_file(argc, argv);
+    if (path == NULL) {
+        environment_check(&settings);
+    } else if (environment_load(&settings, path, &error) != 0) {
+        error_print("%s", error.text);
+        return RUN_USAGE;
+    }
     /* LDAPNOINIT makes libldap ignore ldap.conf, ldaprc and its environment variables. */
     setenv("LDAPNOINIT", "1", 1);
     signal(SIGPIPE, SIG_IGN);
@@ -160,9 +194,8 @@ int connector_ldap_main(int argc, char **argv)
     enum settings_result result = settings_read(&settings, argc, argv, &command, NULL);
     if (result != SETTINGS_RUN)
         return (int)result;
-    struct error_text error;
     if (prepare(&command, &error) != 0) {
-        fprintf(stderr, "rollcall-connector: %s\n", error.text);
+        error_print("%s", error.text);
         return RUN_USAGE;
     }
     collect_bases(&command, RECORD_USER, argc, argv);
@@ -186,6 +219,6 @@ int connector_ldap_main(int argc, char **argv)
         }
         run_wait(&command.target, command.run.every_s);
         if (credentials_token(command.token_file, &command.token, &error) != 0)
-            fprintf(stderr, "rollcall-connector: %s The last token is used.\n", error.text);
+            error_print("%s The last token is used.", error.text);
     }
 }
