@@ -1,4 +1,4 @@
-"""Compiles and runs the Go code of docs/guides/mirror.md."""
+"""Compiles and runs the Go code of docs/guides/go.md."""
 import os
 import shutil
 import subprocess
@@ -13,8 +13,6 @@ from server import api, new_token, url_of
 from shop import on_postgresql
 from waiting import wait_until
 
-IMPORTS = {"provisioning.go": '"context"; "log"; "net/http"; "time"; "rollcall"',
-           "provisioning_test.go": '"context"; "testing"; "rollcall"'}
 #: The guide's block for invitations is a statement, so it needs a function around it.
 ACCEPT = """package shop
 import ("context"; "rollcall")
@@ -27,11 +25,11 @@ return result, err
 
 
 def _compile() -> Path:
-    package = shutil.copytree(ROOT / MIRROR, STACK / MIRROR) / "example"
+    """The package takes the place of the single files, where the pinned module looks for it."""
+    package = shutil.copytree(ROOT / "app/clients/go", STACK / MIRROR) / "example"
     shutil.copy(ROOT / "tests/mirror/go_guide/guide_test.go", package)
-    for name, imports in IMPORTS.items():
-        code = guide_block(f"// {name}")
-        (package / name).write_text(f"package shop\nimport ({imports})\n{code}")
+    for name in "shop.go", "provisioning.go", "provisioning_test.go":
+        (package / name).write_text(guide_block(f"// {name}"))
     (package / "accept_test.go").write_text(ACCEPT % guide_block("// accept.go"))
     copy_go_module(STACK)
     go(STACK, "test", "-c", "-o", STACK / "shop.test", "rollcall/example")

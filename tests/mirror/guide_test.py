@@ -1,4 +1,4 @@
-"""Follows the commands of docs/guides/provisioning.md with the Ruby code of the mirror's guide."""
+"""Follows the commands of docs/guides/provisioning.md with the code of docs/guides/rails.md."""
 import re
 import shlex
 

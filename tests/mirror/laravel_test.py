@@ -11,7 +11,7 @@ import pytest
 
 from customer import Customer, Install
 from harness import STACK
-from job import JOBS, MIRROR, ROOT, Refused, guide_block, raises
+from job import JOBS, ROOT, Refused, guide_block, guide_section, raises
 from life import *  # noqa: F401, F403
 from scim import FRONT, request, same
 from server import new_token, url_of
@@ -44,10 +44,10 @@ def install_laravel(_shop: Shop, folder: Path) -> list:
                                lambda found: guide_block(f"// {found[1]}"), file.read_text()))
     for name in "bootstrap/cache", "database/migrations":
         (app / name).mkdir(parents=True)
-    package = shutil.copytree(ROOT / MIRROR, app / "vendor/rollcall/mirror")
-    shutil.copy(package / "example/laravel/Shop.php", app / "app")
+    shutil.copytree(ROOT / "app/clients/php", app / "vendor/rollcall/mirror")
+    (app / "app/Shop.php").write_text("<?php\n" + guide_block("<?php // app/Shop.php"))
     shutil.copy(ROOT / JOBS / "protocol.php", app)
-    in_laravel(guide_block("# Laravel"))
+    in_laravel(guide_section("laravel", "Add two tables")[0])
     return ["php", app / "job.php"]
 
 

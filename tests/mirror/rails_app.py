@@ -4,7 +4,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from job import ROOT, build, guide_block
+from job import ROOT, build, guide_block, guide_section
 from shop import Shop
 
 UNUSED = ["bundle", "git", "spring", "listen", "bootsnap", "javascript", "action-cable",
@@ -28,6 +28,10 @@ def install_rails(shop: Shop, folder: Path) -> list:
     shutil.copy(folder / "shop.rb", app / "app/models")
     for path in JOB, CONTROLLER, TEST:
         (app / path).write_text(guide_block(f"# {path}"))
-    rails(app, "generate", "rollcall:install")
-    rails(app, "db:create", "db:migrate")
+    shutil.copytree(ROOT / "app/clients/ruby", app / "vendor/rollcall")
+    with (app / "Gemfile").open("a") as gemfile:
+        gemfile.write(guide_section("rails", "Install")[1])
+    rails(app, "db:create")
+    for command in guide_section("rails", "Add the tables")[0].splitlines():
+        rails(app, *command.removeprefix("bin/rails ").split())
     return ["ruby", app / "job.rb"]

@@ -1,4 +1,4 @@
-// Package shop has the store of docs/guides/go.md. Adapt it to your own tables.
+// Package shop has the store for database/sql. Adapt it to your own tables.
 package shop
 
 import (

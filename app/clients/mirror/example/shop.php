@@ -14,7 +14,7 @@ use Rollcall\LoginsMirror;
 use Rollcall\LoginStore;
 
 /**
- * The store of docs/guides/laravel.md for plain PDO. Load the package first, and adapt the store to your own tables.
+ * The store for plain PDO. Load the package first, and adapt the store to your own tables.
  * They need unique indexes on `logins (email)` and on `memberships (login_id, org)`.
  */
 final class Shop extends LoginStore

@@ -2,7 +2,7 @@
 
 require 'rollcall_logins'
 
-# The store of docs/guides/rails.md. Adapt it to your own models.
+# The store for Rails. Adapt it to your own models.
 class Shop
   include Rollcall::LoginStore
 

@@ -1,4 +1,4 @@
-// Package shop has the store of docs/guides/go.md for GORM. Adapt it to your own models.
+// Package shop has the store for GORM. Adapt it to your own models.
 package shop
 
 import (

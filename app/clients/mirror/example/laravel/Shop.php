@@ -14,9 +14,8 @@ use Rollcall\LoginRow;
 use Rollcall\LoginStore;
 
 /**
- * The store of docs/guides/laravel.md. Its tables need unique indexes on `logins (email)` and on
- * `memberships (login_id, org)`. The methods do not need $db, because Laravel's queries and models already run in the
- * mirror's transaction.
+ * The store for Laravel. Its tables need unique indexes on `logins (email)` and on `memberships (login_id, org)`.
+ * The methods do not need $db, because Laravel's queries and models already run in the mirror's transaction.
  */
 class Shop extends LoginStore
 {
