@@ -5,6 +5,7 @@
 #include "raft/sys/clock.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -26,6 +27,17 @@ void display_clear(void)
     if (shown_ms != 0)
         fputs("\r\033[K", stderr);
     shown_ms = 0;
+}
+
+void display_error(const char *format, ...)
+{
+    struct error_text line;
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(line.text, sizeof line.text, format, arguments);
+    va_end(arguments);
+    error_set(&line, "%s", line.text);
+    fprintf(stderr, "rollcall-connector: %s\n", line.text);
 }
 
 struct display_label display_label(const struct record_item *record)

@@ -14,6 +14,8 @@ struct display_label display_label(const struct record_item *record);
 /* If stderr is a terminal, shows "what: count" on one line, which display_clear erases. */
 void display_progress(const char *what, uint64_t count);
 void display_clear(void);
+/* Prints an error or a warning to stderr. Control characters become '?', as in error_set. */
+void display_error(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /*
  * display_step prints a line to stdout for each change in the step. display_held prints a line for

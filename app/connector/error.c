@@ -3,7 +3,6 @@
 #include "raft/base/json.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -25,17 +24,6 @@ static size_t printable_len(const uint8_t *at, size_t left)
     return control ? 0 : len;
 }
 
-static void make_printable(char *text)
-{
-    size_t end = strlen(text);
-    for (size_t i = 0; i < end;) {
-        size_t len = printable_len((const uint8_t *)text + i, end - i);
-        if (len == 0)
-            text[i++] = '?';
-        i += len;
-    }
-}
-
 int error_set(struct error_text *error, const char *format, ...)
 {
     struct error_text next = {{0}};
@@ -43,18 +31,13 @@ int error_set(struct error_text *error, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(next.text, sizeof next.text, format, arguments);
     va_end(arguments);
-    make_printable(next.text);
+    size_t end = strlen(next.text);
+    for (size_t i = 0; i < end;) {
+        size_t len = printable_len((const uint8_t *)next.text + i, end - i);
+        if (len == 0)
+            next.text[i++] = '?';
+        i += len;
+    }
     *error = next;
     return -EIO;
-}
-
-void error_print(const char *format, ...)
-{
-    char line[PATH_MAX + ERROR_BYTES_MAX];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(line, sizeof line, format, arguments);
-    va_end(arguments);
-    make_printable(line);
-    fprintf(stderr, "rollcall-connector: %s\n", line);
 }

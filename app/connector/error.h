@@ -15,7 +15,5 @@ struct error_text {
  * characters and bytes that are not UTF-8 become '?', so the result is safe on a terminal.
  */
 int error_set(struct error_text *error, const char *format, ...) PRINTF_LIKE(2, 3);
-/* Prints a line to stderr after the program's name, with the same replacements. */
-void error_print(const char *format, ...) PRINTF_LIKE(1, 2);
 
 #endif

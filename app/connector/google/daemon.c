@@ -16,7 +16,7 @@
  * without a heartbeat the run counts as late too, and another daemon begins it again.
  */
 #include "app/connector/commands.h"
-#include "app/connector/error.h"
+#include "app/connector/display.h"
 #include "app/connector/google/daemon_child.h"
 #include "app/connector/google/daemon_node.h"
 #include "app/connector/http.h"
@@ -328,7 +328,7 @@ static int switch_off(void)
         if (daemon_node_write(DIRECTORY_DEFAULT, ADMIN_ANNOUNCE, no_id, NULL))
             return EXIT_SUCCESS;
     }
-    error_print("the node at %s does not answer, or takes no writes", self.options.node);
+    display_error("the node at %s does not answer, or takes no writes", self.options.node);
     return EXIT_FAILURE;
 }
 
@@ -350,11 +350,11 @@ static bool check_options(void)
               "http:// URL of this host\n",
               stderr);
     else if (google_key_open(self.options.key_file, &self.key, fault) != 0)
-        error_print("--key-file (ROLLCALL_GOOGLE_KEY_FILE): %s %s",
-                    strstr(self.options.key_file, "PRIVATE KEY") != NULL
-                        ? "a key instead of a file's name"
-                        : self.options.key_file,
-                    fault);
+        display_error("--key-file (ROLLCALL_GOOGLE_KEY_FILE): %s %s",
+                      strstr(self.options.key_file, "PRIVATE KEY") != NULL
+                          ? "a key instead of a file's name"
+                          : self.options.key_file,
+                      fault);
     else
         return true;
     return false;

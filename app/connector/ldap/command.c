@@ -1,5 +1,6 @@
 /* rollcall-connector ldap: its options, and the loop of runs. See docs/reference/ldap.md. */
 #include "app/connector/commands.h"
+#include "app/connector/display.h"
 #include "app/connector/ldap/reader.h"
 #include "app/connector/ldap/confirmation.h"
 #include "app/connector/ldap/credentials.h"
@@ -184,7 +185,7 @@ int connector_ldap_main(int argc, char **argv)
     if (path == NULL) {
         environment_check(&settings);
     } else if (environment_load(&settings, path, &error) != 0) {
-        error_print("%s", error.text);
+        display_error("%s", error.text);
         return RUN_USAGE;
     }
     /* LDAPNOINIT makes libldap ignore ldap.conf, ldaprc and its environment variables. */
@@ -195,7 +196,7 @@ int connector_ldap_main(int argc, char **argv)
     if (result != SETTINGS_RUN)
         return (int)result;
     if (prepare(&command, &error) != 0) {
-        error_print("%s", error.text);
+        display_error("%s", error.text);
         return RUN_USAGE;
     }
     collect_bases(&command, RECORD_USER, argc, argv);
@@ -219,6 +220,6 @@ int connector_ldap_main(int argc, char **argv)
         }
         run_wait(&command.target, command.run.every_s);
         if (credentials_token(command.token_file, &command.token, &error) != 0)
-            error_print("%s The last token is used.", error.text);
+            display_error("%s The last token is used.", error.text);
     }
 }

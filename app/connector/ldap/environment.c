@@ -16,6 +16,7 @@
  */
 #include "app/connector/ldap/environment.h"
 
+#include "app/connector/display.h"
 #include "raft/base/json.h"
 #include "raft/sys/file.h"
 #include "raft/sys/redact.h"
@@ -204,8 +205,8 @@ static void warn_of_ignored(const struct env_file *file, const struct env_line *
         return;
     /* A line without `=` is not quoted, because it may be a password. */
     if (line->value == NULL) {
-        error_print("warning: %s:%u: systemd ignores this line, because it has no \"=\".",
-                    file->path, file->line);
+        display_error("warning: %s:%u: systemd ignores this line, because it has no \"=\".",
+                      file->path, file->line);
         return;
     }
     const char *name = line->name, *why = "A name has only letters, digits and \"_\".";
@@ -215,8 +216,8 @@ static void warn_of_ignored(const struct env_file *file, const struct env_line *
     } else if (begins(name, "export ") || begins(name, "export\t")) {
         why = "Remove \"export\".";
     }
-    error_print("warning: %s:%u: systemd ignores the line \"%.100s=…\". %s", file->path, file->line,
-                redact(name).text, why);
+    display_error("warning: %s:%u: systemd ignores the line \"%.100s=…\". %s", file->path,
+                  file->line, redact(name).text, why);
 }
 
 /* Returns the end of a sentence about a variable that systemd sets, or NULL if all is well. */
@@ -247,8 +248,8 @@ void environment_check(const struct settings *settings)
     for (char **at = environ; *at != NULL; at++) {
         struct bytes name = name_of(*at);
         if (begins(*at, PREFIX) && !is_setting(settings, name))
-            error_print("warning: %.*s is not a setting of the connector; see --help.",
-                        (int)name.len, *at);
+            display_error("warning: %.*s is not a setting of the connector; see --help.",
+                          (int)name.len, *at);
     }
 }
 
@@ -268,7 +269,7 @@ static int load_line(struct env_file *file, struct error_text *ret_error)
     }
     const char *doubt = find_doubt(file, &line);
     if (doubt != NULL)
-        error_print("warning: %s:%u: %.100s %s.", file->path, file->line, line.name, doubt);
+        display_error("warning: %s:%u: %.100s %s.", file->path, file->line, line.name, doubt);
     if (setenv(line.name, line.value, 1) != 0)
         return error_set(ret_error, "%s:%u: %s.", file->path, file->line, strerror(errno));
     return 0;
@@ -281,7 +282,7 @@ static void unset_inherited(const struct settings *settings)
         const char *name = settings->row[i].environment;
         if (name == NULL || getenv(name) == NULL)
             continue;
-        error_print("warning: with --settings, %s of the environment is ignored.", name);
+        display_error("warning: with --settings, %s of the environment is ignored.", name);
         unsetenv(name);
     }
 }
