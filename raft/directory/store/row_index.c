@@ -358,7 +358,7 @@ static enum view_index email_index_of(const struct user_row *user)
 }
 
 /* Indexes the names, emails and external ID of a user or a group. row_index_has_same_texts must
- * compare all that this function reads. */
+ * compare all that this function reads, except the employee number, which view_put updates. */
 static void index_texts(struct map *indexes, bool add, const struct row *row)
 {
     value_index(indexes, add, row);

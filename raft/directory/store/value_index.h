@@ -25,8 +25,12 @@ struct bytes value_fold(uint8_t buffer[VALUE_FOLDED_BYTES_MAX], struct bytes tex
 
 /* Adds or removes the index rows of a user or a group. */
 void value_index(struct map *indexes, bool add, const struct row *row);
-/* Returns true if two versions of a user or a group agree in all indexed attributes. */
+/* Returns true if two versions of a user or a group agree in all indexed attributes other than
+ * the employee number. That number is indexed only while a user is active. */
 bool value_index_is_same(const struct row *a, const struct row *b);
+/* Updates the index rows of the employee number. For two versions of a row that pass
+ * value_index_is_same, it replaces both calls of value_index. */
+void value_index_update_number(struct map *indexes, const struct row *old, const struct row *now);
 /* Returns the index key of a value, without the final id. Here and below, the caller must already
  * have folded `value`, unless it is an external id. */
 struct writer value_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, enum value_kind kind,

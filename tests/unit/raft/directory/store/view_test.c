@@ -1,11 +1,15 @@
 #include "raft/directory/store/view.h"
 
+#include "raft/directory/protocol/declared.h"
 #include "raft/directory/store/person.h"
 #include "tests/unit/raft/directory/script.h"
 
 #define DOCUMENT(name, key, email)                                                            \
     T("{\"userName\":\"" name "\",\"externalId\":\"" key "\",\"emails\":[{\"value\":\"" email \
       "\"}]}")
+
+#define NUMBERED(number) \
+    T("{\"userName\":\"a\",\"" DECLARED_ENTERPRISE_URN "\":{\"employeeNumber\":" number "}}")
 
 /* view_put skips unchanged texts, and view_check compares its indexes with freshly built ones. */
 Test(view, the_indexes_follow_a_change_of_any_single_text_of_a_user)
@@ -21,6 +25,11 @@ Test(view, the_indexes_follow_a_change_of_any_single_text_of_a_user)
         {.document = DOCUMENT("b", "a", "a@x")},
         {.document = DOCUMENT("a", "b", "a@x")},
         {.document = DOCUMENT("a", "a", "b@x")},
+        {.document = T("{\"userName\":\"a\"}")},
+        {.document = NUMBERED("\"n1\"")},
+        {.document = NUMBERED("\"n1\""), .flags = PERSON_INACTIVE},
+        {.document = NUMBERED("\"N1\"")},
+        {.document = NUMBERED("[\"n1\",\"n2\"]")},
     };
     struct state_view view = {.indexes = {.unhashed = true}};
     for (size_t from = 0; from < ARRAY_LEN(users); from++) {
