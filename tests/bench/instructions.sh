@@ -75,22 +75,19 @@ instructions_tell() {
     done
 }
 
-# instructions_prepare SIDE KIND: only this tree gets reports, so that their cost shows
+# instructions_prepare KIND: a report makes a deactivation costlier, so both releases get the same ones
 instructions_prepare() {
     local last=$((200 + INSTRUCTIONS_REQUESTS))
-    case $2 in
-    leavers) [ "$1" != tree ] || curl -sSf -X PUT "$url/directories/acme/report" --json "$INSTRUCTIONS_REPORT" ;;
-    leaver)
-        instructions_send directory 1 $last && instructions_send joiner 1 $last || return
-        [ "$1" != tree ] || instructions_send report 1 $last
-        ;;
+    case $1 in
+    leavers) curl -sSf -X PUT "$url/directories/acme/report" --json "$INSTRUCTIONS_REPORT" ;;
+    leaver) instructions_send directory 1 $last && instructions_send joiner 1 $last && instructions_send report 1 $last ;;
     esac
 }
 
 # instructions_count SIDE KIND: the first 200 requests open connections and fill buffers, and do not count
 instructions_count() {
     local process
-    instructions_prepare "$1" "$2" && instructions_send "$2" 1 200 && instructions_tell zero &&
+    instructions_prepare "$2" && instructions_send "$2" 1 200 && instructions_tell zero &&
         instructions_send "$2" 201 $((200 + INSTRUCTIONS_REQUESTS)) && instructions_tell dump || return
     for process in "${!counted[@]}"; do
         mv "$profiles/${counted[$process]}".* "$profiles/$2.$process"
