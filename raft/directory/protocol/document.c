@@ -181,6 +181,31 @@ struct bytes document_member(struct bytes json, const char *name)
     return document_lookup(json, bytes_of_text(name), &work_meter);
 }
 
+__attribute__((flatten)) struct bytes document_put_only(struct writer *out, struct bytes json,
+                                                        const struct bytes *names, unsigned count)
+{
+    const uint8_t *start = out->at;
+    unsigned all = (1u << count) - 1, found = 0;
+    uint64_t work = 0;
+    put_u8(out, '{');
+    for (struct reader in = reader_of(json); found != all && has_item(&in);) {
+        struct bytes key = take_value(&in, &work);
+        (void)take_value(&in, &work);
+        for (unsigned i = 0; i < count; i++) {
+            if (key.len - 2 != names[i].len || (found & 1u << i) != 0 ||
+                !document_same_name(bytes_of(key.at + 1, key.len - 2), names[i]))
+                continue;
+            if (found != 0)
+                put_u8(out, ',');
+            put_raw(out, bytes_of(key.at, (size_t)(in.at - key.at)));
+            found |= 1u << i;
+        }
+    }
+    put_u8(out, '}');
+    work_meter += work;
+    return writer_since(out, start);
+}
+
 bool document_next_element(struct reader *in, struct bytes json, struct bytes *ret_element)
 {
     if (in->at == in->end || (json.at[0] == '[' && !has_item(in)))

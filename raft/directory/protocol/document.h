@@ -18,6 +18,10 @@ bool document_value_valid(struct bytes json);
 /* Returns the value of a field, ignoring ASCII case. The result is empty if the field is missing or
  * `json` is not an object. Keys are not unescaped before they are compared with `name`. */
 struct bytes document_member(struct bytes json, const char *name);
+/* Writes an object with only these fields of the object `json`, and returns it. Names are matched
+ * as by document_member, and there are at most 31. The result is no larger than `json`. */
+struct bytes document_put_only(struct writer *out, struct bytes json, const struct bytes *names,
+                               unsigned count);
 /* Gives the next element of an array. Any other value is treated as an array of one element, and
  * empty `json` has no elements. Initialize `in` with reader_of(json). */
 bool document_next_element(struct reader *in, struct bytes json, struct bytes *ret_element);

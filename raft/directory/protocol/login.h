@@ -35,7 +35,8 @@ struct login_evidence {
  * The answer to a lookup is the user, encoded as an event with roles, and then the user's groups,
  * nearest first. `member` is the user, or for nested groups the next group on a shortest path to
  * the user. `name` is a JSON string. A truncated list ends with an item whose `ref` is 0. In the
- * first chunk, `changed` is the directory's sequence number.
+ * first chunk, `changed` is the directory's sequence number. The user's document has only userName
+ * and externalId, because an answer shows no more of it, and the worker validates all that it gets.
  */
 #define LOGIN_GROUP_FIELDS(F) F(u64, ref) F(u64, member) F(bytes, name) F(bytes, roles)
 /* A group that a search found. `name` is plain text. `users` and `groups` count direct members. */

@@ -57,6 +57,16 @@ def test_large_answers_shorten_a_page(d):
     same(sum(pages, []), _answers(d, users))
 
 
+def test_attributes_that_no_answer_shows_do_not_shorten_a_page(d):
+    users = [d.user(f"u{number}", title="x" * 20000, externalId=f'"key\\{number}')
+             for number in range(20)]
+    [page] = _pages(d, "access-list?limit=1000")
+    same(page, _answers(d, users))
+    same([one["user"]["externalId"] for one in page], [f'"key\\{number}' for number in range(20)])
+    same(request("GET", f"{d.root}/scim/v2/Users/{users[0]}", None, d.bearer).json["title"],
+         "x" * 20000)
+
+
 def test_costly_users_shorten_a_page(d):
     Path(os.environ["D"], "many.ndjson").write_text("".join(
         json.dumps({"schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": f"u{n}",

@@ -88,3 +88,20 @@ Test(document, a_string_ends_and_counts_alike_wherever_its_escapes_stand)
         }
     }
 }
+
+Test(document, a_selection_has_the_fields_that_a_lookup_finds)
+{
+    const struct bytes names[] = {bytes_of_text("ab"), bytes_of_text("c")};
+    const char *cases[][2] = {
+        {"{}", "{}"},
+        {"{'a':1,'abc':2,'x':{'ab':3},'y':'\\'c\\':4'}", "{}"},
+        {"{'c':[1,{'d':'}'}],'x':0,'AB':'\\\\'}", "{'c':[1,{'d':'}'}],'AB':'\\\\'}"},
+        {"{'Ab':null,'ab':2}", "{'Ab':null}"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        uint8_t buffer[64];
+        struct writer out = writer_of(buffer, sizeof(buffer));
+        struct bytes got = document_put_only(&out, quoted(cases[i][0]), names, ARRAY_LEN(names));
+        cr_assert(bytes_equal(got, quoted(cases[i][1])), "case %zu", i);
+    }
+}

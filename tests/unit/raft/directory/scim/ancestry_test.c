@@ -3,7 +3,9 @@
 
 #include "raft/directory/history/events.h"
 #include "raft/directory/scim/group_search.h"
+#include "raft/directory/scim/review_walk.h"
 #include "raft/directory/scim/select.h"
+#include "raft/directory/store/values.h"
 #include "tests/unit/raft/directory/scim/members_support.h"
 
 TestSuite(ancestry, .timeout = 120);
@@ -105,10 +107,43 @@ Test(ancestry, a_user_is_described_as_in_an_event)
         must(ancestry_begin(script.view, &walk, 0, bytes_of(question, 2), &out) == 1);
         struct reader in = reader_of(writer_bytes(&out));
         struct event got = get_event(&in), derived = got;
+        struct row row = row_of_ref(0, USER(question[1] - '0'));
+        uint8_t buffer[PERSON_PLAIN_BYTES_MAX];
+        struct writer scratch = writer_of(buffer, sizeof(buffer));
+        must(view_get(script.view, &row));
+        derived.subject.document = values_document(script.view, &row.user, &scratch);
         events_describe_user(&derived, script.view->counters.format);
         must(bytes_equal(got.name, derived.name) && bytes_equal(got.email, derived.email));
         must(got.inactive == derived.inactive);
         ancestry_done(&walk);
     }
+    script_end(&script);
+}
+
+/* The answers are small, so only the work of reading the documents can end a chunk or the page. */
+Test(ancestry, large_documents_take_short_steps_and_end_a_page_of_the_access_list)
+{
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct script script = script_begin(64, FORMAT_EVIDENCE);
+    for (uint64_t id = 1; id <= 400; id++) {
+        struct writer json = writer_of(buffer, sizeof(buffer));
+        put_text(&json, "{\"x\":[0");
+        while (writer_room(&json) > 100)
+            put_text(&json, ",0");
+        put_text(&json, "],\"userName\":\"u");
+        put_decimal(&json, id);
+        put_text(&json, "\"}");
+        must(RUN(&script, USERS_SCIM, scim, SCIM_CREATE, ITEM_USER, .change = writer_bytes(&json))
+                 .kind == USERS_SCIM_DONE);
+    }
+    struct review_walk walk = {.limit = REVIEW_ITEMS_MAX};
+    for (bool last = false; !last;) {
+        uint64_t before = work_meter;
+        struct writer out = writer_of(chunk, sizeof(chunk));
+        last = review_walk_next(script.view, 0, &walk, &out);
+        must(!out.bad && work_meter - before < 2 * SELECT_WORK);
+    }
+    must(walk.state == REVIEW_MORE && walk.chunks == REVIEW_CHUNKS_MAX + 1);
+    review_walk_done(&walk);
     script_end(&script);
 }
