@@ -1,6 +1,7 @@
 #include "app/ctl/ctl.h"
 
 #include "raft/base/json.h"
+#include "raft/sys/message.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,7 +11,7 @@ enum ctl_exit ctl_report(enum ctl_exit code, const char *format, ...)
     va_list arguments;
     va_start(arguments, format);
     fputs("rollcallctl: ", stderr);
-    vfprintf(stderr, format, arguments);
+    message_print(stderr, format, arguments);
     fputc('\n', stderr);
     va_end(arguments);
     return code;

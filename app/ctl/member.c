@@ -10,6 +10,7 @@
 #include "app/ctl/caller.h"
 #include "raft/node/peers/address.h"
 #include "raft/sys/clock.h"
+#include "raft/sys/message.h"
 #include "raft/sys/redact.h"
 
 #include <errno.h>
@@ -69,7 +70,7 @@ static enum ctl_exit failed(struct talk *talk, int result)
 static void print_text(const char *before, struct bytes text)
 {
     if (text.len > 0)
-        fprintf(stderr, "%s%.*s\n", before, (int)text.len, (const char *)text.at);
+        message_error("%s%.*s\n", before, (int)text.len, (const char *)text.at);
 }
 
 /* It hung up, or is away since: once its removal is written down it ends when it learns of it. */
@@ -83,10 +84,9 @@ static bool is_end_of_removed(const struct talk *talk, const struct change *chan
 /* The command was sent and not refused: it may have been carried out, or may yet be. */
 static void print_unknown(const char *why)
 {
-    fprintf(stderr,
-            "rollcallctl: %s, so it is not known whether the command takes effect: "
-            "look at `rollcallctl member list` on another host\n",
-            why);
+    message_error("rollcallctl: %s, so it is not known whether the command takes effect: "
+                  "look at `rollcallctl member list` on another host\n",
+                  why);
 }
 
 /* Asks until the leader has it written down, or refuses. */
@@ -358,8 +358,8 @@ static bool read_address(const char *text, struct bytes *ret_address)
                       : address_is_any(host) ? "no other node can call it"
                                              : NULL;
     if (why != NULL)
-        fprintf(stderr, "rollcallctl: \"%s\" is not the address of a node: %s\n", redact(text).text,
-                why);
+        message_error("rollcallctl: \"%s\" is not the address of a node: %s\n", redact(text).text,
+                      why);
     return why == NULL;
 }
 
@@ -369,12 +369,11 @@ static void print_awaited(const struct talk *talk, const struct change *change)
     const struct change_member *member = find(talk, change->id);
     if (member == NULL || member->state != CHANGE_INVITED)
         return;
-    fprintf(stderr,
-            "rollcallctl: not finished: node %" PRIu64
-            " has not yet joined from %.*s. Start it there "
-            "with --join; the cluster waits for it, also after Ctrl-C. If the address is wrong: "
-            "`rollcallctl member address %" PRIu64 " ADDR:PORT`\n",
-            member->id, (int)member->address.len, (const char *)member->address.at, member->id);
+    message_error(
+        "rollcallctl: not finished: node %" PRIu64 " has not yet joined from %.*s. Start it there "
+        "with --join; the cluster waits for it, also after Ctrl-C. If the address is wrong: "
+        "`rollcallctl member address %" PRIu64 " ADDR:PORT`\n",
+        member->id, (int)member->address.len, (const char *)member->address.at, member->id);
 }
 
 static enum ctl_exit change_members(const struct ctl_arguments *arguments, struct change change)
@@ -499,7 +498,7 @@ static enum ctl_exit check_spare(struct talk *talk, int lists)
         if (why == NULL)
             return CTL_DONE;
     }
-    fprintf(stderr, "rollcallctl: refused: %s: writes would stop without this node\n", why);
+    message_error("rollcallctl: refused: %s: writes would stop without this node\n", why);
     if (talk->arguments->json)
         print_json(talk);
     return CTL_FAILED;
@@ -538,10 +537,10 @@ enum ctl_exit ctl_drain(const struct ctl_arguments *arguments)
             (void)undrain(arguments);
         return code;
     }
-    fprintf(stderr,
-            "rollcallctl: node %" PRIu64 " %sis drained and may be stopped; `rollcallctl drain "
-            "--undo` or a restart ends the drain\n",
-            talk.node, votes ? "" : "does not vote, ");
+    message_error("rollcallctl: node %" PRIu64
+                  " %sis drained and may be stopped; `rollcallctl drain "
+                  "--undo` or a restart ends the drain\n",
+                  talk.node, votes ? "" : "does not vote, ");
     if (arguments->json)
         print_json(&talk);
     return CTL_DONE;

@@ -11,6 +11,7 @@
 #include "app/ctl/backup_input.h"
 #include "app/ctl/target.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -71,9 +72,10 @@ enum ctl_exit ctl_check_changes(const struct ctl_arguments *arguments)
     struct changes_file changes;
     enum ctl_exit code = changes_load(&changes, arguments->path);
     if (code == CTL_DONE)
-        printf("%s: index=%" PRIu64 " since=%" PRIu64 " stored=%" PRIu64 " removed=%" PRIu64 "\n",
-               arguments->path, changes.reader.head.index, changes.reader.since,
-               changes.stored.count, changes.removed.count);
+        message_output("%s: index=%" PRIu64 " since=%" PRIu64 " stored=%" PRIu64 " removed=%" PRIu64
+                       "\n",
+                       arguments->path, changes.reader.head.index, changes.reader.since,
+                       changes.stored.count, changes.removed.count);
     changes_done(&changes);
     return code;
 }

@@ -2,6 +2,7 @@
 
 #include "raft/base/json.h"
 #include "raft/directory/protocol/declared.h"
+#include "raft/sys/message.h"
 #include "raft/sys/redact.h"
 
 #include <regex.h>
@@ -85,8 +86,8 @@ static bool check_attributes(const char *setting)
     struct declared declared;
     const char *fault = declared_read(bytes_of_text(setting), &declared);
     if (fault != NULL)
-        fprintf(stderr, "rollcall-app: --attributes (ROLLCALL_ATTRIBUTES): entry %u %s\n",
-                declared.count + 1, fault);
+        message_error("rollcall-app: --attributes (ROLLCALL_ATTRIBUTES): entry %u %s\n",
+                      declared.count + 1, fault);
     return fault == NULL;
 }
 
@@ -101,10 +102,10 @@ enum settings_result options_read(int argc, char **argv, struct options *ret_opt
     }
     if (result == SETTINGS_RUN && options.public_url != NULL &&
         options_url_path(options.public_url) == NULL) {
-        fprintf(stderr,
-                "rollcall-app: --public-url (ROLLCALL_PUBLIC_URL) must be a URL such as "
-                "https://example.org/directory, without user, query or fragment, not \"%s\"\n",
-                redact(options.public_url).text);
+        message_error(
+            "rollcall-app: --public-url (ROLLCALL_PUBLIC_URL) must be a URL such as "
+            "https://example.org/directory, without user, query or fragment, not \"%s\"\n",
+            redact(options.public_url).text);
         return SETTINGS_REFUSED;
     }
     if (result == SETTINGS_RUN && options.brand != NULL &&
@@ -113,10 +114,10 @@ enum settings_result options_read(int argc, char **argv, struct options *ret_opt
         return SETTINGS_REFUSED;
     }
     if (result == SETTINGS_RUN && options.logo != NULL && !is_logo_url(options.logo)) {
-        fprintf(stderr,
-                "rollcall-app: --logo (ROLLCALL_LOGO) must be an image's https URL such as "
-                "https://example.org/logo.svg, percent-encoded and without user, not \"%s\"\n",
-                redact(options.logo).text);
+        message_error(
+            "rollcall-app: --logo (ROLLCALL_LOGO) must be an image's https URL such as "
+            "https://example.org/logo.svg, percent-encoded and without user, not \"%s\"\n",
+            redact(options.logo).text);
         return SETTINGS_REFUSED;
     }
     if (result == SETTINGS_RUN && options.attributes != NULL &&

@@ -3,6 +3,7 @@
 
 #include "raft/node/doctor.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 #include "raft/sys/redact.h"
 
 #include <inttypes.h>
@@ -88,15 +89,15 @@ const struct settings config_settings = {
 /* Prints why the value of an option is invalid, and returns false. */
 static bool refuse(const char *option, const char *value, const char *why)
 {
-    fprintf(stderr, "rollcall-node: --%s \"%s\" is invalid: %s\n", option, redact(value).text, why);
+    message_error("rollcall-node: --%s \"%s\" is invalid: %s\n", option, redact(value).text, why);
     return false;
 }
 
 static bool refuse_members(const struct config *config, const char *why)
 {
-    fprintf(stderr,
-            "rollcall-node: --members \"%s\" is invalid: %s; expected 1=ADDR:PORT,2=ADDR:PORT …\n",
-            redact(config->members).text, why);
+    message_error(
+        "rollcall-node: --members \"%s\" is invalid: %s; expected 1=ADDR:PORT,2=ADDR:PORT …\n",
+        redact(config->members).text, why);
     return false;
 }
 
@@ -200,7 +201,7 @@ static bool judge_raft(const struct config *config)
         address_read(raft, host, &port) != 0 || address_is_loopback(host))
         return true;
     log_event("refused", "raft=%s text=\"" OPEN_RAFT "\"", raft);
-    fprintf(stderr, "rollcall-node: --raft %s: " OPEN_RAFT "\n", raft);
+    message_error("rollcall-node: --raft %s: " OPEN_RAFT "\n", raft);
     return false;
 }
 
@@ -236,10 +237,10 @@ static bool read_ignored(struct config *config)
 {
     if (doctor_read_kinds(config->doctor_ignore, &config->doctor_ignored))
         return true;
-    fprintf(stderr, "rollcall-node: ROLLCALL_DOCTOR_IGNORE \"%s\" is invalid: expected any of",
-            redact(config->doctor_ignore).text);
+    message_error("rollcall-node: ROLLCALL_DOCTOR_IGNORE \"%s\" is invalid: expected any of",
+                  redact(config->doctor_ignore).text);
     for (unsigned kind = 0; kind < DOCTOR_KINDS; kind++)
-        fprintf(stderr, " %s", doctor_kind_name((enum doctor_kind)kind));
+        message_error(" %s", doctor_kind_name((enum doctor_kind)kind));
     fputs("\n", stderr);
     return false;
 }

@@ -9,6 +9,7 @@
 #include "raft/directory/protocol/fold.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 #include "raft/sys/notify.h"
 #include "raft/sys/streams.h"
 
@@ -277,7 +278,7 @@ static void on_signal(uv_signal_t *signal, int number)
 static void check_result(int result, const char *what)
 {
     if (result != 0) {
-        fprintf(stderr, "rollcall-node: %s: %s\n", what, uv_strerror(result));
+        message_error("rollcall-node: %s: %s\n", what, uv_strerror(result));
         exit(1);
     }
 }
@@ -310,7 +311,7 @@ static void start_loop(struct node *node)
 static int report_errno(int result)
 {
     if (result != 0)
-        fprintf(stderr, "rollcall-node: cannot start: %s\n", strerror(-result));
+        message_error("rollcall-node: cannot start: %s\n", strerror(-result));
     return result;
 }
 
@@ -318,9 +319,9 @@ static int report_errno(int result)
 static void report_open_failure(const char *dir, int error, const char *text)
 {
     bool has_cause = error == -EBADMSG && text[0] != '\0';
-    fprintf(stderr, "rollcall-node: cannot open the log in %s: %s%s%s%s\n", dir,
-            has_cause ? text : strerror(-error), !has_cause && text[0] != '\0' ? " (" : "",
-            has_cause ? "" : text, !has_cause && text[0] != '\0' ? ")" : "");
+    message_error("rollcall-node: cannot open the log in %s: %s%s%s%s\n", dir,
+                  has_cause ? text : strerror(-error), !has_cause && text[0] != '\0' ? " (" : "",
+                  has_cause ? "" : text, !has_cause && text[0] != '\0' ? ")" : "");
 }
 
 static int open_log(struct node *node)
@@ -441,11 +442,11 @@ static int open_directory(struct node *node)
 {
     int result = disk_posix_open(&node->disk, node->config.dir);
     if (result == -EWOULDBLOCK)
-        fprintf(stderr, "rollcall-node: the log in %s is in use by another process\n",
-                node->config.dir);
+        message_error("rollcall-node: the log in %s is in use by another process\n",
+                      node->config.dir);
     else if (result != 0)
-        fprintf(stderr, "rollcall-node: cannot use the directory %s (--dir): %s\n",
-                node->config.dir, strerror(-result));
+        message_error("rollcall-node: cannot use the directory %s (--dir): %s\n", node->config.dir,
+                      strerror(-result));
     return result;
 }
 
@@ -472,8 +473,8 @@ static int write_pid_file(const char *path)
                    write(file, text, (size_t)len) == len;
     int result = written ? 0 : file < 0 ? -errno : ours ? -EIO : -EINVAL;
     if (!written)
-        fprintf(stderr, "rollcall-node: cannot write %s (--pid-file): %s\n", path,
-                file >= 0 && !ours ? "it does not hold a process id" : strerror(errno));
+        message_error("rollcall-node: cannot write %s (--pid-file): %s\n", path,
+                      file >= 0 && !ours ? "it does not hold a process id" : strerror(errno));
     if (file >= 0)
         close(file);
     return result;

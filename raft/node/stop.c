@@ -5,6 +5,7 @@
 #include "raft/node/node.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 #include "raft/sys/notify.h"
 
 #include <errno.h>
@@ -91,6 +92,6 @@ void node_fail_start(struct node *node, int error, const char *format, ...)
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     log_event("refused", "text=\"%s\"", text);
-    fprintf(stderr, "rollcall-node: cannot start: %s\n", text);
+    message_error("rollcall-node: cannot start: %s\n", text);
     node_stop(node, node_exit_code(error));
 }

@@ -1,6 +1,6 @@
 #include "raft/sys/log.h"
 
-#include "raft/base/json.h"
+#include "raft/sys/message.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -13,39 +13,13 @@
 /* A field is begun only if this much room is left after its key: two quotes and an escape. */
 #define VALUE_BYTES_MIN 8u
 
-/*
- * Takes the first character off `text`, and returns how it is written: as it is, or as an escape in
- * `store`. Quotes and backslashes are escaped only in a value.
- */
-static struct bytes take_character(struct bytes *text, bool in_value, char store[static 8])
-{
-    size_t len = 1;
-    while (len <= 4 && len <= text->len && !json_utf8_valid(bytes_of(text->at, len)))
-        len++;
-    bool valid = len <= 4 && len <= text->len;
-    struct bytes character = bytes_of(text->at, valid ? len : 1);
-    *text = bytes_of(text->at + character.len, text->len - character.len);
-
-    unsigned code = character.at[0] & (character.len == 1 ? 0x7fu : 0x7fu >> character.len);
-    for (size_t i = 1; i < character.len; i++)
-        code = code << 6 | (character.at[i] & 0x3fu);
-    bool control = code < ' ' || (code >= 0x7f && code < 0xa0) || code == 0x2028 || code == 0x2029;
-    if (!valid || control)
-        snprintf(store, 8, "\\u%04x", valid ? code : 0xfffdu);
-    else if (in_value && (code == '"' || code == '\\'))
-        snprintf(store, 8, "\\%c", (char)code);
-    else
-        return character;
-    return bytes_of_text(store);
-}
-
 /* Writes whole characters, and leaves a byte for a closing quote. Returns false if `text` is cut.
  */
 static bool put_escaped(struct writer *out, struct bytes text, bool in_value)
 {
     char store[8];
     while (text.len > 0) {
-        struct bytes written = take_character(&text, in_value, store);
+        struct bytes written = message_take_character(&text, in_value, store);
         if (written.len >= writer_room(out))
             return false;
         put_raw(out, written);
@@ -57,7 +31,7 @@ static bool needs_quotes(struct bytes value)
 {
     char store[8];
     while (value.len > 0) {
-        uint8_t first = take_character(&value, true, store).at[0];
+        uint8_t first = message_take_character(&value, true, store).at[0];
         if (first == '\\' || first == ' ' || first == '=')
             return true;
     }

@@ -6,9 +6,9 @@
  *
  * The format names the fields, and the logger escapes their values, so an argument may hold any
  * bytes. Free text goes last, as text="…". Another value gets quotes if it has a space, an equals
- * sign or an escape. A quoted value is a JSON string: \" and \\, \uXXXX for a control character or
- * line separator, and \ufffd for a byte that is not UTF-8. A line of more than 2 KiB is cut, and
- * its last quote is closed.
+ * sign or an escape. A quoted value is a JSON string: \" and \\, \uXXXX for a control character,
+ * line separator or byte order mark, and \ufffd for a byte that is not UTF-8. A line of more than 2
+ * KiB is cut, and its last quote is closed.
  */
 #ifndef ROLLCALL_SYS_LOG_H
 #define ROLLCALL_SYS_LOG_H

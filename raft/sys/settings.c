@@ -1,5 +1,6 @@
 #include "raft/sys/settings.h"
 
+#include "raft/sys/message.h"
 #include "raft/sys/redact.h"
 
 #include <errno.h>
@@ -57,8 +58,8 @@ static void refuse(const struct settings *settings, const struct setting *s, boo
                    const char *value)
 {
     char text[96];
-    fprintf(stderr, "%s: %s%s must be %s, not \"%s\"\n", settings->program, typed ? "--" : "",
-            typed ? s->option : s->environment, wanted(s, text), redact(value).text);
+    message_error("%s: %s%s must be %s, not \"%s\"\n", settings->program, typed ? "--" : "",
+                  typed ? s->option : s->environment, wanted(s, text), redact(value).text);
 }
 
 static bool set_number(const struct setting *s, const char *value, void *member)
@@ -159,6 +160,13 @@ static enum settings_result refuse_option(char **argv, const struct option *opti
         snprintf(word, sizeof(word), "%.*s%.1s%s", len, typed, typed + len,
                  typed[len] != '\0' ? "***" : "");
     }
+    for (const char *at = word; *at != '\0'; at++) {
+        if (*at >= ' ' && *at <= '~')
+            continue;
+        /* No option has such a byte, and getopt_long would print it raw. */
+        message_error("%s: unrecognized option '%s'\n", argv[0], word);
+        return SETTINGS_REFUSED;
+    }
     optind = 0;
     (void)getopt_long(2, (char *[]){argv[0], word, NULL}, "", options, NULL);
     return SETTINGS_REFUSED;
@@ -201,8 +209,8 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
         given |= UINT64_C(1) << row;
     }
     if (ret_given == NULL && optind < argc) {
-        fprintf(stderr, "%s: \"%s\" is not an option; see --help\n", settings->program,
-                redact(argv[optind]).text);
+        message_error("%s: \"%s\" is not an option; see --help\n", settings->program,
+                      redact(argv[optind]).text);
         return SETTINGS_REFUSED;
     }
     if (!set_from_environment(settings, given, values))

@@ -2,6 +2,7 @@
 
 #include "app/ctl/setup/certificate.h"
 #include "raft/sys/clock.h"
+#include "raft/sys/message.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -127,6 +128,5 @@ void exposure_warn(const struct edge *edge, const struct options *app, const cha
     exposure_check_https(edge, conf, &findings[1]);
     for (size_t i = 0; i < ARRAY_LEN(findings); i++)
         if (findings[i].state == SETUP_PROBLEM)
-            fprintf(stderr, "rollcallctl: warning: %s. %s\n", findings[i].cause,
-                    findings[i].remedy);
+            message_error("rollcallctl: warning: %s. %s\n", findings[i].cause, findings[i].remedy);
 }

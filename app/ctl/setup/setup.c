@@ -4,6 +4,7 @@
 #include "app/ctl/setup/issue.h"
 #include "app/ctl/setup/setup_address.h"
 #include "app/ctl/setup/setup_container.h"
+#include "raft/sys/message.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -428,9 +429,10 @@ static bool keep_old_tokens(const struct conf *new, const char *conf)
         }
         snprintf(kept, sizeof(kept), "%s.old.%u", path, n);
     }
-    printf("This host's former tokens are kept in %s. Add the lines that you still need to %s on "
-           "every host.\n",
-           kept, path);
+    message_output(
+        "This host's former tokens are kept in %s. Add the lines that you still need to %s on "
+        "every host.\n",
+        kept, path);
     return true;
 }
 
@@ -440,10 +442,10 @@ static void warn_of_inherited_copies(const struct conf *conf)
     char value[CONF_VALUE_MAX];
     for (size_t i = 0; i < ARRAY_LEN(keys); i++)
         if (conf_get(conf, keys[i], value) && value[0] != '\0')
-            fprintf(stderr,
-                    "rollcallctl: warning: this host inherits %s, but no script or credentials: "
-                    "copy them too, such as /etc/rollcall/backup-copy.env\n",
-                    keys[i]);
+            message_error(
+                "rollcallctl: warning: this host inherits %s, but no script or credentials: "
+                "copy them too, such as /etc/rollcall/backup-copy.env\n",
+                keys[i]);
 }
 
 /* What `setup` at another host wrote for this one. `own` are the settings that are here, or
@@ -467,7 +469,8 @@ static enum ctl_exit join(const struct ctl_arguments *a, const char *path, struc
     if (own->len == 0)
         warn_of_inherited_copies(conf);
     setup_warn(conf, path);
-    printf("%s is not needed any more. Next, if this host is new:\n    %s\n", a->join, START);
+    message_output("%s is not needed any more. Next, if this host is new:\n    %s\n", a->join,
+                   START);
     return CTL_DONE;
 }
 

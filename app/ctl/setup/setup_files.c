@@ -1,6 +1,7 @@
 #include "app/ctl/setup/setup_files.h"
 
 #include "app/ctl/target.h"
+#include "raft/sys/message.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -109,7 +110,7 @@ const char *setup_files_unpack(const char *path, struct setup_files *ret_files)
 
 static bool refuse(const char *path, int error)
 {
-    fprintf(stderr, "rollcallctl: %s: %s\n", path, target_text(error));
+    message_error("rollcallctl: %s: %s\n", path, target_text(error));
     return false;
 }
 

@@ -1,6 +1,7 @@
 #include "app/ctl/setup/setup_sender.h"
 
 #include "app/shared/sender_options.h"
+#include "raft/sys/message.h"
 
 #include <stdio.h>
 
@@ -23,9 +24,8 @@ bool setup_sender_read(const char **ret_ca)
     }
     const char *fault = sender_options_proxy_fault(options.proxy);
     if (fault != NULL)
-        fprintf(stderr,
-                "rollcallctl: warning: every webhook will fail: ROLLCALL_WEBHOOK_PROXY: %s\n",
-                fault);
+        message_error("rollcallctl: warning: every webhook will fail: ROLLCALL_WEBHOOK_PROXY: %s\n",
+                      fault);
     *ret_ca = options.ca;
     return true;
 }

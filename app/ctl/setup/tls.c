@@ -9,6 +9,7 @@
 #include "app/ctl/setup/issue.h"
 #include "app/ctl/target.h"
 #include "raft/sys/file.h"
+#include "raft/sys/message.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -35,13 +36,14 @@ static bool check(const char *folder, const char *name, int error)
 {
     if (error == 0)
         return true;
-    fprintf(stderr, "rollcallctl: %s%s%s: %s\n", folder, name[0] != '\0' ? "/" : "", name,
-            error == -EBADMSG        ? "it holds no certificate or key as PEM"
-            : error == -EKEYREJECTED ? "ca.key does not belong to the first certificate in ca.crt: "
-                                       "restore the right one, or run `tls init --renew`"
-            : error == -EKEYEXPIRED  ? "the authority has expired: run `tls init --renew`"
-            : error == -EIO          ? "OpenSSL could not make it"
-                                     : strerror(-error));
+    message_error("rollcallctl: %s%s%s: %s\n", folder, name[0] != '\0' ? "/" : "", name,
+                  error == -EBADMSG ? "it holds no certificate or key as PEM"
+                  : error == -EKEYREJECTED
+                      ? "ca.key does not belong to the first certificate in ca.crt: "
+                        "restore the right one, or run `tls init --renew`"
+                  : error == -EKEYEXPIRED ? "the authority has expired: run `tls init --renew`"
+                  : error == -EIO         ? "OpenSSL could not make it"
+                                          : strerror(-error));
     return false;
 }
 
@@ -85,8 +87,7 @@ static bool find_older(const struct ctl_arguments *arguments, const char *folder
         return result == -ENOENT || check(folder, "ca.crt", result);
     if (arguments->renew)
         return true;
-    fprintf(
-        stderr,
+    message_error(
         "rollcallctl: %s has an authority already. `tls issue ID` creates certificates with it; "
         "`tls init --renew` creates a new authority, and trusts the old one until `tls retire`\n",
         folder);
@@ -115,9 +116,10 @@ enum ctl_exit ctl_tls_init(const struct ctl_arguments *arguments)
     uint32_t days = arguments->days != 0 ? arguments->days : CERTIFICATE_AUTHORITY_DAYS;
     if (!make_authority(folder, cluster, days, pem_bytes(&older)))
         return CTL_FAILED;
-    printf("%s/ca.key signs certificates for nodes of the cluster \"%s\": keep it in a safe "
-           "place, not on their hosts.\nNext: rollcallctl tls issue ID, once for each node%s\n",
-           folder, cluster, older.len > 0 ? ", after ca.crt is on all hosts and loaded there" : "");
+    message_output(
+        "%s/ca.key signs certificates for nodes of the cluster \"%s\": keep it in a safe "
+        "place, not on their hosts.\nNext: rollcallctl tls issue ID, once for each node%s\n",
+        folder, cluster, older.len > 0 ? ", after ca.crt is on all hosts and loaded there" : "");
     return CTL_DONE;
 }
 
@@ -129,9 +131,10 @@ enum ctl_exit ctl_tls_retire(const struct ctl_arguments *arguments)
         !check(folder, "ca.crt", certificate_first(pem_bytes(&all), &first)) ||
         !write_file(folder, "ca.crt", &first))
         return CTL_FAILED;
-    printf("%s/ca.crt now trusts only the newest authority: copy it to all hosts, and reload "
-           "their nodes\n",
-           folder);
+    message_output(
+        "%s/ca.crt now trusts only the newest authority: copy it to all hosts, and reload "
+        "their nodes\n",
+        folder);
     return CTL_DONE;
 }
 
@@ -209,8 +212,7 @@ bool issue_authority(const char *folder, const char *cluster,
         facts.name[0] = '\0';
     if (strcmp(facts.name, cluster) == 0)
         return true;
-    fprintf(
-        stderr,
+    message_error(
         "rollcallctl: %s is the authority of the cluster \"%s\", not of \"%s\": move the folder "
         "%s away, and run this again to create a new one\n",
         path, facts.name, cluster, folder);
@@ -226,12 +228,12 @@ static void show(const char *path, const struct certificate_facts *facts)
     time_t end = (time_t)facts->end_s;
     struct tm tm;
     (void)strftime(date, sizeof(date), "%Y-%m-%d", gmtime_r(&end, &tm));
-    printf("%-10s %-28s %s ", facts->is_node ? "node" : "authority", facts->name, date);
+    message_output("%-10s %-28s %s ", facts->is_node ? "node" : "authority", facts->name, date);
     if (left_s <= 0)
         printf("%10s", "EXPIRED");
     else
         printf("%5" PRId64 " days", left_s / DAY_S);
-    printf("  %s\n", path);
+    message_output("  %s\n", path);
 }
 
 static bool show_file(const char *path)
@@ -261,7 +263,7 @@ enum ctl_exit ctl_tls_show(const struct ctl_arguments *arguments)
     (void)glob(pattern, GLOB_APPEND, NULL, &found);
     bool good = found.gl_pathc > 0;
     if (!good)
-        fprintf(stderr, "rollcallctl: there is no certificate in %s (--dir)\n", folder);
+        message_error("rollcallctl: there is no certificate in %s (--dir)\n", folder);
     for (size_t i = 0; i < found.gl_pathc; i++)
         good = show_file(found.gl_pathv[i]) && good;
     globfree(&found);

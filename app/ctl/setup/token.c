@@ -3,6 +3,7 @@
 #include "app/ctl/ctl.h"
 
 #include "app/ctl/setup/issue.h"
+#include "raft/sys/message.h"
 
 #include <errno.h>
 #include <openssl/evp.h>
@@ -18,7 +19,7 @@ bool issue_secret(const char *prefix, char ret_secret[TOKEN_SECRET_BYTES],
 {
     uint8_t random[RANDOM_BYTES];
     if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
-        fprintf(stderr, "rollcallctl: no random numbers available: %s\n", strerror(errno));
+        message_error("rollcallctl: no random numbers available: %s\n", strerror(errno));
         return false;
     }
     /* The secret is base64url without padding (RFC 4648 §5). */

@@ -10,6 +10,7 @@
 #include "app/ctl/wal/log.h"
 #include "raft/node/backup.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -77,8 +78,8 @@ static void look_beside(const char *path, struct verdict *verdict)
 static void print_good(const char *path, const struct verdict *verdict)
 {
     const struct wal_recovered *recovered = &verdict->log.recovered;
-    printf("verdict=opens dir=%s node=%" PRIu64 " cluster=%s term=%" PRIu64, path,
-           verdict->log.node, verdict->log.cluster, recovered->hard.term.n);
+    message_output("verdict=opens dir=%s node=%" PRIu64 " cluster=%s term=%" PRIu64, path,
+                   verdict->log.node, verdict->log.cluster, recovered->hard.term.n);
     if (recovered->hard.voted)
         printf(" vote=%" PRIu64, recovered->hard.vote.n);
     printf(" start=%" PRIu64 " last=%" PRIu64 " entries=%" PRIu64 " commands=%" PRIu64
@@ -91,7 +92,7 @@ static void print_good(const char *path, const struct verdict *verdict)
     if (recovered->repaired > 0)
         printf(" repaired=%" PRIu32, recovered->repaired);
     if (verdict->text[0] != '\0')
-        printf(" text=\"at its next start the node would log: %s\"", verdict->text);
+        message_output(" text=\"at its next start the node would log: %s\"", verdict->text);
     printf("\n");
 }
 
@@ -100,17 +101,17 @@ static void print_empty(const char *path)
     char name[4096];
     int len = snprintf(name, sizeof(name), "%s/" BACKUP_RESTORE_NAME, path);
     bool restores = len > 0 && (size_t)len < sizeof(name) && access(name, F_OK) == 0;
-    printf("verdict=empty dir=%s text=\"there is no log: a node would %s\"\n", path,
-           restores ? "restore the backup that is there"
-                    : "begin a new one, and in a cluster ask the others first");
+    message_output("verdict=empty dir=%s text=\"there is no log: a node would %s\"\n", path,
+                   restores ? "restore the backup that is there"
+                            : "begin a new one, and in a cluster ask the others first");
 }
 
 /* What a node that is alone refuses, a member of a cluster may repair. */
 static void print_refused(const char *path, const struct verdict *verdict)
 {
     struct ctl_log member;
-    printf("verdict=refused dir=%s node=%" PRIu64 " cluster=%s text=\"%s\"", path,
-           verdict->log.node, verdict->log.cluster, verdict->text);
+    message_output("verdict=refused dir=%s node=%" PRIu64 " cluster=%s text=\"%s\"", path,
+                   verdict->log.node, verdict->log.cluster, verdict->text);
     int result = ctl_log_open(&member, path, CTL_LOG_MEMBER);
     if (result == 0)
         printf(" member=opens start=%" PRIu64 " last=%" PRIu64 " lost_payloads=%" PRIu32

@@ -11,6 +11,7 @@
 #include "raft/node/node.h"
 #include "raft/sys/file.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -171,8 +172,7 @@ bool boot_was_removed(const struct node *node)
 {
     if (faccessat(node->disk.directory, REMOVED_FILE, F_OK, AT_SYMLINK_NOFOLLOW) != 0)
         return false;
-    fprintf(
-        stderr,
+    message_error(
         "rollcall-node: the node of this directory was removed from its cluster (%s/" REMOVED_FILE
         "), and its id is never reused: start with an empty directory, a new --id and --join, "
         "and run `rollcallctl member add`\n",

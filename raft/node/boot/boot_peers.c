@@ -5,6 +5,7 @@
 #include "raft/node/node.h"
 #include "raft/sys/file.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 #include "raft/wire/change.h"
 
 #include <errno.h>
@@ -174,10 +175,10 @@ int boot_join_read(struct node *node)
     if (len < 0)
         return len == -ENOENT ? 0 : (int)len;
     if (config->members[0] != '\0' && node->members[0] == '\0') {
-        fprintf(stderr,
-                "rollcall-node: an earlier start had --join (%s/" JOIN_FILE "), and --members "
-                "founds a cluster: remove that file, or start without --members\n",
-                config->dir);
+        message_error("rollcall-node: an earlier start had --join (%s/" JOIN_FILE
+                      "), and --members "
+                      "founds a cluster: remove that file, or start without --members\n",
+                      config->dir);
         return -EINVAL;
     }
     return len > 0 && config_take_join(config, node->join_from) ? 0 : -EBADMSG;

@@ -22,6 +22,7 @@
 #include "raft/node/node.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 #include "raft/wal/hard_state.h"
 
 #include <errno.h>
@@ -55,8 +56,8 @@ static int remove_file(struct node *node)
 
 static int complain(const struct node *node, int error, const char *why)
 {
-    fprintf(stderr, "rollcall-node: %s/" BACKUP_RESTORE_NAME " cannot be restored: %s\n",
-            node->config.dir, why);
+    message_error("rollcall-node: %s/" BACKUP_RESTORE_NAME " cannot be restored: %s\n",
+                  node->config.dir, why);
     return error;
 }
 
@@ -88,12 +89,12 @@ static int refuse_misplaced(const struct node *node)
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
         if (!exists(node, folders[i], BACKUP_RESTORE_NAME) || !exists(node, folders[i], "lock"))
             continue;
-        fprintf(stderr,
-                "rollcall-node: %s/%s/" BACKUP_RESTORE_NAME
-                " was restored into the wrong folder: move it into %s, with the files `restored` "
-                "and `trial` if they are beside it, or delete it to start "
-                "without users\n",
-                node->config.dir, folders[i], node->config.dir);
+        message_error(
+            "rollcall-node: %s/%s/" BACKUP_RESTORE_NAME
+            " was restored into the wrong folder: move it into %s, with the files `restored` "
+            "and `trial` if they are beside it, or delete it to start "
+            "without users\n",
+            node->config.dir, folders[i], node->config.dir);
         return -EBADMSG;
     }
     return 0;
@@ -104,11 +105,11 @@ static int refuse_interrupted(const struct node *node)
 {
     if (exists(node, ".", HARD_STATE_FILE) || !exists(node, ".", BACKUP_RESTORED_NAME))
         return 0;
-    fprintf(stderr,
-            "rollcall-node: %s/" BACKUP_RESTORED_NAME
-            " records a restore whose data is missing: if `rollcallctl restore` was interrupted, "
-            "repeat it with an empty folder; otherwise delete that file\n",
-            node->config.dir);
+    message_error(
+        "rollcall-node: %s/" BACKUP_RESTORED_NAME
+        " records a restore whose data is missing: if `rollcallctl restore` was interrupted, "
+        "repeat it with an empty folder; otherwise delete that file\n",
+        node->config.dir);
     return -EBADMSG;
 }
 
@@ -118,11 +119,11 @@ static int find_trial(struct node *node)
     if (faccessat(node->disk.directory, BACKUP_TRIAL_NAME, F_OK, 0) != 0 && errno == ENOENT)
         return 0;
     if (node->config.member_count > 1 || node->config.join[0] != '\0') {
-        fprintf(stderr,
-                "rollcall-node: %s holds a trial, which runs on one node: start it without other "
-                "nodes in --members (ROLLCALL_MEMBERS) or --join (ROLLCALL_JOIN), or restore "
-                "without --trial\n",
-                node->config.dir);
+        message_error(
+            "rollcall-node: %s holds a trial, which runs on one node: start it without other "
+            "nodes in --members (ROLLCALL_MEMBERS) or --join (ROLLCALL_JOIN), or restore "
+            "without --trial\n",
+            node->config.dir);
         return -EINVAL;
     }
     node->is_trial = true;

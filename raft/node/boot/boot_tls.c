@@ -5,6 +5,7 @@
 #include "raft/node/node.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
+#include "raft/sys/message.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,7 +42,7 @@ int boot_tls(struct node *node)
         tls_keys_load(&config->tls_files, config->cluster, config->id, &node->security.keys, why);
     if (result != 0) {
         log_event("tls-refused", "text=\"%s\"", why);
-        fprintf(stderr, "rollcall-node: cannot start with --peer-tls: %s\n", why);
+        message_error("rollcall-node: cannot start with --peer-tls: %s\n", why);
         return result;
     }
     const char *dates = judge_dates(node->security.keys);
