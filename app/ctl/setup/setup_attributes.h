@@ -5,10 +5,11 @@
 
 #include <stdbool.h>
 
-/* Reports each label that contains a further entry, because a comma is missing. Returns false if
- * there is one, unless `only_warns` is set. */
+/* Reports each label that clearly contains a further entry, because a comma is missing. Returns
+ * false if there is one, unless `only_warns` is set. */
 bool setup_attributes_check_labels(const char *setting, bool only_warns);
-/* Warns of each custom attribute whose name SCIM's core schema has too. */
-void setup_attributes_warn_of_names(const char *setting);
+/* Warns of each label that may contain a further entry, and of each custom attribute whose name
+ * SCIM's core schema has too. The setting may be right, so the doctor does not call this. */
+void setup_attributes_warn(const char *setting);
 
 #endif

@@ -26,6 +26,7 @@
 #include "raft/node/calls/workers.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/file.h"
+#include "raft/sys/message.h"
 #include "raft/sys/redact.h"
 
 #include <arpa/inet.h>
@@ -130,8 +131,8 @@ static bool become_environment(const struct conf *conf, const char *path)
         const char *fault = line.fault != NULL ? line.fault : validate_key(line.key);
         if (fault == NULL && setenv(line.key, line.value, 1) == 0)
             continue;
-        fprintf(stderr, "rollcallctl: %s, line %u: %s\n", path, line.number,
-                fault != NULL ? fault : strerror(errno));
+        message_error("rollcallctl: %s, line %u: %s\n", path, line.number,
+                      fault != NULL ? fault : strerror(errno));
         good = false;
     }
     return good;
@@ -141,7 +142,7 @@ static bool become_environment(const struct conf *conf, const char *path)
 
 static bool refuse(const char *what, const char *why)
 {
-    fprintf(stderr, "rollcallctl: %s: %s\n", what, why);
+    message_error("rollcallctl: %s: %s\n", what, why);
     return false;
 }
 
@@ -306,11 +307,10 @@ static bool validate_certificates(const struct config *node, enum expiry expiry)
     bool has_expired = clock_wall_ms() / 1000 >= tls_keys_end_s(keys);
     tls_keys_free(keys);
     if (has_expired && expiry != EXPIRY_IGNORED)
-        fprintf(stderr,
-                "rollcallctl: %s%s: the certificate has expired, so other hosts refuse new "
-                "connections. Renew it with `rollcallctl setup host` and `setup --join` "
-                "(docs/operate/secure.md), or with `tls issue` if that made it\n",
-                expiry == EXPIRY_WARNS ? "warning: " : "", node->tls_files.certificate);
+        message_error("rollcallctl: %s%s: the certificate has expired, so other hosts refuse new "
+                      "connections. Renew it with `rollcallctl setup host` and `setup --join` "
+                      "(docs/operate/secure.md), or with `tls issue` if that made it\n",
+                      expiry == EXPIRY_WARNS ? "warning: " : "", node->tls_files.certificate);
     return !has_expired || expiry != EXPIRY_FAILS;
 }
 
@@ -322,8 +322,8 @@ static void warn_of_google(void)
     if (settings_read(&daemon_options_settings, 1, no_options, &options, NULL) != SETTINGS_RUN)
         fputs("rollcallctl: warning: Google is off until you correct its settings\n", stderr);
     else if (options.key_file != NULL && access(options.key_file, R_OK) != 0 && errno != EACCES)
-        fprintf(stderr, "rollcallctl: warning: Google is off: ROLLCALL_GOOGLE_KEY_FILE: %s\n",
-                strerror(errno));
+        message_error("rollcallctl: warning: Google is off: ROLLCALL_GOOGLE_KEY_FILE: %s\n",
+                      strerror(errno));
 }
 
 static bool validate_files(const struct all *all, const char *conf, enum expiry expiry)
@@ -335,7 +335,7 @@ static bool validate_files(const struct all *all, const char *conf, enum expiry 
     if (fault != NULL && access(ca, R_OK) != 0)
         return refuse("ROLLCALL_WEBHOOK_CA", fault);
     if (fault != NULL)
-        fprintf(stderr, "rollcallctl: warning: ROLLCALL_WEBHOOK_CA is ignored: %s\n", fault);
+        message_error("rollcallctl: warning: ROLLCALL_WEBHOOK_CA is ignored: %s\n", fault);
     warn_of_google();
     return (all->app.tokens == NULL || validate_tokens(all->app.tokens)) &&
            validate_certificates(&all->node, expiry);
@@ -367,10 +367,10 @@ static void advise(void)
         unsigned long value = strtoul(text, NULL, 10);
         if (!known || value >= limit->least)
             continue;
-        fprintf(stderr,
-                "rollcallctl: %s is %lu: %s. To change it permanently:\n    echo %s=%lu "
-                ">>/etc/sysctl.d/60-rollcall.conf; sysctl -p /etc/sysctl.d/60-rollcall.conf\n",
-                limit->name, value, limit->why, limit->name, limit->least);
+        message_error(
+            "rollcallctl: %s is %lu: %s. To change it permanently:\n    echo %s=%lu "
+            ">>/etc/sysctl.d/60-rollcall.conf; sysctl -p /etc/sysctl.d/60-rollcall.conf\n",
+            limit->name, value, limit->why, limit->name, limit->least);
     }
     struct timex clock = {.modes = 0};
     if (adjtimex(&clock) == TIME_ERROR)
@@ -421,7 +421,7 @@ void setup_warn(const struct conf *conf, const char *path)
         return;
     warn_of_redis_url(&all);
     (void)setup_attributes_check_labels(all.app.attributes, true);
-    setup_attributes_warn_of_names(all.app.attributes);
+    setup_attributes_warn(all.app.attributes);
     setup_backup_warn(all.node.backup_dir);
     exposure_warn(&all.edge, &all.app, path);
 }
@@ -455,14 +455,14 @@ static enum ctl_exit check(const char *path, bool is_start)
         setup_backup_warn(all.node.backup_dir);
     if (good) {
         warn_of_redis_url(&all);
-        setup_attributes_warn_of_names(all.app.attributes);
+        setup_attributes_warn(all.app.attributes);
         exposure_warn(&all.edge, &all.app, path);
     }
     if (geteuid() == 0 && conf != NULL) /* nobody else could follow it */
         advise();
     if (can_back_up)
-        fprintf(stderr, "rollcallctl: %s is valid\n",
-                conf != NULL ? path : "the container's environment");
+        message_error("rollcallctl: %s is valid\n",
+                      conf != NULL ? path : "the container's environment");
     else if (good && is_start)
         fputs("rollcallctl: warning: NO BACKUPS ARE TAKEN until you correct their settings\n",
               stderr);

@@ -25,6 +25,26 @@ def test_a_label_that_contains_an_entry_fails_only_the_check():
         assert code == 0 and "warning: ROLLCALL_ATTRIBUTES: entry 2" in said, said
 
 
+def test_a_legend_in_brackets_passes_in_silence():
+    for label in ("Grade (A=junior; B=senior)", "Grade [low=Low; high=High]",
+                  "Kind (of title=Title)", "Stufe (a=1) (b=2; c=3)"):
+        code, said = _check(f"grade={label}")
+        assert code == 0 and "ROLLCALL_ATTRIBUTES" not in said, said
+
+
+def test_a_doubtful_label_only_gets_a_warning():
+    for label in ("Grade A=junior; B=senior", "Badge id=Id", "Cost center;Floor=Floor",
+                  "Level low=1; high=2", "Time: full=Full time", "Type int=Internal",
+                  "Cost (EUR) floor=Etage"):
+        code, said = _check(f"grade={label}")
+        assert code == 0 and "warning: ROLLCALL_ATTRIBUTES: entry 1" in said, said
+
+
+def test_an_entry_behind_a_legend_fails_the_check():
+    for label in "Grade (A=1; B=2) floor=Floor", "Grade A=1 manager=Boss":
+        assert _check(f"grade={label}")[0] == 3
+
+
 def test_other_labels_and_names_pass_in_silence():
     for setting in "a=A b, c=D", "a=x=y", "a=Level 1=low; 2=high", "a=B;", "Title,manager,division":
         code, said = _check(setting)
