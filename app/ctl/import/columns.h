@@ -45,6 +45,9 @@ static inline bool column_is_status(enum column_field field)
     return field == COLUMN_ACTIVE || field == COLUMN_BLOCKED;
 }
 
+/* What the value `T` means in a status column (status.c). */
+enum column_meaning { MEANS_TRUE, MEANS_TERMINATED, MEANS_EITHER };
+
 struct column {
     char name[COLUMN_NAME_BYTES]; /* as spelled in the file, truncated if too long */
     enum column_field field;
@@ -68,6 +71,9 @@ struct column {
      * keep that value, so status_settle() still looks for a status in other columns.
      */
     bool holds_employment;
+    bool holds_t, holds_a_or_l;       /* A value is that letter, in either case. */
+    bool holds_other_than_t;          /* A value is neither empty nor a capital `T`. */
+    enum column_meaning meaning_of_t; /* status_settle_letters() sets it. */
     bool holds_lists; /* It lists groups with a separator other than the comma. */
     /*
      * The kind of status column that the name suggests: COLUMN_ACTIVE, COLUMN_BLOCKED or

@@ -194,6 +194,40 @@ static bool is_named_by_id(struct bytes raw, struct bytes document)
            ref_read(bytes_of(id.at + 1, id.len - 2)) != 0;
 }
 
+static struct column describe_field(struct json_member member)
+{
+    return columns_describe(&columns_usual, bytes_of(member.key.at + 1, member.key.len - 2));
+}
+
+/* Returns the index of this field in `row->status_field`, or the number of those fields. */
+static uint32_t find_status_field(const struct import_row *row, const struct column *column)
+{
+    uint32_t i = 0;
+    while (i < row->status_fields && !columns_same_name(bytes_of_text(row->status_field[i].name),
+                                                        bytes_of_text(column->name)))
+        i++;
+    return i;
+}
+
+void entity_survey_letters(struct import_row *row)
+{
+    struct reader in = reader_of(row->resource);
+    struct json_member member;
+    struct bytes active = entity_member(row->resource, "active");
+    if (row->kind != ROW_USER || bytes_begin(active, "t") || bytes_begin(active, "f"))
+        return;
+    for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
+        struct column column = describe_field(member);
+        uint32_t i = column.field == COLUMN_ACTIVE ? find_status_field(row, &column) : UINT32_MAX;
+        if (i >= ROW_STATUS_FIELDS_MAX)
+            continue;
+        if (i == row->status_fields)
+            row->status_field[row->status_fields++] = column;
+        status_survey_letter(&row->status_field[i], member.value);
+        status_read_notes(&row->status_field[i], entity_member(row->resource, "reason"));
+    }
+}
+
 /*
  * Looks for a SCIM user's status in places other than the attribute `active`. If the resource is
  * embedded in a row, the row's status cells are read, because they may be newer than the resource.
@@ -208,8 +242,10 @@ static enum import_status status_of(struct import_row *row, struct bytes documen
         status_add(&status, cell->column, cell->text, row->why);
     for (bool open = person_active(document).len == 0 && json_open_object(&in);
          open && json_next_member(&in, &member);) {
-        struct column column =
-            columns_describe(&columns_usual, bytes_of(member.key.at + 1, member.key.len - 2));
+        struct column column = describe_field(member);
+        uint32_t i = column.field == COLUMN_ACTIVE ? find_status_field(row, &column) : UINT32_MAX;
+        if (i < row->status_fields)
+            column.meaning_of_t = row->status_field[i].meaning_of_t;
         status_survey(&column, member.value);
         if (column.rank == 0 || column.holds_status)
             status_add(&status, &column, member.value, row->why);

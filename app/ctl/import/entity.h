@@ -39,4 +39,7 @@ bool entity_next(struct entity_list *list, struct bytes *ret_element);
 NODISCARD bool entity_compile(struct import_row *row, struct writer *out,
                               struct users_scim *ret_create);
 
+/* Notes the letters in fields such as `status`, if the row is a SCIM user without `active`. */
+void entity_survey_letters(struct import_row *row);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "raft/base/siphash.h"
 #include "app/ctl/import/refused.h"
+#include "app/ctl/import/status.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/directory/state.h"
@@ -139,8 +140,11 @@ static bool open_refused(struct import *import)
     return true;
 }
 
-static bool refuse(struct import *import, const struct line *line)
+static bool refuse(struct import *import, struct line *line)
 {
+    const struct lines *lines = &import->lines;
+    status_add_notes(lines->columns.at, lines->columns.count, line->why);
+    status_add_notes(lines->row.status_field, lines->row.status_fields, line->why);
     if (import->refused == NULL && !open_refused(import))
         return false;
     import->journal.refused += refused_put(import->refused, &import->lines, line);

@@ -105,6 +105,18 @@ static void survey_page(struct survey *survey, struct lines *lines)
         lines->total[survey->of_groups] = objects->page.total;
 }
 
+/* A row that `T` disables stops nothing, but only the whole column shows what `T` means. */
+static void settle_letters(struct lines *lines)
+{
+    struct import_row *row = &lines->row;
+    (void)status_settle_letters(row->status_field, row->status_fields);
+    if (!status_settle_letters(lines->columns.at, lines->columns.count))
+        return;
+    while (next_row(lines))
+        status_survey_row(row);
+    lines_rewind(lines);
+}
+
 static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
 {
     struct survey survey = {0};
@@ -115,6 +127,8 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
         lines->has_groups |= row->kind == ROW_GROUP;
         survey_page(&survey, lines);
         status_survey_row(row);
+        status_survey_letters(row);
+        entity_survey_letters(row);
         for (uint32_t i = row->cells; row->is_short && i < lines->columns.count; i++) {
             struct column *cut = &lines->columns.at[i];
             cut->is_unclear |= cut->is_secondary && cut->field == COLUMN_ACTIVE;
@@ -129,6 +143,7 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
                        row->why);
     }
     lines_rewind(lines);
+    settle_letters(lines);
     lines->sheet.prefixed = survey.prefixed_email && !survey.unprefixed && !lines->sheet.verbatim;
     return true;
 }
@@ -157,6 +172,7 @@ bool lines_open(struct lines *lines, struct bytes text, const char *chosen, bool
     lines->text = text;
     lines->exact = exact;
     lines->has_groups = false;
+    lines->row.status_fields = 0;
     lines->paged[0] = lines->paged[1] = lines->total[0] = lines->total[1] = 0;
     lines->csv = !objects_recognize(text);
     lines->objects = (struct objects){.text = text};

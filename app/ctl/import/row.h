@@ -18,6 +18,9 @@ struct row_fields {
 /* A ROW_FLAT has only cells. A ROW_USER or ROW_GROUP has a SCIM resource (entity.h). */
 enum row_kind { ROW_FLAT, ROW_USER, ROW_GROUP };
 
+/* More than the names that are known for `active` (columns.c). */
+#define ROW_STATUS_FIELDS_MAX 32u
+
 struct import_row {
     enum row_kind kind;
     struct bytes raw;      /* as it stands in the file, without its line end */
@@ -32,6 +35,9 @@ struct import_row {
     struct row_fields fields;                /* row_user() fills these in. */
     uint8_t store[2 * CSV_RECORD_BYTES_MAX]; /* for the texts of cells that had escapes */
     uint8_t name[USER_NAME_BYTES_MAX + 1];   /* for a name that is joined from its parts */
+    /* The fields such as `status` of all SCIM users in the file. They outlast row_init(). */
+    uint32_t status_fields;
+    struct column status_field[ROW_STATUS_FIELDS_MAX];
 };
 
 /* Begins a row without cells. */

@@ -7,6 +7,9 @@
  *  - A status is yes or no (`true`, `1`, `0.0`), or a word such as `Active`, `Suspended`, `STAGED`
  *    or `USER_STATE_INACTIVE`. In `userAccountControl`, the flag with the value 2 disables. One
  *    column that disables the user is enough; an empty cell does not.
+ *  - HR systems write `A`, `L` and `T`. In a column that also has `A` or `L`, `T` means terminated
+ *    and not true. If a column has only capital `T`, and `stat` in its name, those rows are
+ * refused. If such a column would be passed over, it stops the import.
  *  - A kind of employment, such as `Full-time` or `Contractor`, means active, except in a column
  *    such as `suspended`.
  *  - In a `blocked` column and in `activated`, a date means yes, also as a spreadsheet's number.
@@ -188,6 +191,18 @@ static struct bytes without_type(struct bytes text)
     return text;
 }
 
+/* Returns the part of a cell that may be a letter. Auth0 puts an apostrophe before every text. */
+static struct bytes letter_of(struct bytes text)
+{
+    return without_type(unwrapped(csv_trim(bytes_from(text, bytes_begin(text, "'")))));
+}
+
+/* Returns true for a `T` that means, or may mean, terminated. */
+static bool is_leavers_t(const struct column *column, struct bytes text)
+{
+    return column->meaning_of_t != MEANS_TRUE && columns_is_among(letter_of(text), " t ");
+}
+
 static enum import_status read_as(enum column_field field, struct bytes text)
 {
     text = without_type(text);
@@ -263,6 +278,8 @@ enum import_status status_read(const struct column *column, struct bytes text)
 {
     if (!column_is_status(column->field))
         return STATUS_SILENT;
+    if (is_leavers_t(column, text))
+        return column->meaning_of_t == MEANS_TERMINATED ? STATUS_DISABLED : STATUS_UNKNOWN;
     enum import_status status = read_cell(column, column->field, unwrapped(csv_trim(text)));
     return column->is_secondary && is_unknown(status) ? STATUS_SILENT : status;
 }
@@ -275,7 +292,10 @@ void status_add(enum import_status *status, const struct column *column, struct 
         return;
     *status = read;
     why[0] = '\0';
-    if (is_unknown(read))
+    if (is_unknown(read) && is_leavers_t(column, text))
+        (void)WHY(why, "%s: `T` may mean true or terminated: change each to `active` or `inactive`",
+                  column->name);
+    else if (is_unknown(read))
         (void)WHY(why, "%s: this status is unknown: change it to `active` or `inactive`",
                   column->name);
 }
@@ -343,6 +363,10 @@ void status_survey(struct column *column, struct bytes text)
             is_unknown(read_cell(column, column->field, unwrapped(csv_trim(text))));
     if (column->holds_status || (column->field != COLUMN_UNKNOWN && !may_be_region(column)))
         return;
+    if (is_leavers_t(column, text)) {
+        column->holds_status = true;
+        return;
+    }
     text = unwrapped(csv_trim(text));
     bool needs_value = status_needs_value(column);
     if (column->likeness != COLUMN_UNKNOWN && has_dates(column)) {
@@ -397,6 +421,7 @@ void status_survey_row(const struct import_row *row)
 bool status_settle(struct columns *columns, char why[static WHY_BYTES])
 {
     char names[WHY_BYTES / 3] = "";
+    bool has_t = false;
     bool has_usual = false; /* There is a status column that is known without --columns. */
     for (struct column *column = columns->at; column < columns->at + columns->count; column++) {
         if (may_be_region(column) && !column->holds_status)
@@ -411,14 +436,92 @@ bool status_settle(struct columns *columns, char why[static WHY_BYTES])
             column->is_unclear = column->may_hold_status;
         if (column->field == COLUMN_UNKNOWN &&
             (column->holds_status ||
-             (column->may_hold_status && !has_usual && !column->is_secondary)))
+             (column->may_hold_status && !has_usual && !column->is_secondary))) {
             snprintf(names + len, sizeof(names) - len, "%s`%.95s`", len > 0 ? ", " : "",
                      column->name);
+            has_t |= column->meaning_of_t != MEANS_TRUE;
+        }
     }
     return names[0] == '\0' ||
            WHY(why,
                "a status seems to disable users in %s, which would be passed over. Name each in "
                "--columns: 'active=COLUMN', 'blocked=COLUMN' where yes or a date disables, or "
-               "'ignore=COLUMN' if it does not decide who has access",
-               names);
+               "'ignore=COLUMN' if it does not decide who has access%s",
+               names, has_t ? ". `T` may mean terminated" : "");
+}
+
+/* --- the letters A, L and T ------------------------------------------------------------------- */
+
+/* FILE.refused may lose its `A` and `L` when it is corrected, so its reasons have this note. */
+#define LETTER_NOTE " (`T` means terminated in `"
+
+void status_survey_letter(struct column *column, struct bytes text)
+{
+    if (column->field != COLUMN_ACTIVE && column->field != COLUMN_UNKNOWN)
+        return;
+    text = letter_of(text);
+    /* Most cells are no letter, and a lookup of each would slow the import down. */
+    bool is_cheap = column->field == COLUMN_UNKNOWN && column->holds_other_than_t && text.len > 3;
+    if (is_cheap || text.len == 0 || columns_is_among(text, NOTHING))
+        return;
+    bool is_t = columns_is_among(text, " t ");
+    column->holds_t |= is_t;
+    column->holds_a_or_l |= columns_is_among(text, " a l ");
+    column->holds_other_than_t |= !is_t || memchr(text.at, 'T', text.len) == NULL;
+}
+
+void status_read_notes(struct column *column, struct bytes reason)
+{
+    const uint8_t *note;
+    while (reason.len > 0 &&
+           (note = memmem(reason.at, reason.len, LETTER_NOTE, strlen(LETTER_NOTE))) != NULL) {
+        reason = bytes_from(reason, (size_t)(note - reason.at) + strlen(LETTER_NOTE));
+        const uint8_t *end = memchr(reason.at, '`', reason.len);
+        struct bytes name = bytes_of(reason.at, end != NULL ? (size_t)(end - reason.at) : 0);
+        column->holds_a_or_l |= columns_same_name(name, bytes_of_text(column->name));
+    }
+}
+
+void status_survey_letters(const struct import_row *row)
+{
+    for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++) {
+        status_survey_letter(cell->column, cell->text);
+        for (uint32_t i = 0; cell->column->field == COLUMN_NOTE && i < row->cells; i++)
+            status_read_notes(row->cell[i].column, cell->text);
+    }
+}
+
+/* A column such as `Grade` or `Initial` has letters too, so its name must suggest a status. */
+static enum column_meaning find_meaning(struct column *column)
+{
+    bool has_stat = columns_has_stem(bytes_of_text(column->name), "stat ");
+    bool is_feature = columns_has_stem(bytes_of_text(column->name), FEATURE_STEMS);
+    bool is_status = status_needs_value(column) || (has_stat && !is_feature);
+    if (!column->holds_t || !is_status)
+        return MEANS_TRUE;
+    if (column->holds_a_or_l)
+        return MEANS_TERMINATED;
+    return has_stat && !column->holds_other_than_t ? MEANS_EITHER : MEANS_TRUE;
+}
+
+bool status_settle_letters(struct column *columns, uint32_t count)
+{
+    bool has_leavers = false;
+    for (struct column *column = columns; column < columns + count; column++) {
+        column->meaning_of_t = find_meaning(column);
+        has_leavers |= column->meaning_of_t != MEANS_TRUE;
+    }
+    for (uint32_t i = 0; i < count && has_leavers; i++)
+        columns[i].holds_status = columns[i].may_hold_status = false;
+    return has_leavers;
+}
+
+void status_add_notes(const struct column *columns, uint32_t count, char why[static WHY_BYTES])
+{
+    for (const struct column *column = columns; column < columns + count; column++) {
+        size_t len = strlen(why);
+        if (column->field == COLUMN_ACTIVE && column->meaning_of_t == MEANS_TERMINATED)
+            snprintf(why + len, WHY_BYTES - len, LETTER_NOTE "%s`: change it to `inactive`)",
+                     column->name);
+    }
 }

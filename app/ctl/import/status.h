@@ -34,4 +34,17 @@ bool status_needs_value(struct column *column);
 /* Fails if an unused column seems to disable users. Call it after all rows are surveyed. */
 NODISCARD bool status_settle(struct columns *columns, char why[static WHY_BYTES]);
 
+/* Record in the columns' flags which of the letters `A`, `L` and `T` they hold. */
+void status_survey_letter(struct column *column, struct bytes text);
+void status_survey_letters(const struct import_row *row);
+/*
+ * Decides what `T` means in each column, once all letters are surveyed. Returns true if that is not
+ * `true` everywhere. The results of status_survey() are then forgotten, so survey the rows again.
+ */
+bool status_settle_letters(struct column *columns, uint32_t count);
+/* Appends to the reason of a refused row in which columns `T` means terminated. */
+void status_add_notes(const struct column *columns, uint32_t count, char why[static WHY_BYTES]);
+/* Treats the column as one with `A` or `L` if such a reason names it. */
+void status_read_notes(struct column *column, struct bytes reason);
+
 #endif
