@@ -69,6 +69,10 @@ const struct setting ctl_options[CTL_OPTIONS] = {
                  "the columns that import takes for name, given, family, login, principal, email, "
                  "title, department, phone, mobile, externalId, employeeNumber, groups, active, "
                  "blocked or id; ignore=COLUMN passes over one"},
+    [MANAGER_BY] =
+        {"manager-by", "externalId|id|userName|email|employeeNumber", NULL, NULL, SETTING_CHOICE,
+         AT(manager_by), 0, 0,
+         "how the files name managers; by default as the directory's manager_by or an export says"},
     [DIRECTORY] = {"directory", "NAME", NULL, DIRECTORY_DEFAULT, SETTING_NAME, AT(directory), 1,
                    DIRECTORY_NAME_BYTES_MAX, NULL},
     [DISPLAY_NAME] = {"display-name", "TEXT", NULL, NULL, SETTING_TEXT, AT(display_name), 0,

@@ -38,6 +38,7 @@ enum option_row {
     DRY_RUN,
     ENCODING,
     COLUMNS,
+    MANAGER_BY,
     DIRECTORY,
     DISPLAY_NAME,
     CUSTOMER_ID,

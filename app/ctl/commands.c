@@ -8,7 +8,7 @@
      BIT(LOSE_GROUPS) | BIT(KEEP_GROUPS))
 #define OF_IMPORT                                                                         \
     (BIT(SOCKET) | BIT(DRY_RUN) | BIT(JSON) | BIT(EXACT) | BIT(ENCODING) | BIT(COLUMNS) | \
-     BIT(DIRECTORY))
+     BIT(MANAGER_BY) | BIT(DIRECTORY))
 #define OF_SETUP                                                                                  \
     (BIT(CONFIG) | BIT(CHECK) | BIT(HOSTS) | BIT(JOIN) | BIT(ID) | BIT(HTTP) | BIT(CERTIFICATE) | \
      BIT(KEY) | BIT(CLUSTER) | BIT(CHECK_START) | BIT(TOKEN))

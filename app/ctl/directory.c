@@ -4,6 +4,7 @@
 #include "raft/base/json.h"
 #include "app/ctl/caller.h"
 #include "app/ctl/setup/conf.h"
+#include "app/ctl/import/managers.h"
 #include "app/ctl/import/pipeline.h"
 #include "app/ctl/setup/issue.h"
 #include "raft/directory/state.h"
@@ -372,6 +373,22 @@ enum ctl_exit ctl_directory_go_live(const struct ctl_arguments *arguments)
     return code;
 }
 
+/* Releasing the keys resets a `manager_by` whose numbers can name others under the next provider.
+ */
+static void report_reset(const struct ctl_arguments *arguments, uint64_t before)
+{
+    struct admin_directory now = {0};
+    if (before == MANAGER_BY_EXTERNAL_ID || read_directory(arguments, &now) != NULL ||
+        now.manager_by == before)
+        return;
+    const char *name = arguments->word[0], *was = managers_word((enum admin_manager_by)before);
+    log_event("manager_by_reset",
+              "directory=%s was=%s now=%s text=\"if the provider still names managers by %s, set "
+              "manager_by again with PATCH /directories/%s, or /profiles can name the wrong "
+              "people\"",
+              name, was, managers_word((enum admin_manager_by)now.manager_by), was, name);
+}
+
 enum ctl_exit ctl_directory_release_keys(const struct ctl_arguments *arguments)
 {
     struct admin_directory before = {0};
@@ -390,7 +407,9 @@ enum ctl_exit ctl_directory_release_keys(const struct ctl_arguments *arguments)
             "matches_by_name",
             "text=\"a provider claims users only after `directory set %s --match externalId`\"",
             arguments->word[0]);
-    return ctl_remove_keys(arguments, format);
+    enum ctl_exit code = ctl_remove_keys(arguments, format);
+    report_reset(arguments, before.manager_by);
+    return code;
 }
 
 enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments)

@@ -4,7 +4,9 @@
 
 #include "app/shared/scim/render.h"
 #include "app/ctl/caller.h"
+#include "app/ctl/import/managers.h"
 #include "app/ctl/target.h"
+#include "raft/base/json.h"
 #include "raft/sys/log.h"
 #include "raft/directory/protocol/user_csv.h"
 #include "raft/directory/protocol/user_json.h"
@@ -36,6 +38,7 @@ struct export_output {
     struct writer out;
     uint64_t users, inactive, groups;
     struct rendering rendering;
+    enum admin_manager_by manager_by;
 };
 
 /* Writes the buffer to the target, unless it has room for another item of this size. */
@@ -73,6 +76,18 @@ static void end_resource(struct export_output *output)
     put_text(&output->out, "\n");
 }
 
+/* Adds a field to `meta`, which render_open() has written last. No SCIM server stores `meta`. */
+static void add_manager_by(struct export_output *output)
+{
+    struct writer *out = &output->out;
+    if (out->bad)
+        return;
+    assert(out->at[-1] == '}');
+    out->at--;
+    json_add_string(out, MANAGERS_META_FIELD, bytes_of_text(managers_word(output->manager_by)));
+    json_end(out, '}');
+}
+
 static int put_item(void *context, struct reader *in)
 {
     struct export_output *output = context;
@@ -85,9 +100,23 @@ static int put_item(void *context, struct reader *in)
     } else {
         end_resource(output);
         render_open(&output->out, &output->rendering, &item.resource);
+        if (managers_object(item.resource.document).len > 0)
+            add_manager_by(output);
         ++*(ref_type(item.resource.ref) == ITEM_USER ? &output->users : &output->groups);
     }
     return output->out.bad ? -EBADMSG : make_room(output, RENDER_BYTES_MAX);
+}
+
+/* A cluster of an older format has no such setting, so the default applies. */
+static int read_manager_by(struct caller *caller, struct export_output *output)
+{
+    struct admin_directory directory = {0};
+    struct call call = {.kind = CALL_STATUS, .status = {.call = 1}};
+    int result = caller_ask(caller, call, CALL_STATUS_RESPONSE, &call);
+    if (result == 0 && call.status_response.format >= FORMAT_MANAGERS)
+        result = caller_directory(caller, output->arguments->directory, &directory);
+    output->manager_by = (enum admin_manager_by)directory.manager_by;
+    return result;
 }
 
 static int copy_users(struct caller *caller, struct export_output *output)
@@ -114,6 +143,8 @@ enum ctl_exit ctl_export(const struct ctl_arguments *arguments)
         return ctl_report(CTL_USAGE, "--scim writes NDJSON: leave out --csv and --bom");
     warn_of_name(arguments);
     int result = caller_open(&caller, arguments->socket);
+    if (result == 0 && arguments->scim)
+        result = read_manager_by(&caller, &output);
     if (result == 0)
         result = target_open(&output.target, arguments->path);
     if (result == 0)

@@ -116,5 +116,6 @@ int main(int argc, char **argv)
     arguments.has_directory = (given & BIT(DIRECTORY)) != 0;
     arguments.has_since = (given & BIT(SINCE)) != 0;
     arguments.has_match = (given & BIT(MATCH)) != 0;
+    arguments.has_manager_by = (given & BIT(MANAGER_BY)) != 0;
     return (int)run(argc - optind, argv + optind, &arguments, given);
 }

@@ -157,7 +157,10 @@ static bool link_files(struct import_batch *batch)
                             .id = {~first->run}};
     bool is_due = false, is_new = true, has_groups = false;
     for (struct import *import = first; import < end; import++) {
-        is_due |= !import->file.done;
+        /* Standard input has no journal, so only repeated answers show an earlier run. */
+        uint64_t earlier = import->file.done ? import->journal.lost : import->journal.again;
+        import->file.resends_managers = batch->relink.managers.is_chosen && earlier > 0;
+        is_due |= !import->file.done || import->file.resends_managers;
         is_new &= !import->file.done;
         has_groups |= import->lines.has_groups;
     }
@@ -178,6 +181,8 @@ static bool survey_managers(struct import_batch *batch)
 {
     struct managers *managers = &batch->relink.managers;
     const struct ctl_arguments *arguments = batch->files->arguments;
+    managers->is_chosen = arguments->has_manager_by;
+    managers->chosen = (enum admin_manager_by)arguments->manager_by;
     if (managers->has_any && managers->by == MANAGER_BY_EXTERNAL_ID &&
         batch->format >= FORMAT_ROWS) {
         CLEANUP(caller_close) struct caller caller;

@@ -41,7 +41,7 @@ static void add_entity(const struct relink *relink, struct import_row *row, stru
     else if (relink_is_orphan(relink, row))
         (void)WHY(line->why, CREATION_ORPHAN);
     else
-        command->scim.change = relink_detach(relink, command->scim.change, &detached);
+        command->scim.change = relink_detach(relink, row, command->scim.change, &detached);
 }
 
 void creation_complete(struct creation *creation, const struct relink *relink,

@@ -96,6 +96,14 @@ static bool may_be_missing(const struct managers *managers, const struct relink_
            (!file->done || managers_is_external_id(managers, number));
 }
 
+/* Returns true if a tie costs this manager. A dry run knows no new ids, and expects the old. */
+static bool is_lost_in_tie(const struct linker *linker, enum manager_use use,
+                           struct relink_target target, uint64_t number)
+{
+    bool has_new_id = linker->pipeline != NULL && target.ref != NULL && *target.ref != number;
+    return use == MANAGER_DROPPED || (use == MANAGER_IF_SAME && has_new_id);
+}
+
 static void send_manager(struct linker *linker, struct row_links *links,
                          const struct relink_file *file)
 {
@@ -112,15 +120,19 @@ static void send_manager(struct linker *linker, struct row_links *links,
     struct bytes manager = managers_object(create.change);
     struct bytes id = entity_text(entity_link(manager), &texts);
     uint64_t number = id.len > 0 ? ref_read(id) : 0;
-    if (relink_manager(linker->relink, create.change).len == 0) {
-        if (may_be_missing(managers, file, number)) {
+    if (relink_manager(linker->relink, row, create.change).len == 0) {
+        if ((file->resends_managers && id.len > 0) || may_be_missing(managers, file, number)) {
             put_manager(&out, manager);
             send_patch(linker, *links->ref, writer_bytes(&out), (struct bytes){0});
         }
         return;
     }
     struct relink_target target = relink_find(linker->relink, ITEM_USER, id);
-    bool is_found = memberships_accept(links, target, id);
+    target.done &= !file->resends_managers;
+    bool is_tied = is_lost_in_tie(linker, managers_use(managers, row, id), target, number);
+    bool is_found = !is_tied && memberships_accept(links, target, id);
+    linker->tied_managers += is_tied;
+    *links->lost += is_tied;
     /* The directory would take such an id for an external ID. A dry run knows no new ids. */
     if (is_found && linker->pipeline != NULL && managers_is_external_id(managers, *target.ref)) {
         is_found = !managers->is_doubtful || *target.ref == number;
@@ -253,6 +265,12 @@ static size_t send_members(struct linker *linker, size_t first)
 bool linker_finish(struct linker *linker)
 {
     struct memberships *all = &linker->memberships;
+    if (linker->tied_managers > 0)
+        log_event("import_unclear_managers",
+                  "dropped=%" PRIu64 " text=\"these managers' numbers can be ids or external IDs, "
+                  "which name different people. Repeat the command with --manager-by id or "
+                  "--manager-by externalId\"",
+                  linker->tied_managers);
     if (linker->misleading_managers > 0)
         log_event("import_unclear_managers",
                   "users=%" PRIu64 " dropped=%" PRIu64

@@ -16,6 +16,7 @@ struct linker {
     const char *why;  /* the error message after a failure */
     /* The users whose manager's new id is also an external ID, and those who lost it for that. */
     uint64_t misleading_managers, dropped_managers;
+    uint64_t tied_managers; /* the users who lost their manager in a tie (managers.h) */
 };
 
 /*

@@ -14,8 +14,7 @@
  *  - A group is refused if all its members are missing or were refused before it. The exit code is
  *    1 if the files have no user at all.
  *  - A manager's `$ref` becomes ../Users/ID. A manager who is in no file is kept as text, unless
- *    the id has Rollcall's shape. All are kept as text if the directory's `manager_by` is
- *    `userName`, `email` or `employeeNumber`. So are numbers that are external IDs (managers.h).
+ *    the id has Rollcall's shape. managers.h says which other values are kept as text.
  */
 #include "app/ctl/import/relink.h"
 
@@ -243,19 +242,22 @@ bool relink_is_orphan(const struct relink *relink, const struct import_row *row)
 
 /* --- the manager ------------------------------------------------------------------------------ */
 
-struct bytes relink_manager(const struct relink *relink, struct bytes document)
+struct bytes relink_manager(const struct relink *relink, const struct import_row *row,
+                            struct bytes document)
 {
     uint8_t store[RELINK_ID_BYTES];
     struct writer text = writer_of(store, sizeof(store));
     struct bytes manager = managers_object(document);
     struct bytes id = entity_text(entity_member(manager, "value"), &text);
     bool is_id = id.len > 0 && (find(relink, ITEM_USER, id) != NULL || ref_read(id) != 0);
-    return is_id && !managers_keep(&relink->managers, id) ? manager : (struct bytes){0};
+    bool is_kept = !is_id || managers_use(&relink->managers, row, id) == MANAGER_KEPT;
+    return is_kept ? (struct bytes){0} : manager;
 }
 
-struct bytes relink_detach(const struct relink *relink, struct bytes document, struct writer *out)
+struct bytes relink_detach(const struct relink *relink, const struct import_row *row,
+                           struct bytes document, struct writer *out)
 {
-    struct bytes manager = relink_manager(relink, document);
+    struct bytes manager = relink_manager(relink, row, document);
     if (manager.len == 0)
         return document;
     size_t offset = (size_t)(manager.at - document.at);

@@ -21,6 +21,8 @@ struct relink_file {
     bool done;        /* An earlier run has imported the whole file. */
     bool is_resumed;  /* An earlier run has imported some or all of the file. */
     bool has_ids;
+    bool
+        resends_managers; /* --manager-by brings back those that an earlier run may have dropped. */
 };
 
 /* A zeroed struct is empty. `highest` and `beyond` are indexed by enum item_type. */
@@ -68,13 +70,15 @@ bool relink_is_orphan(const struct relink *relink, const struct import_row *row)
 /*
  * Returns the user's `manager` object if its value is an old id that must be mapped to a new one.
  * That is so if a user in the files has this id, or if it looks like a Rollcall id, such as 7. For
- * any other value, such as a person's name, or if managers_keep() says so, the result is empty.
+ * any other value, such as a person's name, or if managers_use() keeps it, the result is empty.
  */
-struct bytes relink_manager(const struct relink *relink, struct bytes document);
+struct bytes relink_manager(const struct relink *relink, const struct import_row *row,
+                            struct bytes document);
 /*
  * Returns the document, with its manager emptied if relink_manager() says that the manager needs a
  * new id. The linker sets the manager later.
  */
-struct bytes relink_detach(const struct relink *relink, struct bytes document, struct writer *out);
+struct bytes relink_detach(const struct relink *relink, const struct import_row *row,
+                           struct bytes document, struct writer *out);
 
 #endif

@@ -41,7 +41,8 @@ def check_parser(name: str, example: list[str], described: set[str]) -> None:
     if name == "setup":
         example = ["setup", "--check"]  # If this runs by mistake, it changes nothing.
     values = {option: "=1" if value else "" for option, value in OPTIONS.items()}
-    values |= dict.fromkeys(["socket", "config", "key"], f"={ABSENT}") | {"match": "=userName"}
+    values |= dict.fromkeys(["socket", "config", "key"], f"={ABSENT}")
+    values |= dict.fromkeys(["match", "manager-by"], "=userName")
     for options in [OPTIONS] if name == "setup" else [OPTIONS, described | {"key"}]:
         refused = next(option for option in OPTIONS if option in set(options) - described)
         error = ctl(*example, *(f"--{option}{values[option]}" for option in options), code=2)

@@ -30,7 +30,8 @@ static void read_output(char *ret_text, size_t size)
 static void check_option(const struct ctl_command *command, const char *help, enum option_row row)
 {
     const struct setting *option = &ctl_options[row];
-    const char *value = row == MATCH ? "=userName" : option->argument != NULL ? "=1" : "";
+    bool is_choice = row == MATCH || row == MANAGER_BY;
+    const char *value = is_choice ? "=userName" : option->argument != NULL ? "=1" : "";
     char typed[64], line[64], refusal[128], said[256];
     snprintf(typed, sizeof(typed), "--%s%s", option->option, value);
     snprintf(refusal, sizeof(refusal), "--%s is not an option of this command", option->option);
