@@ -2,7 +2,7 @@
 // survey.js makes the decisions.
 
 import {ask} from './api.js';
-import {CHECK_NAME, managerChoices} from './managers.js';
+import {managerChoices} from './managers.js';
 import {badge, count, counted, doubtInWords, fill, fold, make, named, setText, toast, update} from './page.js';
 import {askDeclared, askSurvey, choiceIn, isManager, reuseInWords, shortened} from './profiles.js';
 import {providerNamed} from './providers.js';
@@ -46,7 +46,6 @@ function doubtOf(assessment, declared) {
   ];
   const sequels = [
     proposal && `By ${MANAGER_BY[proposal.by]}, ${count(proposal.found)} would have a manager.`,
-    proposal && proposal === assessment.unproven && CHECK_NAME,
     proposal && isReusable(proposal.by) && reuseInWords(proposal.by), SEE_STEP,
   ];
   return [findings, sequels].map(texts => texts.filter(Boolean).join(' '));
@@ -73,9 +72,9 @@ export function attributesNotice(info, provider = providerNamed(info.provider)) 
 // --- the rows ---
 
 /** @param {Assessment} assessment @returns {State} */
-function managersState({survey, sent, inUse, recommended, conflict, findsManagers}) {
+function managersState({survey, sent, inUse, recommended, conflict, isUndecided, findsManagers}) {
   const text = `Received for ${shareInWords(sent, survey)}, and found for ${inUse.found === 0 ? 'none' : count(inUse.found)}.`;
-  if (recommended ? recommended !== inUse : conflict && !findsManagers)
+  if (recommended ? recommended !== inUse : (conflict || isUndecided) && !findsManagers)
     return {kind: 'warn', label: 'Needs your choice', text};
   if (!findsManagers)
     return {kind: 'warn', label: inUse.found === 0 ? 'Not found' : 'Too few found', text};

@@ -12,7 +12,7 @@ import {isReusable, MANAGER_BY, proposalOf} from './survey.js';
  */
 
 const SHOWN_FIRST = 5, SHOWN_MORE = 25;
-export const CHECK_NAME = 'Check the manager’s name, because a small employee number can equal another person’s SCIM ID.';
+const CHECK_NAME = 'Check the manager’s name, because a small employee number can equal another person’s SCIM ID.';
 
 /** A profile has no name. @param {string} directory @param {Person} person */
 const nameOf = (directory, {id}) => later(async () => {
@@ -52,6 +52,8 @@ function adviceOf(directory, assessment, asks) {
       ' Your provider sent “', named(shortened(conflict.person.sent ?? '')), '”, which fits different people. Choose by the name, not by the count.');
   if (proposalOf(assessment) || findsManagers)
     return false;
+  if (assessment.isUndecided)
+    return make('p', {class: 'marked'}, 'Choose a way below only if it shows the right manager.');
   return make('p', {class: 'marked'}, inUse.found === 0 && 'No manager was found. ',
     'Provision the managers too. The value that names a manager must belong to only one person.');
 }
@@ -105,10 +107,11 @@ export function managerChoices(directory, choose) {
       return;
     const {choices, inUse, recommended, sent} = assessment, hadFocus = element.contains(document.activeElement);
     const isAnswered = answer === inUse.by && assessment.findsManagers, asks = Boolean(assessment.conflict) && !recommended && !isAnswered;
-    const isProminent = (/** @type {Choice} */ choice) => choice.found > 0 && (asks || choice === inUse || choice === recommended);
+    const showsAll = asks || assessment.isUndecided && !isAnswered;
+    const isProminent = (/** @type {Choice} */ choice) => choice.found > 0 && (showsAll || choice === inUse || choice === recommended);
     const items = (/** @type {boolean} */ wanted) => choices.filter(choice => isProminent(choice) === wanted)
       .map(choice => choiceItem(directory, assessment, choice, answerWith));
-    const key = [choices, inUse.by, recommended?.by, assessment.unlikely?.by, assessment.unproven?.by, sent, asks,
+    const key = [choices, inUse.by, recommended?.by, assessment.unlikely?.by, assessment.unproven?.by, sent, asks, showsAll,
       choices.map(({by}) => exampleOf(assessment, by))];
     update(advice, key, () => [adviceOf(directory, assessment, asks)]);
     update(prominent, key, () => items(true));

@@ -21,6 +21,7 @@
  * @property {Choice} [unlikely] is the SCIM ID, if the provider sends none.
  * @property {Choice} [unproven] is the SCIM ID, if it is not known whether the provider sends it.
  * @property {boolean} isSuspect is true if the choice in use has a conflict, and is not what the provider is known to send.
+ * @property {boolean} isUndecided is true if a choice finds managers, but none can be recommended.
  * @property {Conflict} [conflict] is the one that the customer should see.
  * @property {number} sent is the number of people for whom a manager was sent.
  * @property {Person[]} withoutManager begins with those whose manager was sent but not found.
@@ -71,16 +72,18 @@ export function assess(survey, current, sendsScimIds) {
   const candidates = choices.filter(choice => choice.found > 0 && choice !== unlikely);
   const best = candidates.filter(({found}) => found === candidates[0].found);
   const conflict = best.find(choice => choice.conflict)?.conflict;
-  const favourite = best.includes(inUse) ? inUse : best[0];
+  // An unproven SCIM ID may fit by accident too. So the customer can choose it by the names, but it is never proposed.
+  const favourite = best.includes(inUse) ? inUse : best.find(choice => choice !== unproven);
   const recommended = conflict ? candidates.find(({by}) => by === 'id' && sendsScimIds) : favourite;
 
   const notFound = people.filter(({sent, managers}) => sent && !managers[current]), sent = inUse.found + notFound.length;
-  const isOutdone = candidates.some(choice => !choice.conflict && choice.found > inUse.found);
+  const isOutdone = candidates.some(choice => choice !== unproven && !choice.conflict && choice.found > inUse.found);
   const isSuspect = Boolean(inUse.conflict) && (inUse === unlikely || Boolean(sendsScimIds) && recommended?.by === 'id' && current !== 'id');
   const findsManagers = sent === 0 || isAtLeastHalf(inUse.found, sent) && !isOutdone && !isSuspect;
   return {
     survey, choices, inUse, recommended, unlikely, unproven, isSuspect, sent, findsManagers,
     conflict: inUse.conflict ?? conflict,
+    isUndecided: !recommended && best.length > 0,
     withoutManager: [...notFound, ...people.filter(person => !person.sent)],
     isDone: findsManagers && received.every(attribute => isAtLeastHalf(attribute.people, people.length)),
   };

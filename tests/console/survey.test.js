@@ -62,7 +62,18 @@ test('Okta never gets the SCIM ID, although an unassigned manager causes no conf
   assert.equal(proposed(survey, 'externalId', OKTA), 'employeeNumber');
   assert.equal(assess(survey, 'employeeNumber', OKTA).isDone, true);
   assert.equal(proposed(surveyOf({id: 'stranger'}), 'externalId', OKTA), undefined);
-  assert.equal(proposed(survey, 'externalId'), 'id');
+});
+
+test('only Entra ID is proposed the SCIM ID', () => {
+  const survey = surveyOf({id: 'ann'}, {id: 'bo'});
+  assert.deepEqual([ENTRA, OKTA, undefined].map(provider => proposed(survey, 'externalId', provider)), ['id', undefined, undefined]);
+  assert.equal(proposed(surveyOf({id: 'ann', employeeNumber: 'ann'}), 'externalId'), 'employeeNumber');
+});
+
+test('under an unknown provider, the SCIM ID is left to the customer, and takes no tick away', () => {
+  const survey = surveyOf({id: 'ann', employeeNumber: 'ann'}, {id: 'stranger'});
+  assert.equal(assess(survey, 'externalId').isUndecided, true);
+  assert.deepEqual(['externalId', 'employeeNumber', 'id'].map(by => assess(survey, by).isDone), [false, true, true]);
 });
 
 test('the SCIM ID gets no tick under Okta while another choice conflicts with it', () => {
