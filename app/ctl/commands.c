@@ -157,10 +157,12 @@ const struct ctl_command ctl_commands[] = {
      .takes = BIT(SOCKET),
      .run = ctl_domain_verify,
      .summary = "mark a domain as verified, without a lookup",
-     .details = "It claims the domain if necessary, and names other directories that have it "
-                "verified. Never verify a free mail domain. To move your own table, write a "
-                "directory and a domain on each line of a file, and run `xargs -L1 rollcallctl "
-                "domain verify <FILE`. You can repeat that.",
+     .details =
+         "It claims the domain if necessary, and names other directories that have it "
+         "verified. Never verify a free mail domain. To move your own table, write a "
+         "directory and a domain on each line of a file, and run the following. You can repeat "
+         "it.\n"
+         "`sed 's/^\\xef\\xbb\\xbf//;s/\\s*$//' FILE | xargs -rL1 rollcallctl domain verify`",
      .example = "acme acme.example"},
     {.words = {"domain", "unverify"},
      .arguments = "DIRECTORY DOMAIN",

@@ -25,12 +25,15 @@ static const char exit_codes[] =
     "so; 2 wrong arguments; 3 the log, file or settings are damaged or invalid, or import refused "
     "lines or lost links. Results and errors go to stderr, one event per line.";
 
-/* Continues a line that has reached `column`, wraps at blanks, and ends the last line. */
+/* Continues a line that has reached `column`, wraps at blanks, and ends the last line. What follows
+ * a line feed stays on one line, so that a command can be pasted. */
 static void print_wrapped(int column, int indent, const char *text)
 {
     while (*text != '\0') {
-        int len = (int)strcspn(text, " ");
-        if (column + 1 + len > SCREEN_COLUMNS) {
+        bool is_line = *text == '\n';
+        text += is_line;
+        int len = (int)strcspn(text, is_line ? "" : " \n");
+        if (is_line || column + 1 + len > SCREEN_COLUMNS) {
             putchar('\n');
             column = 0;
         }

@@ -1,5 +1,7 @@
 """The commands of `rollcallctl domain`."""
+import re
 import shlex
+from pathlib import Path
 
 import pytest
 
@@ -52,6 +54,22 @@ def test_a_table_can_be_moved_twice(acme: str) -> None:
     assert len(set(values)) == 2
     shell(move)
     assert [line.split()[-1] for line in ctl("list", acme).splitlines()] == values
+
+
+@pytest.mark.parametrize("place", ["help", "manual"])
+@pytest.mark.parametrize("start, end", [
+    ("", "\n"), ("", "\r\n"), ("\ufeff", "\n"), ("", " \t\n"), ("\ufeff\r\n", " \r\n \r\n\r\n")],
+    ids=["unix", "windows", "a-mark", "blanks", "empty-lines"])
+def test_the_documented_command_takes(
+        acme: str, tmp_path: Path, place: str, start: str, end: str) -> None:
+    manual = Path(__file__).parents[3] / "docs/guides/provisioning.md"
+    text = ctl("verify", "--help") if place == "help" else manual.read_text()
+    [command] = re.findall("`([^`]*xargs[^`]*)`", text)
+    file = tmp_path / "list"
+    file.write_bytes(f"{start}{acme} a.test{end}{acme}\tb.test{end}".encode())
+    command = re.sub(r"FILE|domains\.txt", str(file), command)
+    shell(re.sub(r"rollcallctl\s+domain\s+", DOMAIN + " ", command))
+    assert verified(acme) == {"a.test": True, "b.test": True}
 
 
 @pytest.mark.parametrize("name", ["", "test", "Acme.test", "ann@acme.test", "a." * 5000 + "test"],
