@@ -9,6 +9,7 @@
 #include "app/ctl/doctor_edge.h"
 #include "app/ctl/doctor_remedies.h"
 #include "app/ctl/setup/findings.h"
+#include "raft/sys/message.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -62,10 +63,10 @@ static void add_line(struct doctor_report *report, struct doctor_line line)
     printf("%-10s%.*s", line.verdict == PROBLEM ? "PROBLEM" : verdict_names[line.verdict],
            (int)line.kind.len, (const char *)line.kind.at);
     if (line.cause.len > 0)
-        printf(": %.*s", (int)line.cause.len, (const char *)line.cause.at);
+        message_output(": %.*s", (int)line.cause.len, (const char *)line.cause.at);
     printf("\n");
     if (has_remedy)
-        printf("%10s%s\n", "", line.remedy);
+        message_output("%10s%s\n", "", line.remedy);
 }
 
 static void add_findings(struct doctor_report *report, struct bytes findings)

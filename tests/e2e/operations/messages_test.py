@@ -17,13 +17,13 @@ COMMANDS = [f"{program} --{{}}" for program in PROGRAMS] + [f"{one} {{}}" for on
     "rollcallctl wal verify {}", "rollcallctl tls show --dir {}", "rollcallctl tls init --dir {}",
     "rollcallctl setup --check --config {}", "rollcall-app --public-url {}",
     "rollcall-app --workers {}", "rollcall-node --members {}", "rollcall-node --raft {}",
-    "rollcall-sender --dns-servers {}"]
+    "rollcall-sender --dns-servers {}", "rollcallctl doctor --config {}"]
 
 
 def _run(command, folder, text=""):
     program, *words = [word.replace("{}", VALUE) for word in command.split()]
     if program == "rollcallctl":
-        words += ["--socket", "none"] * bool(re.search("verify acme|add|export|import", command))
+        words += ["--socket", "none"] * bool(re.search("verify acme|add|export|import|doctor", command))
     done = subprocess.run([f"{os.environ['ROLLCALL_BIN']}/{program}", *words], cwd=folder,
                           input=text.encode(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           timeout=60)
