@@ -4,7 +4,8 @@
 // This file needs rollcall.php.
 
 /**
- * Holds the rules of provisioning and of invitations, so that an application only reads and writes its tables.
+ * LoginsMirror holds the rules of provisioning and of invitations, so that an application only reads and writes its
+ * tables.
  *
  * Extend LoginStore, and pass it to LoginsMirror as `logins`. Rollcall's docs/guides/laravel.md has the steps, and
  * docs/reference/logins.md explains the rules.

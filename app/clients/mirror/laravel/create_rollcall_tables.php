@@ -43,7 +43,9 @@ return new class extends Migration {
     private function createIfMissing(string $name, Closure $columns): void
     {
         if (Schema::getConnection()->getTablePrefix() !== '') {
-            throw new RuntimeException("Rollcall: $name must not get a table prefix; create it with the guide's SQL");
+            throw new RuntimeException(
+                "Rollcall: $name must not get a table prefix; create it with the SQL of docs/guides/mirror.md",
+            );
         }
         if (!Schema::hasTable($name)) {
             Schema::create($name, $columns);
