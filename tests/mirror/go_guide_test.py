@@ -24,6 +24,14 @@ return result, err
 """
 
 
+def _divided(code: str) -> str:
+    """Changes the job as "Divide many customers among jobs" in docs/guides/mirror.md says."""
+    loop = "range customers {\n"
+    body = code.partition("func Reconcile(")[2].replace(") {", ", part uint32) {", 1)
+    return ('package shop\nimport ("context"; "hash/crc32"; "log"; "time"; "rollcall")\n'
+            "func reconcilePart(" + body.replace(loop, loop + guide_block("// In the loop of Rec")))
+
+
 def _compile() -> Path:
     """The package takes the place of the single files, where the pinned module looks for it."""
     package = shutil.copytree(ROOT / "app/clients/go", STACK / MIRROR) / "example"
@@ -31,6 +39,7 @@ def _compile() -> Path:
     for name in "shop.go", "provisioning.go", "provisioning_test.go":
         (package / name).write_text(guide_block(f"// {name}"))
     (package / "accept_test.go").write_text(ACCEPT % guide_block("// accept.go"))
+    (package / "parts_test.go").write_text(_divided(guide_block("// provisioning.go")))
     copy_go_module(STACK)
     go(STACK, "test", "-c", "-o", STACK / "shop.test", "rollcall/example")
     return STACK / "shop.test"
@@ -52,12 +61,14 @@ def test_the_guide_works_in_go() -> None:
 
         # The job must report the customer whose directory is missing, and go on to the next.
         shop.sql("INSERT INTO rollcall_directories VALUES ('deleted', '2020', 0)")
-        shop.invite("maple", shop.sign_up("ann@maple.example"), "member")
-        job = subprocess.Popen([program, "-test.run=Reconcile"], env=env, text=True,
-                               stderr=subprocess.PIPE)
-        try:
-            wait_until(lambda: api("GET", "/directories/maple/users"))
-        finally:
-            job.kill()
-            _, log = job.communicate()
-        assert "ALERT: deleted" in log
+        for count, test in enumerate(["Reconcile", "ReconcileInParts"], 1):
+            shop.invite("maple", shop.sign_up(f"ann{count}@maple.example"), "member")
+            job = subprocess.Popen([program, f"-test.run={test}$"], env=env, text=True,
+                                   stderr=subprocess.PIPE)
+            try:
+                wait_until(lambda: len(api("GET", "/directories/maple/users")) == count)
+                assert "ALERT: deleted" in job.stderr.readline()
+            finally:
+                job.kill()
+                _, log = job.communicate()
+            assert "ALERT: deleted" not in log

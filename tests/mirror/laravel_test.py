@@ -173,3 +173,24 @@ def test_the_scheduler_serves_a_customer_although_another_fails(c: Customer) -> 
     same(c.members(), {})
     same(json.loads(in_laravel("php artisan status"))["state"], "rehearsal")
     same(times_logged("ERROR: Rollcall: GET /directories/deleted"), 2)
+
+
+def test_four_jobs_serve_each_customer_once(c: Customer) -> None:
+    """These customers have no directory, so each run logs its customer."""
+    routes = STACK / "laravel/routes/console.php"
+    whole = routes.read_text()
+    divided = whole.replace("catch-up', f", "catch-up {part}', f")
+    loop = "as $org) {\n"
+    divided = divided.replace(loop, loop + guide_block("// In the loop of rollcall"))
+    divided = re.sub(".*everyMinute.*", lambda _: guide_block("// Instead of the sch"), divided)
+    customers = [f"part{number}" for number in range(8)]
+    c.shop.sql("DELETE FROM rollcall_directories")
+    for org in customers:
+        c.shop.sql("INSERT INTO rollcall_directories (customer, directory) VALUES (%s, 'x')", org)
+    routes.write_text(divided)
+    try:
+        # The jobs in the background inherit the descriptor 3, so `cat` ends after the last one.
+        in_laravel("php artisan schedule:run 3>&1 | cat")
+    finally:
+        routes.write_text(whole)
+    same([times_logged(f"ERROR: Rollcall: GET /directories/{org}") for org in customers], [1] * 8)

@@ -2,18 +2,16 @@
 import os
 import re
 import shutil
-import subprocess
 from itertools import product
 from pathlib import Path
 
 import pytest
 
 from customer import Customer, Install, by_the_guide
-from job import GO_VARIABLES, JOBS, MIRROR, ROOT, go, guide_block
-from scim import FRONT
-from server import new_token, url_of
+from installing import (GO_REPOSITORY, PACK, STARTS, Application, commit_the_clients,
+                        copy_the_clients, run)
+from job import GO_VARIABLES, ROOT, guide_block, guide_section
 
-PACK = '"$ROOT"/app/clients/pack none rollcall/build/clients'
 VERSIONS = {
     "go/rollcall.go": r'Version += "(.*)"',
     "php/src/constants.php": r"VERSION = '(.*)'",
@@ -23,23 +21,18 @@ VERSIONS = {
     "python/pyproject.toml": r'\nversion = "(.*)"',
     "typescript/package.json": r'"version": "(.*)"',
 }
-#: The guide's name of the language and of its package, and the command that runs the application.
-LANGUAGES = {
-    "go": ("Go", "the archive", "go run ./..."),
-    "php": ("PHP", "the archive", "php main.php"),
-    "ruby": ("Ruby", "the gem", "bundle exec ruby main.rb"),
-}
+#: Each language's guide, and the programs with which a command of its installation may begin.
+GUIDES = {"go": "go", "php": "laravel", "ruby": "rails"}
+TOOLS = {"go": {"go"}, "php": {"composer", "php"}, "ruby": {"ruby"}}
+#: The first line of each store in the guides, and its example.
+STORES = {"// shop.go": "go/example/shop.go", "# shop.rb": "ruby/example/shop.rb",
+          "<?php // app/Shop.php": "php/example/laravel/Shop.php"}
+GENERATE = """bundle exec ruby -e 'require "active_record"; require "rails/generators"
+    Rails::Generators.invoke("rollcall:install")'"""
 
 
 def _version() -> str:
     return re.search(r"^VERSION *:= (.*)", (ROOT / "Makefile").read_text(), re.M)[1]
-
-
-def _run(script: str, folder: Path, **variables: str) -> str:
-    done = subprocess.run(["bash", "-ec", script], cwd=folder, capture_output=True, text=True,
-                          env=os.environ | {"ROOT": str(ROOT)} | variables)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
 
 
 @pytest.mark.group("mirror/packages_have_version_and_licence")
@@ -54,6 +47,17 @@ class TestContents:
         licence = ROOT / "app/clients" / folder / "LICENSE"
         assert licence.read_text() == (ROOT / "LICENSE").read_text()
 
+    @pytest.mark.parametrize("first_line", STORES)
+    def test_the_guides_store_is_the_example(self, first_line: str) -> None:
+        example = (ROOT / "app/clients" / STORES[first_line]).read_text()
+        assert guide_block(first_line).lstrip() == example.removeprefix("<?php").lstrip()
+
+    @pytest.mark.parametrize("language", GUIDES)
+    def test_the_guide_installs_with_the_languages_own_tools(self, language: str) -> None:
+        for line in guide_section(GUIDES[language], "Install")[0].splitlines():
+            unquoted = re.sub('"[^"]*"', "", line)
+            assert line.split()[0] in TOOLS[language] and not re.search("[#&|;`]", unquoted), line
+
     def test_missing_tools_are_named_and_the_rest_is_packed(self, tmp_path: Path) -> None:
         tools, built = tmp_path / "bin", tmp_path / "rollcall/build/clients"
         tools.mkdir()
@@ -62,7 +66,7 @@ class TestContents:
         built.mkdir(parents=True)
         (built / "rollcall-mirror-go-0.1.0.tar.gz").touch()
 
-        output = _run(f"{PACK} typescript ruby php go", tmp_path, PATH=str(tools))
+        output = run(f"{PACK} typescript ruby php go", tmp_path, PATH=str(tools))
         assert "needs Node.js" in output and "needs Ruby" in output
         assert sorted(os.listdir(built)) == [
             f"rollcall-mirror-{language}-{_version()}.tar.gz" for language in ("go", "php")]
@@ -79,86 +83,116 @@ def install() -> Install:
     return by_the_guide("php")
 
 
-def _commit_the_mirror(repository: Path) -> None:
-    """Makes a repository with the tree's layout, because a clone would lack uncommitted changes."""
-    shutil.copytree(ROOT / MIRROR, repository / MIRROR)
-    shutil.copytree(ROOT / "tests/mirror", repository / "tests/mirror")
-    _run("git init -q -b main; git add .; "
-         "git -c user.name=Test -c user.email=test@shop.example commit -qm mirror", repository)
-
-
-def _require_the_pinned_driver(app: Path) -> None:
-    driver = go(ROOT, "list", "-m", "-f", "{{.Path}}@{{.Version}}", "github.com/lib/pq").strip()
-    go(ROOT, "mod", "edit", "-require", driver, app / "go.mod")
-    shutil.copy(ROOT / JOBS / "go.sum", app)
-
-
-def _bundle_as_the_dockerfile_does(app: Path, image: Path, variables: dict[str, str]) -> None:
-    """Carries out each COPY that precedes `bundle install`, and then that command."""
-    image.mkdir()
-    earlier = (app / "Dockerfile").read_text().partition("RUN bundle install")[0]
-    assert earlier.count("COPY") == 2
-    for line in re.findall(r"^COPY (.*)", earlier, re.M):
-        *sources, target = line.split()
-        for source in sources:
-            copy = shutil.copytree if (app / source).is_dir() else shutil.copy
-            copy(app / source, image / target)
-    _run("bundle install --local", image, BUNDLE_FROZEN="true", **variables)
-
-
 @pytest.mark.group("mirror/go_archive_is_a_module")
 @pytest.mark.needs("mirror")
 def test_the_archive_for_go_is_still_a_module(tmp_path: Path) -> None:
     """The guide of 0.11.0 installs it this way."""
-    _run(f"""{PACK} go
+    run(f"""{PACK} go
         mkdir third_party && tar -xf rollcall/build/clients/*.tar.gz -C third_party
         go mod init shop
         go mod edit -require rollcall@v0.0.0 -replace rollcall=./third_party/rollcall
         go build rollcall/example""", tmp_path, **GO_VARIABLES)
 
 
+def _install_go(app: Application, source: str) -> str:
+    from_a_clone, vendor, dockerfile = guide_section("go", "Install")
+    app.add("shop/shop.go", guide_block("// shop.go"))
+    if source == "the_package":
+        app.run(guide_section("mirror", "Go")[0] * 2)
+        for name in "main.go", "shop/shop.go":
+            app.replace(name, '"rollcall"', '"shop/internal/rollcall"')
+        return f"COPY go.mod go.sum ./\nRUN go mod download\n{dockerfile}"
+    if source == "git":
+        [from_git] = guide_section("go", "Install from git")
+        commit = commit_the_clients(app.origin)
+        app.run(from_git.replace("HOST/REPO.git", GO_REPOSITORY).replace("COMMIT", commit) + vendor)
+        shutil.rmtree(app.origin)
+    else:
+        app.run((from_a_clone + vendor) * 2)
+    app.variables["GOPROXY"] = "off"
+    return dockerfile
+
+
+def _install_php(app: Application, source: str) -> str:
+    commands, dockerfile = guide_section("laravel", "Install")
+    if source == "the_package":
+        [commands] = guide_section("mirror", "Laravel")
+    if source == "git":
+        [clone] = guide_section("laravel", "Install from git")
+        commit_the_clients(app.origin)
+        app.run(clone.replace("ROLLCALL_GIT", app.origin.as_uri()))
+        shutil.rmtree(app.origin)
+    app.run(commands * 2)
+    [migrate] = guide_section("laravel", "Add two tables")
+    app.run("mkdir -p database/migrations\n" + migrate.replace("artisan migrate", "-l data*/*/*"))
+    shutil.rmtree(app.folder / "vendor")
+    return dockerfile
+
+
+def _install_ruby(app: Application, source: str) -> str:
+    commands, gem, dockerfile = guide_section("rails", "Install")
+    app.add("shop.rb", guide_block("# shop.rb"))
+    if source == "the_package":
+        app.run(guide_section("mirror", "Rails")[0] * 2)
+        dockerfile = (app.folder / "Dockerfile").read_text().partition(" &&")[0] + "\nCOPY . ."
+        assert dockerfile.count("COPY vendor/rollcall") == 1
+    elif source == "git":
+        [gem] = guide_section("rails", "Install from git")
+        commit_the_clients(app.origin)
+        app.add("Gemfile", gem.replace("ROLLCALL_GIT", app.origin.as_uri()))
+        app.run("bundle install; bundle update rollcall-mirror")
+        dockerfile = dockerfile.partition("\n")[2]
+    else:
+        app.add("Gemfile", gem)
+        app.run(commands * 2 + "bundle install")
+    app.run(GENERATE)
+    assert any(app.folder.glob("db/migrate/*_create_rollcall_tables.rb"))
+    return dockerfile
+
+
+#: Each returns the Dockerfile. Commands run twice where the guide repeats them for an upgrade.
+INSTALLERS = {"go": _install_go, "php": _install_php, "ruby": _install_ruby}
+
+
 @pytest.mark.group("mirror/{language}_installs_from_{source}")
-@pytest.mark.needs("mirror", "installers")
-@pytest.mark.parametrize("language, source", [*product(LANGUAGES, ["the_package"]),
-                                              ("php", "git"), ("ruby", "git")])
+@pytest.mark.needs("mirror", "installers", "rails")
+@pytest.mark.parametrize("language, source", [*product(GUIDES, ["a_clone", "git", "the_package"])])
 def test_the_installed_package_removes_a_leaver(c: Customer, language: str, source: str,
                                                 tmp_path: Path) -> None:
-    name, package, start = LANGUAGES[language]
-    app = shutil.copytree(ROOT / "tests/mirror/installed" / language, tmp_path / "app")
-    variables = {
-        "ROLLCALL_GIT": (tmp_path / "rollcall").as_uri(), "ORG": c.org,
-        "ROLLCALL_URL": url_of(FRONT), "ROLLCALL_TOKEN": new_token("support"),
-        "GEM_HOME": str(app / "gems"), "BUNDLE_USER_HOME": str(tmp_path / "bundler"),
-        "COMPOSER_HOME": str(tmp_path / "composer"), "COMPOSER_NO_INTERACTION": "1",
-        **GO_VARIABLES,
-    }
-    if language == "go":
-        _require_the_pinned_driver(app)
-    if source == "git":
-        _commit_the_mirror(tmp_path / "rollcall")
-        _run(guide_block(f"# {name}, from git"), app, **variables)
-    else:
-        _run(f"{PACK} {language}", tmp_path)
-        # The commands run twice, because the guide repeats them for an upgrade.
-        _run(guide_block(f"# {name}, from {package}") * 2, app, **variables)
-    shutil.rmtree(tmp_path / "rollcall")
-    assert any(app.rglob("LICENSE"))
-    if language == "go":
-        (app / "shop").mkdir()
-        example = (ROOT / MIRROR / "example/shop.go").read_text()
-        (app / "shop/shop.go").write_text(example.replace('"rollcall"', '"shop/internal/rollcall"'))
-        _run("go mod verify; mkdir ../image; cp go.mod go.sum ../image; cd ../image; "
-             "go mod download", app, **variables)
-    if language == "ruby" and source == "the_package":
-        _bundle_as_the_dockerfile_does(app, tmp_path / "image", variables)
-    if language == "php":
-        (app / "database/migrations").mkdir(parents=True)
-        _run(guide_block("# Laravel").replace("php artisan migrate", "php -l database/*/*"), app)
-    if language == "ruby":
-        assert any(app.rglob("create_rollcall_tables.rb*"))
-        (app / "shop.rb").write_text(guide_block("# shop.rb"))
+    app = Application(c, language, ROOT / "tests/mirror/installed", tmp_path)
+    if source == "a_clone":
+        copy_the_clients(app.clone)
+    if source == "the_package":
+        run(f"{PACK} {language}", tmp_path)
+    dockerfile = INSTALLERS[language](app, source)
+    shutil.rmtree(app.clone, ignore_errors=True)
+    app.move_to_an_image(dockerfile)
+    assert any(tmp_path.rglob("*rollcall*/**/LICENSE"))
 
     c.begin("ann", "bob")
     c.leave("ann")
-    _run(start, app, **variables)
+    assert not c.is_confirmed()
+    app.run("./server" if language == "go" else STARTS[language])
     assert sorted(c.members()) == ["bob", "owner"]
+    assert c.is_confirmed()
+
+
+@pytest.mark.group("mirror/{language}_changes_from_the_single_files_to_the_package")
+@pytest.mark.needs("mirror", "installers", "rails")
+@pytest.mark.parametrize("language", ["php", "ruby"])
+def test_the_package_replaces_an_archive(c: Customer, language: str, tmp_path: Path) -> None:
+    """Both forms have the same name, version and folder, so the tools could keep the old one."""
+    app = Application(c, language, ROOT / "tests/mirror/installed", tmp_path)
+    run(f"{PACK} {language}", tmp_path)
+    INSTALLERS[language](app, "the_package")
+    copy_the_clients(app.clone)
+    commands = guide_section(GUIDES[language], "Install")[0]
+    if language == "php":
+        file = app.run(f"""composer install -q; rm -r third_party/rollcall\n{commands}
+            php -r 'require "vendor/autoload.php";
+                echo (new ReflectionClass("Rollcall\\Mirror"))->getFileName();'""")
+    else:
+        file = app.run(f"""{commands} bundle install
+            bundle exec ruby -e 'Bundler.require
+                print Rollcall.const_source_location(:Mirror)[0]'""")
+    assert file.endswith(("rollcall/src/Mirror.php", "rollcall/lib/rollcall/mirror.rb"))

@@ -43,11 +43,90 @@ def passes(c: Customer, count: int, *files: str) -> None:
 def test_the_guides_job_removes_leavers_and_raises_if_one_stays(c: Customer) -> None:
     c.begin("ann")
     c.leave("ann")
-    ruby(c, "RollcallJob.enqueue_all")
+    same(ruby(c, "RollcallJob.enqueue_all; QueuedRun.count"), 0)
     same(list(c.members()), ["owner"])
     c.leave("owner")
     with raises(Refused, c.org):
         ruby(c, f"RollcallJob.perform_now('{c.org}')", quirk="abort")
+
+
+def queue(c: Customer, code: str) -> Any:
+    """`count` enqueues, and counts the customer's jobs. Only `work` empties this queue."""
+    return ruby(c, f"""
+        require 'active_support/testing/time_helpers'
+        extend ActiveSupport::Testing::TimeHelpers
+        cache = Rails.cache
+        RollcallJob.queue_adapter = adapter = ActiveJob::QueueAdapters::TestAdapter.new
+        jobs = adapter.enqueued_jobs
+        count = -> {{ RollcallJob.enqueue_all && jobs.count {{ _1[:args] == ['{c.org}'] }} }}
+        work = -> {{ RollcallJob.perform_now('{c.org}').then {{ jobs.clear.size }} }}
+        begin
+          {code}
+        ensure
+          travel_back
+          Rails.cache = cache
+          RollcallJob.queue_adapter = :inline
+          QueuedRun.delete_all
+        end
+    """)
+
+
+def test_the_guides_job_skips_a_customer_until_its_job_begins(c: Customer) -> None:
+    c.connect()
+    same(queue(c, "[count.(), count.(), work.(), count.()]"), [1, 1, 0, 1])
+
+
+def test_a_lost_job_is_replaced_after_five_minutes(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    same(queue(c, """
+        count.()
+        jobs.clear
+        [290, 20].map { |seconds| travel(seconds).then { count.() } } + [work.(), count.()]
+    """), [0, 1, 0, 1])
+    same(list(c.members()), ["owner"])
+
+
+def test_a_clock_that_is_set_back_skips_nobody(c: Customer) -> None:
+    c.connect()
+    same(queue(c, "[count.(), travel(-3600).then { count.() }]"), [1, 2])
+
+
+@pytest.mark.parametrize("failure", ["raise IOError", "false"])
+def test_a_failed_enqueue_is_repeated_in_the_next_minute(c: Customer, failure: str) -> None:
+    """`perform_later` returns false if a callback aborts, or if the queue refuses the job."""
+    c.connect()
+    same(queue(c, f"""
+        RollcallJob.define_singleton_method(:perform_later) {{ |_org| {failure} }}
+        suppress(IOError) {{ RollcallJob.enqueue_all }}
+        RollcallJob.singleton_class.remove_method(:perform_later)
+        [QueuedRun.count, count.()]
+    """), [0, 1])
+
+
+def test_a_run_that_raises_is_repeated_in_the_next_minute(c: Customer) -> None:
+    c.connect()
+    same(queue(c, """
+        count.()
+        ENV['ROLLCALL_URL'] += '/missing'
+        [suppress(Rollcall::Error) { work.() }, count.()]
+    """), [None, 2])
+
+
+@pytest.mark.parametrize("store", ["null_store", "memory_store"])
+def test_no_cache_keeps_a_customer_from_running(c: Customer, store: str) -> None:
+    """The scheduler and the worker each have a store of their own, as two processes would."""
+    c.connect()
+    same(queue(c, f"""
+        scheduler, worker = Array.new(2) {{ ActiveSupport::Cache.lookup_store(:{store}) }}
+        Array.new(3) do
+          Rails.cache = scheduler
+          queued = [count.(), count.()]
+          Rails.cache = worker
+          work.()
+          queued
+        end
+    """), [[1, 1]] * 3)
 
 
 def test_the_guides_job_caches_an_overtaken_status_without_an_alarm(c: Customer) -> None:

@@ -80,3 +80,11 @@ func TestAGuestAcceptsOnce(t *testing.T) {
 func TestReconcile(t *testing.T) {
 	Reconcile(context.Background(), testMirror(t))
 }
+
+// TestReconcileInParts runs until it is killed.
+func TestReconcileInParts(t *testing.T) {
+	for part := uint32(1); part < 4; part++ {
+		go reconcilePart(context.Background(), testMirror(t), part)
+	}
+	reconcilePart(context.Background(), testMirror(t), 0)
+}

@@ -1,4 +1,4 @@
-// packages_test.py adds the driver, in the version of ../../jobs/go.mod.
+// installing.py adds the driver, in the version of ../../jobs/go.mod.
 module shop
 
 go 1.25.0

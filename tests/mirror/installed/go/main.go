@@ -1,4 +1,4 @@
-// This program runs the installed files once, for packages_test.py.
+// This program runs the installed module once, for packages_test.py.
 package main
 
 import (
@@ -9,7 +9,7 @@ import (
 
 	_ "github.com/lib/pq"
 
-	"shop/internal/rollcall"
+	"rollcall"
 	"shop/shop"
 )
 
