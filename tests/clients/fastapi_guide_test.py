@@ -1,4 +1,4 @@
-"""Runs the FastAPI guide's route and store for `AsyncMembers` on PostgreSQL, with the fake."""
+"""Runs the FastAPI example's route and store for `AsyncMembers` on PostgreSQL, with the fake."""
 import asyncio
 import re
 from collections.abc import Iterator
@@ -24,10 +24,8 @@ class Application:
         from fastapi import FastAPI
 
         self.run, self.fake = runner.run, fake
-        page = (ROOT / "docs/guides/fastapi.md").read_text()
-        [code] = re.findall(r"```python\n# provisioning\.py\n(.*?)```", page, re.S)
         self.guide: dict = {}
-        exec(code, self.guide)
+        exec((ROOT / "deploy/examples/fastapi/provisioning.py").read_text(), self.guide)
         self.app = FastAPI()
         self.app.include_router(self.guide["router"])
         self.run(self._create_tables())

@@ -67,13 +67,13 @@ class Guide:
         self.hosts = tree_of(release) / "tests/clients/one_page"
         guides = tree_of(release) / "docs/guides"
         self.page = for_installed_django((guides / f"{framework}.md").read_text())
-        commands = _commands_of(self.page)
+        self.install, *commands = _commands_of(self.page)
         if release in ("0.9.0", "0.10.0", "0.11.0"):  # The framework's page has all commands.
-            _, self.prepare, *self.migrate, self.assign, self.go_live, self.leave = commands
+            self.prepare, *self.migrate, self.assign, self.go_live, self.leave = commands
         else:
             shared = _commands_of((guides / "provisioning.md").read_text())
             roles_and_token, self.assign, self.go_live, self.leave = shared
-            _, endpoint, *self.migrate = commands
+            endpoint, *self.migrate = commands
             self.prepare = roles_and_token + endpoint
         if release == "0.11.0":  # The code that invites guests is on this page.
             self.page += (guides / "domains.md").read_text()
@@ -201,7 +201,8 @@ def roles(org: str = "maple") -> dict[str, str]:
 
 def deploy(guide: Guide, library: str, creates_tables: bool) -> None:
     """Gives the library a folder with the application."""
-    install(guide.language, library, guide.release)
+    commands = guide.install.replace("../rollcall/build", '"$ROOT"/build')
+    install(guide.language, library, guide.release, commands)
     write = _deploy_django if guide.framework == "django" else _deploy_express
     with chdir(library):
         write(guide, creates_tables)

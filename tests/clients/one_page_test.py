@@ -128,7 +128,9 @@ RELEASED = pytest.mark.group("clients/the_{framework}_guide_of_{release}_runs_un
 @pytest.mark.parametrize("framework", ["django", "express"])
 def test_the_guide_serves_a_customer(own_cluster, framework: str, release: str | None) -> None:
     guide = Guide(framework, release)
-    with deployed(guide, "new"), serving(guide, "new"):
+    # The current guide's commands build the library, so tests/frameworks/package runs them.
+    library = "new" if release in (None, "0.9.0") else "documented"
+    with deployed(guide, library), serving(guide, library):
         the_commands_take_a_customer_live(guide)
         only_verified_logins_in_verified_domains_are_joined()
         waiting_people_are_invited_once()

@@ -14,6 +14,7 @@ LANGUAGES = {"django": "python", "express": "typescript"}
 PYTHON = """
     case $LIBRARY in
     installed) venv/bin/python -m pip install --no-index "$ROOT"/build/clients/*.whl ;;
+    documented) pip() { venv/bin/python -m pip "$@"; } && eval "$COMMANDS" ;;
     new) venv/bin/python -m zipfile -e "$ROOT"/build/clients/*.whl venv/lib/*/site-packages ;;
     old) cp -r "$RELEASED"/python/rollcall_client venv/lib/*/site-packages ;;
     esac
@@ -23,6 +24,7 @@ TYPESCRIPT = """
     mkdir node_modules
     case $LIBRARY in
     installed) npm install --offline --no-audit --cache cache "$ROOT"/build/clients/*.tgz ;;
+    documented) export npm_config_{audit,update_notifier}=false && eval "$COMMANDS" ;;
     new) tar -xf "$ROOT"/build/clients/*.tgz && mv package node_modules/rollcall-client ;;
     old) # tsc takes two packages of the same version for one, and would compare it with itself.
         cp -r "$RELEASED"/typescript node_modules/rollcall-client
@@ -70,18 +72,20 @@ def make_venv(folder: Path) -> None:
     (packages / "tests.pth").write_text("\n".join(site.getsitepackages()))
 
 
-def install(language: str, library: str, release: str | None = None) -> Path | str:
+def install(language: str, library: str, release: str | None = None,
+            commands: str = "") -> Path | str:
     """Creates a folder named `library`, and returns the interpreter for programs in it.
 
     `installed` is the package of `make clients`, installed by pip or npm. `new` is the same
-    package, only unpacked, which is faster. `old` is the library of `release`.
+    package, only unpacked, which is faster. `old` is the library of `release`. `documented` is
+    what `commands` install.
     """
     folder = Path(library).resolve()
     folder.mkdir()
     if language == "python":
         make_venv(folder / "venv")
     script = PYTHON if language == "python" else TYPESCRIPT
-    variables = os.environ | {"LIBRARY": library}
+    variables = os.environ | {"LIBRARY": library, "COMMANDS": commands}
     if release:
         old = tree_of(release) / "deploy/clients"
         variables |= {"RELEASE": release, "RELEASED": str(old)}

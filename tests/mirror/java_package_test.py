@@ -16,6 +16,7 @@ from zipfile import ZipFile
 import pytest
 
 from needs import NAMESPACES
+from spring_app import EXAMPLE, commands
 
 ROOT = Path(__file__).resolve().parents[2]
 LIBRARY = ROOT / "app/clients/java"
@@ -64,7 +65,7 @@ def tree(tmp_path: Path) -> Path:
     copy = tmp_path / "source tree"
     copy.mkdir()
     _run('tar -c --exclude=target Makefile deploy/{install.mk,packages} '
-         'app/clients/{maven,mirror,pack} | tar -x -C "$COPY"', ROOT, COPY=str(copy))
+         'app/clients/{java,maven,mirror,pack} | tar -x -C "$COPY"', ROOT, COPY=str(copy))
     return copy
 
 
@@ -75,7 +76,7 @@ class TestWithoutJava:
         http = (LIBRARY / "src/main/java/rollcall/mirror/Http.java").read_text()
         assert f'VERSION = "{_version()}"' in http
         named = re.findall(r"rollcall-mirror(?::|</artifactId>\s*<version>)([\d.]+)",
-                           GUIDE.read_text())
+                           GUIDE.read_text() + (EXAMPLE / "pom.xml").read_text())
         assert set(named) == {_version()}
 
     def test_a_missing_maven_is_named_and_the_rest_is_packed(self, tree: Path) -> None:
@@ -122,15 +123,22 @@ class TestBuild:
         assert ">company=" in origin.read_text()
         assert _files_in(_archive(tree)) == _files_in(_archive(ROOT))
 
+    def test_maven_installs_the_same_jar_from_the_path_of_0_13_0(self, tree: Path) -> None:
+        _maven("mvn -B -f app/clients/mirror/java install -Dtest=CasesTest;"
+               'cp "$LOCAL"/rollcall/*/*/*[0-9].jar installed.jar', tree)
+        packed = _files_in(_archive(ROOT))[f"rollcall-mirror-{_version()}.jar"]
+        assert (tree / "installed.jar").read_bytes() == packed
+
 
 @pytest.fixture
-def app(tmp_path: Path) -> Path:
+def app(tmp_path: Path, tree: Path) -> Path:
     """A colleague's clone of an application that has committed the library."""
     first = shutil.copytree(ROOT / "tests/mirror/installed/java", tmp_path / "first")
     (first / ".gitignore").write_text("*.jar\n")
-    (tmp_path / "rollcall").symlink_to(ROOT)
-    # The commands run twice, because the guide repeats them for an upgrade.
-    _run(_block("# Unpack the library") * 2, first)
+    (tmp_path / "rollcall").symlink_to(tree)
+    # The command runs twice, because the guide repeats it for an upgrade.
+    for _ in range(2):
+        _maven(commands()[0].strip(), first)
     (tmp_path / "rollcall").unlink()
     _run("git init -q; git add .; git -c user.name=Test -c user.email=test@shop.example "
          "commit -qm shop; git clone -q -c core.autocrlf=true . '../my shop'", first)
@@ -139,8 +147,9 @@ def app(tmp_path: Path) -> Path:
 
 def _maven(command: str, folder: Path, repository: Path = DOWNLOADS, succeeds: bool = True) -> str:
     try:
-        return _run(f'{command} -Dmaven.repo.local="$LOCAL"', folder, succeeds,
-                    LOCAL=str(repository), MAVEN_OPTS="-XX:TieredStopAtLevel=1")
+        script = f'mvn() {{ command mvn -Dmaven.repo.local="$LOCAL" "$@"; }}; {command}'
+        return _run(script, folder, succeeds, LOCAL=str(repository),
+                    MAVEN_OPTS="-XX:TieredStopAtLevel=1")
     finally:
         shutil.rmtree(repository / "rollcall", ignore_errors=True)
 
@@ -150,7 +159,7 @@ def _maven(command: str, folder: Path, repository: Path = DOWNLOADS, succeeds: b
 class TestMaven:
     @pytest.fixture(autouse=True)
     def pom(self, app: Path) -> None:
-        (app / "pom.xml").write_text(_block("<!-- pom.xml"))
+        shutil.copy(EXAMPLE / "pom.xml", app)
 
     @pytest.fixture
     def company_mirror(self, app: Path) -> Iterator[str]:

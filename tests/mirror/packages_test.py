@@ -42,7 +42,8 @@ class TestContents:
         text = (ROOT / "app/clients" / file).read_text()
         assert re.findall(VERSIONS[file], text) == [_version()]
 
-    @pytest.mark.parametrize("folder", ["go", "java", "mirror", "php", "python", "ruby"])
+    @pytest.mark.parametrize("folder", ["go", "java", "mirror", "php", "python", "ruby",
+                                        "typescript"])
     def test_the_licence_is_the_trees(self, folder: str) -> None:
         licence = ROOT / "app/clients" / folder / "LICENSE"
         assert licence.read_text() == (ROOT / "LICENSE").read_text()

@@ -1,4 +1,4 @@
-"""Builds and starts the application of docs/guides/spring.md, and visits it as a browser does."""
+"""Builds and starts the example of docs/guides/spring.md, and visits it as a browser does."""
 import json
 import re
 import subprocess
@@ -14,6 +14,7 @@ from server import url_of
 from waiting import PATIENCE_S, wait_until
 
 PAGE = ROOT / "docs/guides/spring.md"
+EXAMPLE = ROOT / "app/clients/java/example"
 JAVA = ROOT / "build/java"
 #: These JVMs end before the optimising compiler or a parallel collector would pay for itself.
 QUICK = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms256m"]
@@ -30,12 +31,24 @@ def without_dependency(pom: str, name: str) -> str:
     return re.sub(pattern, "", pom, flags=re.S)
 
 
-def guide_files(boot: int, *own_classes: str) -> dict[str, str]:
+def commands(page: Path = PAGE) -> list[str]:
+    return re.findall(r"^```sh\n(.*?)^```", page.read_text(), re.M | re.S)
+
+
+def _application(page: Path) -> dict[str, str]:
+    if page != PAGE:  # The guide of 0.13.0 has every file on the page.
+        pattern = r"^```\w+\n\S+ (src/\S+|pom\.xml).*?\n(.*?)^```"
+        return dict(re.findall(pattern, page.read_text(), re.M | re.S))
+    paths = [EXAMPLE / "pom.xml", *sorted(EXAMPLE.glob("src/**/*.*"))]
+    return {str(path.relative_to(EXAMPLE)): path.read_text() for path in paths}
+
+
+def guide_files(boot: int, *own_classes: str, page: Path = PAGE) -> dict[str, str]:
     """Returns the text of each file by its path, with these classes of the folder `spring`."""
-    page = PAGE.read_text()
-    files = dict(re.findall(r"^```\w+\n\S+ (src/\S+|pom\.xml).*?\n(.*?)^```", page, re.M | re.S))
+    files = _application(page)
     if boot == 3:
-        version, unwanted = re.search(r"For Spring Boot 3, .*?`(.*?)`.*?`(.*?)`", page).groups()
+        advice = re.search(r"For Spring Boot 3, .*?`(.*?)`.*?`(.*?)`", page.read_text())
+        version, unwanted = advice.groups()
         pom = re.sub(r"(?<=<version>)[^<]*", version, files["pom.xml"], count=1)
         files["pom.xml"] = without_dependency(pom, unwanted)
     for name in own_classes:

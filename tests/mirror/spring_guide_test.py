@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from textwrap import indent
 
 import pytest
 
@@ -16,29 +17,33 @@ from job import ROOT
 from scim import FRONT, same
 from server import delete, url_of
 from shop import Shop, on_postgresql
-from spring_app import JAVA, QUICK, Instance, block, compile_quickly, guide_files, save, started
+from spring_app import (EXAMPLE, JAVA, PAGE, QUICK, Instance, commands, compile_quickly,
+                        guide_files, save, started)
 from waiting import wait_until
 
-pytestmark = pytest.mark.needs("mirror", "java")
 FOLDER = STACK / "shop"
-#: Maven does not lock its local repository, which other tests share.
-MAVEN = shlex.join(["flock", f"{JAVA}/repository.lock", f"{ROOT}/app/clients/maven",
+#: Maven does not lock its local repository, which other tests share. It would also prefer its copy
+#: of an earlier build of the library to the one in the application's folder.
+MAVEN = shlex.join(["flock", f"{JAVA}/repository.lock", "bash", "-ec", 'rm -rf "$0"; "$@"',
+                    f"{JAVA}/repository/rollcall", f"{ROOT}/app/clients/maven",
                     f"-DargLine={' '.join(QUICK)}"])
+CURRENT = pytest.mark.group("mirror/spring_{boot}_from_an_empty_folder")
+RELEASED = pytest.mark.group("mirror/the_spring_guide_of_{release}_runs_unchanged")
 
 
 class Terminal:
     """Runs the pages' commands on the test's servers, and keeps their variables and functions."""
 
     def __init__(self, shop: Shop) -> None:
-        self.env = dict(os.environ)
-        self.replacements = {"http://localhost:8080": url_of(FRONT), "../rollcall/": '"$ROOT"/',
+        self.env = os.environ | {"JAVA_TARGET": str(STACK / "target")}
+        self.replacements = {"http://localhost:8080": url_of(FRONT),
                              "localhost:5432": shop.jdbc_url().split("/")[2],
                              "PGHOST=localhost": "", "mvn ": f"{MAVEN} "}
 
-    def run(self, commands: str) -> str:
+    def run(self, lines: str) -> str:
         for old, new in self.replacements.items():
-            commands = commands.replace(old, new)
-        done = subprocess.run(["bash", "-aec", f"{commands}\nenv -0 >../variables"], cwd=FOLDER,
+            lines = lines.replace(old, new)
+        done = subprocess.run(["bash", "-aec", f"{lines}\nenv -0 >../variables"], cwd=FOLDER,
                               env=self.env, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
         variables = (STACK / "variables").read_text().split("\0")[:-1]
@@ -69,19 +74,33 @@ def accept_at_both(c: Customer, instances: list[Instance]) -> None:
     same(sorted(results), [c.login("outsider"), "refused"])
 
 
-@pytest.mark.group("mirror/spring_{boot}_from_an_empty_folder")
-@pytest.mark.parametrize("boot", [3, 4])
-def test_two_pages_lead_to_a_confirmed_removal(boot: int, cleanup: ExitStack) -> None:
+@pytest.mark.needs("mirror", "java")
+@pytest.mark.parametrize("boot, release", [
+    pytest.param(3, None, marks=CURRENT),
+    pytest.param(4, None, marks=CURRENT),
+    pytest.param(4, "0.13.0", marks=[RELEASED, pytest.mark.needs("0.13.0")]),
+])
+def test_two_pages_lead_to_a_confirmed_removal(boot: int, release: str | None,
+                                               cleanup: ExitStack) -> None:
+    """The library comes from a clone of the last commit, or for a release from `make java`."""
     import psycopg2
+    if release:
+        guide = ROOT / "build/upgrade" / release / "docs/guides/spring.md"
+        (STACK / "rollcall").symlink_to(ROOT)
+    else:
+        guide = PAGE
+        subprocess.run(["git", "clone", "-q", "--depth=1", ROOT.as_uri(), STACK / "rollcall"],
+                       check=True)
+    install, build, start, add_owner, give_password = commands(guide)
     prepare, assign, go_live, leave = common_steps()
     shop = cleanup.enter_context(on_postgresql())
     terminal = Terminal(shop)
-    save(guide_files(boot, "Invitations"), FOLDER)
-    output = terminal.run(prepare + block("# Unpack the library") + block("# Build and test"))
+    save(guide_files(boot, "Invitations", page=guide), FOLDER)
+    output = terminal.run(prepare + install + build)
     assert "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0" in output
 
     # Both instances begin their runs in the same second, as they do with the guide's schedule.
-    arguments = [*block("# Start").split()[1:-1], "--rollcall.cron=*/2 * * * * *"]
+    arguments = [*shlex.split(start, comments=True)[1:-1], "--rollcall.cron=*/2 * * * * *"]
     instances = [cleanup.enter_context(started(arguments, FOLDER / name, terminal.env))
                  for name in ("first.log", "second.log")]
     owner, _ = (instance.browser() for instance in instances)
@@ -89,14 +108,14 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, cleanup: ExitStack) ->
     shop.connection.autocommit = True
     c = Customer(shop, instances, "maple")
 
-    terminal.run(block("# Add an owner"))
+    terminal.run(add_owner)
     assert owner.signs_in(c.email("owner"))
     assert "/setup" in owner.submit("/orgs/maple/provisioning", provider="okta").location
     same(json.loads(owner.visit("/orgs/maple/provisioning/status").text)["state"], "REHEARSAL")
 
     terminal.run(assign + go_live)
     same(wait_until(lambda: c.members().get("ann")).role, "admin")
-    terminal.run(block("# Give Ann a password"))
+    terminal.run(give_password)
     sessions = [instance.session(c.email("ann")) for instance in instances]
     same([session.visit("/orgs/maple").status for session in sessions], [200, 200])
     terminal.run(leave)
@@ -123,7 +142,19 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, cleanup: ExitStack) ->
     assert page.status == 500 and "rollcall_directories" not in page.text, page
 
 
+@pytest.mark.group("mirror/the_spring_guide_quotes_the_example")
+def test_each_quotation_stands_in_the_example() -> None:
+    pattern = r"^```(?:java|xml)\n(?://|<!--) (?!In )(\S+).*?\n(.*?)^```"
+    quotations = re.findall(pattern, PAGE.read_text(), re.M | re.S)
+    # Only the lines for invitations are not from the example. Invitations.java runs them.
+    assert len(quotations) == len(re.findall(r"^```(?:java|xml)", PAGE.read_text(), re.M)) - 1
+    for name, lines in quotations:
+        text = (EXAMPLE / name).read_text()
+        assert any(indent(lines, " " * depth) in text for depth in (0, 2, 4)), f"{name}:\n{lines}"
+
+
 @pytest.mark.group("mirror/spring_code_passes_the_linters")
+@pytest.mark.needs("mirror", "java")
 def test_the_guide_is_formatted_and_the_routes_pass_the_analysis(tmp_path) -> None:
     linter = ROOT / "tests/lint/java"
     save(guide_files(4), tmp_path)

@@ -123,4 +123,47 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- With this profile, `deploy` writes a Maven repository into the current folder, and nowhere else. -->
+    <profile>
+      <id>third-party</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <maven.install.skip>true</maven.install.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>git-settings</id>
+                <phase>deploy</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <resources>
+                    <resource>
+                      <directory>src/repository</directory>
+                    </resource>
+                  </resources>
+                  <addDefaultExcludes>false</addDefaultExcludes>
+                  <outputDirectory>${user.dir}/third_party/rollcall</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-deploy-plugin</artifactId>
+            <configuration>
+              <!-- This parameter outranks a company's repository in settings.xml. -->
+              <altReleaseDeploymentRepository>rollcall::file:third_party/rollcall</altReleaseDeploymentRepository>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -1,18 +1,19 @@
-// Installs the library from a git URL, with the command of its README.
+// Installs the library from a git URL, with the command of its guide.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 const { ROOT, D } = process.env;
-const README = readFileSync(`${ROOT}/app/clients/typescript/README.md`, 'utf8');
+const GUIDE = readFileSync(`${ROOT}/docs/guides/express.md`, 'utf8');
 const run = command => execSync(command, { encoding: 'utf8' }).trim();
 
 test('pnpm builds the committed library, for `import` and `require`', () => {
     process.chdir(mkdtempSync(`${D}/application-`));
     process.env.PATH = `${ROOT}/tests/frameworks/package/node_modules/.bin:${process.env.PATH}`;
     writeFileSync('package.json', '{}');
-    const [documented] = README.match(/pnpm add .*/);
+    // Release 0.13.0 documented this URL without a commit. documented_test.py names one.
+    const documented = GUIDE.match(/pnpm add .*/)[0].replace('COMMIT&', '');
     const add = `${documented.replace('https://HOST/rollcall.git', `file://${ROOT}`)} --store-dir store`;
     assert.throws(() => run(add), ({ stdout }) => {
         const permission = stdout.match(/^onlyBuiltDependencies:\n.*/m);
