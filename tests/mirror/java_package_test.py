@@ -1,4 +1,5 @@
 """Checks the package for Java, and installs it outside the checkout as the guide says."""
+import fcntl
 import io
 import os
 import re
@@ -123,12 +124,6 @@ class TestBuild:
         assert ">company=" in origin.read_text()
         assert _files_in(_archive(tree)) == _files_in(_archive(ROOT))
 
-    def test_maven_installs_the_same_jar_from_the_path_of_0_13_0(self, tree: Path) -> None:
-        _maven("mvn -B -f app/clients/mirror/java install -Dtest=CasesTest;"
-               'cp "$LOCAL"/rollcall/*/*/*[0-9].jar installed.jar', tree)
-        packed = _files_in(_archive(ROOT))[f"rollcall-mirror-{_version()}.jar"]
-        assert (tree / "installed.jar").read_bytes() == packed
-
 
 @pytest.fixture
 def app(tmp_path: Path, tree: Path) -> Path:
@@ -146,12 +141,23 @@ def app(tmp_path: Path, tree: Path) -> Path:
 
 
 def _maven(command: str, folder: Path, repository: Path = DOWNLOADS, succeeds: bool = True) -> str:
-    try:
-        script = f'mvn() {{ command mvn -Dmaven.repo.local="$LOCAL" "$@"; }}; {command}'
-        return _run(script, folder, succeeds, LOCAL=str(repository),
-                    MAVEN_OPTS="-XX:TieredStopAtLevel=1")
-    finally:
-        shutil.rmtree(repository / "rollcall", ignore_errors=True)
+    script = f'mvn() {{ command mvn -Dmaven.repo.local="$LOCAL" "$@"; }}; {command}'
+    with open(f"{repository}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Maven does not lock its local repository.
+        try:
+            return _run(script, folder, succeeds, LOCAL=str(repository),
+                        MAVEN_OPTS="-XX:TieredStopAtLevel=1")
+        finally:
+            shutil.rmtree(repository / "rollcall", ignore_errors=True)
+
+
+@pytest.mark.group("mirror/java_installs_with_maven")
+@pytest.mark.needs("java")
+def test_maven_installs_the_same_jar_from_the_path_of_0_13_0(tree: Path) -> None:
+    _maven("mvn -B -f app/clients/mirror/java install -Dtest=CasesTest;"
+           'cp "$LOCAL"/rollcall/*/*/*[0-9].jar installed.jar', tree)
+    packed = _files_in(_archive(ROOT))[f"rollcall-mirror-{_version()}.jar"]
+    assert (tree / "installed.jar").read_bytes() == packed
 
 
 @pytest.mark.group("mirror/java_installs_with_maven")
