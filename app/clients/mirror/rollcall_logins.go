@@ -115,6 +115,9 @@ type LoginOptions struct {
 	Logins LoginStore
 	Roles  []string // The roles that a provider may give, from the highest to the default. Never "owner".
 	Guest  string   // The role of guests, whom the provider does not manage. It is "guest" by default.
+	// PublicMembers declares that anybody may become a member, as on a public forum. The default role may then be the
+	// guests' role.
+	PublicMembers bool
 }
 
 const ownerRole = "owner"
@@ -176,6 +179,7 @@ func NewLoginsMirror(base Mirror, options LoginOptions) (LoginsMirror, error) {
 	}
 	rules := loginRules{store: options.Logins, roles: append([]string{}, options.Roles...), guest: options.Guest}
 	rules.dialect = base.Dialect
+	rules.publicMembers = options.PublicMembers
 	if rules.guest == "" {
 		rules.guest = "guest"
 	}
@@ -186,10 +190,11 @@ func NewLoginsMirror(base Mirror, options LoginOptions) (LoginsMirror, error) {
 
 // loginRules implements App over a LoginStore.
 type loginRules struct {
-	store   LoginStore
-	roles   []string
-	guest   string
-	dialect Dialect
+	store         LoginStore
+	roles         []string
+	guest         string
+	dialect       Dialect
+	publicMembers bool
 }
 
 // List omits each unverified email. Anybody can sign up with a colleague's email, and must not be matched by it.

@@ -43,7 +43,9 @@ class Acceptance:
 class Rules:
     """Makes the three callbacks of `Members` from a `LoginStore`, and admits invited people."""
 
-    def __init__(self, store: object, roles: Sequence[str] | None, guest: str) -> None:
+    def __init__(
+        self, store: object, roles: Sequence[str] | None, guest: str, public_members: bool = False
+    ) -> None:
         if not roles or isinstance(roles, str) or OWNER in roles or "" in roles:
             raise ValueError(
                 "Set `roles` to the list of roles that a provider may give, from the highest to "
@@ -54,6 +56,7 @@ class Rules:
         self._methods = methods_of(store)
         self.roles = list(roles)
         self.guest = guest
+        self.public_members = public_members
 
     def tables(self, db: Any, org: str) -> Tables:
         return Tables(self._methods, db, org)

@@ -1,4 +1,4 @@
-// The options `logins`, `roles` and `guest`.
+// The options `logins`, `roles`, `guest` and `publicMembers`.
 import { missingMethods, type LoginStore } from './store.js';
 
 export const OWNER = 'owner';
@@ -16,6 +16,11 @@ export type LoginsOptions<C> = {
   roles: readonly string[];
   /** The role of guests, who stay although the provider has not assigned them. Default: `guest`. */
   guest?: string | undefined;
+  /**
+   * Declares that anybody may become a member, as on a public forum. The default role may then be a
+   * guests' role, whose members stay although the provider has not assigned them.
+   */
+  publicMembers?: boolean | undefined;
   /** `logins` always uses verified domains. */
   domains?: true | undefined;
 };

@@ -20,12 +20,14 @@ export class LoginRules<C> {
   /** The roles that a provider may give, from the highest to the default. */
   readonly roles: string[];
   readonly guest: string;
+  readonly publicMembers: boolean;
 
   constructor(options: LoginsOptions<C>) {
     validateLoginsOptions(options);
     this.store = options.logins;
     this.roles = [...options.roles];
     this.guest = options.guest ?? 'guest';
+    this.publicMembers = options.publicMembers ?? false;
   }
 
   readerOf(db: C, org: string): LoginReader<C> {

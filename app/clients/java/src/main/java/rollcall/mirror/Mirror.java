@@ -32,7 +32,8 @@ public final class Mirror {
 
   private Mirror(Builder options, UnaryOperator<Callbacks> wrapper) {
     database = new Database(options.transactions);
-    rules = new LoginRules(database, options.logins, new Roles(options.roles, options.guest));
+    var roles = new Roles(options.roles, options.guest, options.publicMembers);
+    rules = new LoginRules(database, options.logins, roles);
     callbacks = wrapper.apply(rules);
     HttpClient client = options.client == null ? HttpClient.newHttpClient() : options.client;
     http = new Http(client, options.url, options.token, options.timeout);
@@ -201,6 +202,7 @@ public final class Mirror {
     private final LoginStore logins;
     private List<String> roles = List.of();
     private String guest = "guest";
+    private boolean publicMembers;
     private boolean report;
     private Duration timeout = Duration.ofSeconds(10);
     private Duration budget = Duration.ofSeconds(30);
@@ -225,6 +227,15 @@ public final class Mirror {
     /** Sets the role of guests, whom the provider does not manage. It is "guest" by default. */
     public Builder guest(String guest) {
       this.guest = guest;
+      return this;
+    }
+
+    /**
+     * Declares that anybody may become a member, as on a public forum. The default role may then be
+     * the guests' role.
+     */
+    public Builder publicMembers(boolean publicMembers) {
+      this.publicMembers = publicMembers;
       return this;
     }
 

@@ -9,8 +9,9 @@ import java.util.List;
  *
  * @param assignable the roles that a provider may give, from the highest to the default
  * @param guest the role of guests, whom the provider does not manage
+ * @param publicMembers whether anybody may become a member, so that the default role may be guest
  */
-record Roles(List<String> assignable, String guest) {
+record Roles(List<String> assignable, String guest, boolean publicMembers) {
   static final String OWNER = "owner";
 
   Roles {
