@@ -8,8 +8,8 @@
  *    or `USER_STATE_INACTIVE`. In `userAccountControl`, the flag with the value 2 disables. One
  *    column that disables the user is enough; an empty cell does not.
  *  - HR systems write `A`, `L` and `T`. In a column that also has `A` or `L`, `T` means terminated
- *    and not true. If a column has only capital `T`, and `stat` in its name, those rows are
- * refused. If such a column would be passed over, it stops the import.
+ *    and not true. If a column has only capital `T`, and `stat` in its name, import refuses those
+ *    rows. If such a column would be passed over, it stops the import.
  *  - A kind of employment, such as `Full-time` or `Contractor`, means active, except in a column
  *    such as `suspended`.
  *  - In a `blocked` column and in `activated`, a date means yes, also as a spreadsheet's number.
