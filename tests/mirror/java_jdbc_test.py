@@ -1,7 +1,10 @@
 """The Java library with plain JDBC and its own SQL files, on each database."""
+from contextlib import suppress
+
 import pytest
 
 from customer import Customer
+from jdbc import falling_silent
 from job import Refused, raises
 from scim import same
 from server import before, response
@@ -55,3 +58,16 @@ def test_a_logged_failure_shows_no_token(c: Customer) -> None:
     log = job.log.read_text()
     assert "/report: status 502 <>" in log and "/domains: status 502 <>" in log
     assert token not in log
+
+
+@pytest.mark.parametrize("statement", ["FROM rollcall_directories", "DELETE FROM memberships",
+                                       "COMMIT"])
+def test_a_silent_connection_delays_a_removal_by_one_run(c: Customer, statement: str) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    c.jobs[0].close()  # An older connection may name a prepared statement instead of sending it.
+    if c.shop.database == "mysql" and statement == "COMMIT":
+        statement = "commit"
+    with falling_silent(statement), suppress(Refused):
+        c.jobs[0].call("catch_up", c.org, database_timeout=2)
+    c.ends_with("owner")

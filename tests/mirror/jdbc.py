@@ -1,27 +1,72 @@
 """JDBC's drivers need TCP, but the tests' databases listen only on Unix sockets."""
 import os
 import socket
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from functools import cache
-from threading import Thread
+from threading import Event, Thread
+
+#: A silent connection is closed after this time, so that a client without a limit fails its test.
+SILENCE_S = 30
+#: For each text that `falling_silent` waits for, the event that the client has given up.
+_awaited: dict[bytes, Event] = {}
 
 
-def _copy(source: socket.socket, target: socket.socket) -> None:
+@contextmanager
+def falling_silent(text: str) -> Iterator[None]:
+    """The first connection that sends this text loses its server without a reset, as in a failover.
+    Its client must give it up."""
+    given_up = _awaited[text.encode()] = Event()
+    try:
+        yield
+    finally:
+        was_sent = not _awaited.pop(text.encode(), None)
+    assert was_sent, f"no connection has sent {text}"
+    assert given_up.wait(SILENCE_S), "the client has kept waiting for a silent connection"
+
+
+def _send_requests(client: socket.socket, server: socket.socket) -> Event | None:
+    """Returns early if the connection is to fall silent."""
     with suppress(OSError):
-        while data := source.recv(65536):
-            target.sendall(data)
+        while data := client.recv(65536):
+            for text in list(_awaited):
+                if text in data:
+                    return _awaited.pop(text, None)
+            server.sendall(data)
+    return None
+
+
+def _send_answers(server: socket.socket, client: socket.socket, silent: Event) -> None:
     with suppress(OSError):
-        target.shutdown(socket.SHUT_RDWR)
+        while data := server.recv(65536):
+            client.sendall(data)
+    if not silent.is_set():
+        with suppress(OSError):
+            client.shutdown(socket.SHUT_RDWR)
+
+
+def _ignore_until_closed(client: socket.socket) -> None:
+    client.settimeout(SILENCE_S)
+    with suppress(ConnectionResetError):
+        while client.recv(65536):
+            pass
 
 
 def _forward(client: socket.socket, path: str) -> None:
     with client, socket.socket(socket.AF_UNIX) as server, suppress(OSError):
         client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         server.connect(path)
-        answers = Thread(target=_copy, args=[server, client], daemon=True)
+        silent = Event()
+        answers = Thread(target=_send_answers, args=[server, client, silent], daemon=True)
         answers.start()
-        _copy(client, server)
+        if given_up := _send_requests(client, server):
+            silent.set()
+        with suppress(OSError):
+            server.shutdown(socket.SHUT_RDWR)
         answers.join()
+        if given_up:
+            _ignore_until_closed(client)
+            given_up.set()
 
 
 @cache

@@ -146,8 +146,8 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, release: str | None,
 def test_each_quotation_stands_in_the_example() -> None:
     pattern = r"^```(?:java|xml)\n(?://|<!--) (?!In )(\S+).*?\n(.*?)^```"
     quotations = re.findall(pattern, PAGE.read_text(), re.M | re.S)
-    # Only the lines for invitations are not from the example. Invitations.java runs them.
-    assert len(quotations) == len(re.findall(r"^```(?:java|xml)", PAGE.read_text(), re.M)) - 1
+    # Only the enum and the invitation are not from the example. Invitations.java has them.
+    assert len(quotations) == len(re.findall(r"^```(?:java|xml)", PAGE.read_text(), re.M)) - 2
     for name, lines in quotations:
         text = (EXAMPLE / name).read_text()
         assert any(indent(lines, " " * depth) in text for depth in (0, 2, 4)), f"{name}:\n{lines}"

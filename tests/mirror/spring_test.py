@@ -4,12 +4,14 @@ All tests share one start of the guide's application, with the routes of spring/
 """
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 
 import pytest
 
 import local_stack
 from customer import Customer
 from harness import STACK
+from jdbc import falling_silent
 from job import guide_block, raises
 from scim import FRONT, same
 from server import api, new_token, url_of
@@ -203,6 +205,15 @@ def test_a_scheduled_method_that_hangs_delays_no_removal(app: Instance, c: Custo
     c.leave("ann")
     app.call("schedule_job")
     wait_until(c.is_confirmed)
+
+
+@pytest.mark.parametrize("statement", ["delete from memberships", "COMMIT"])
+def test_a_silent_connection_delays_a_removal_by_one_run(app: Instance, c: Customer,
+                                                         statement: str) -> None:
+    c.leave("ann")
+    with falling_silent(statement), suppress(RuntimeError):
+        app.call("impatient_run", c.org)
+    c.ends_with("bob", "cem")
 
 
 def test_a_write_that_hibernate_holds_back_has_the_lock_limit(c: Customer) -> None:

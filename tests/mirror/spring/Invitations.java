@@ -1,6 +1,7 @@
 package shop;
 
 import java.time.Instant;
+import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.context.annotation.Bean;
 import org.springframework.security.config.annotation.web.configuration.WebSecurityCustomizer;
@@ -13,6 +14,8 @@ import rollcall.mirror.*;
 @RestController
 record Invitations(Mirror mirror) {
   record Sent(String org, String email, Instant expires, boolean guest, boolean confirmed) {}
+
+  // From the guide: In an application whose roles are an enum
 
   @Bean
   static WebSecurityCustomizer openTestRoutes() {

@@ -1,6 +1,8 @@
 package shop;
 
+import com.zaxxer.hikari.HikariDataSource;
 import jakarta.persistence.EntityManager;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -65,6 +67,16 @@ record Traps(
   @PostMapping("/catch_up")
   Status catchUp(String org) {
     return mirror.catchUp(org);
+  }
+
+  /** Closes the pool's connections first, because an older one may not send a statement's text. */
+  @PostMapping("/impatient_run")
+  Status impatientRun(String org) {
+    ((HikariDataSource) source).getHikariPoolMXBean().softEvictConnections();
+    return builder(new SpringTransactions(manager, source), new Shop(logins, memberships))
+        .databaseTimeout(Duration.ofSeconds(2))
+        .build()
+        .catchUp(org);
   }
 
   /** Runs the guide's test. {@code transactional} acts like that annotation on the store. */
@@ -235,11 +247,12 @@ record Traps(
   }
 
   private static Mirror newMirror(Transactions transactions, LoginStore store) {
+    return builder(transactions, store).build();
+  }
+
+  private static Mirror.Builder builder(Transactions transactions, LoginStore store) {
     String url = System.getenv("ROLLCALL_URL");
     String token = System.getenv("ROLLCALL_TOKEN");
-    return Mirror.builder(url, token, transactions, store)
-        .roles("admin", "member")
-        .report(true)
-        .build();
+    return Mirror.builder(url, token, transactions, store).roles("admin", "member").report(true);
   }
 }

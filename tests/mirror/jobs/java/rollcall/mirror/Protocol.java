@@ -78,6 +78,7 @@ final class Protocol {
             request.get("url").text(), request.get("token").text(), Transactions.jdbc(pool), store)
         .httpClient(CLIENT)
         .timeout(seconds(request.get("timeout")))
+        .databaseTimeout(seconds(request.get("database_timeout")))
         .budget(seconds(request.get("budget")))
         .report(!request.get("without").is("report"));
   }

@@ -7,7 +7,7 @@ import java.time.Duration;
  * The application's database. Reads get a transaction too, because an ORM may send other reads to a
  * replica that lags behind. A failure becomes a {@link RollcallException} that names the task.
  */
-record Database(Transactions transactions) {
+record Database(Transactions transactions, Duration timeout) {
   @FunctionalInterface
   interface Work<T> {
     T run(Connection db) throws Exception;
@@ -22,7 +22,7 @@ record Database(Transactions transactions) {
     }
   }
 
-  /** Runs a transaction that waits for locks as long as the connection's own settings allow. */
+  /** Runs a transaction that waits for locks as long as the timeout and the connection allow. */
   <T> T unlimited(String task, Work<T> work) {
     return run(task, (db, flush) -> work.run(db));
   }
@@ -54,7 +54,7 @@ record Database(Transactions transactions) {
 
   private <T> T run(String task, Transactions.Work<T> work) {
     try {
-      return transactions.run(work);
+      return transactions.run(timeout, work);
     } catch (Rollback | OutOfMemoryError unchanged) {
       throw unchanged;
     } catch (Exception | Error failure) {

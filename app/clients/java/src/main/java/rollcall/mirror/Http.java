@@ -1,6 +1,7 @@
 package rollcall.mirror;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -109,7 +110,8 @@ final class Http {
       return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException failed) {
       // The cause is not chained, because it may quote an answer that echoes the token.
-      throw failure(route, String.valueOf(failed.getCause()), 0);
+      throw failure(
+          route, RollcallException.describe(requireNonNullElse(failed.getCause(), failed)), 0);
     } catch (TimeoutException late) {
       response.cancel(true);
       throw failure(route, "timed out after " + timeout.toMillis() + " ms", 0);

@@ -19,4 +19,19 @@ public record Invitation(String email, Instant expires, boolean guest, boolean c
     requireNonNull(email, "Rollcall: set the invitation's `email`");
     requireNonNull(expires, "Rollcall: set the invitation's `expires`");
   }
+
+  /** Returns an invitation that is neither a guest's nor confirmed. */
+  public static Invitation of(String email, Instant expires) {
+    return new Invitation(email, expires, false, false);
+  }
+
+  /** Returns a copy with this value of {@link #guest}. */
+  public Invitation withGuest(boolean guest) {
+    return new Invitation(email, expires, guest, confirmed);
+  }
+
+  /** Returns a copy with this value of {@link #confirmed}. */
+  public Invitation withConfirmed(boolean confirmed) {
+    return new Invitation(email, expires, guest, confirmed);
+  }
 }

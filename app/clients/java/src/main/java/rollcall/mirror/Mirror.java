@@ -31,7 +31,7 @@ public final class Mirror {
   private final boolean reports;
 
   private Mirror(Builder options, UnaryOperator<Callbacks> wrapper) {
-    database = new Database(options.transactions);
+    database = new Database(options.transactions, options.databaseTimeout);
     var roles = new Roles(options.roles, options.guest, options.publicMembers);
     rules = new LoginRules(database, options.logins, roles);
     callbacks = wrapper.apply(rules);
@@ -102,9 +102,9 @@ public final class Mirror {
   }
 
   /**
-   * Makes the invited person a member, or refuses. Call it when somebody follows the invitation's
-   * secret link. It ends the login's credentials, so let the person choose a password afterwards.
-   * If it throws, the acceptance was rolled back.
+   * Makes the invited person a member, or refuses. Call it from a button's POST on the page of the
+   * invitation's secret link, because mail scanners open links. It ends the login's credentials, so
+   * let the person choose a password afterwards. If it throws, the acceptance was rolled back.
    *
    * @throws IllegalStateException inside a transaction of the application
    */
@@ -205,6 +205,7 @@ public final class Mirror {
     private boolean publicMembers;
     private boolean report;
     private Duration timeout = Duration.ofSeconds(10);
+    private Duration databaseTimeout = Duration.ofSeconds(60);
     private Duration budget = Duration.ofSeconds(30);
     private @Nullable HttpClient client;
 
@@ -252,6 +253,16 @@ public final class Mirror {
      */
     public Builder timeout(Duration timeout) {
       this.timeout = requirePositive("timeout", timeout);
+      return this;
+    }
+
+    /**
+     * Sets how long the mirror and your store wait for each answer of the database, 60 seconds by
+     * default. The driver then closes the connection. A connection's own limit applies if it is
+     * shorter, and is restored after each transaction.
+     */
+    public Builder databaseTimeout(Duration timeout) {
+      this.databaseTimeout = requirePositive("databaseTimeout", timeout);
       return this;
     }
 

@@ -1,5 +1,8 @@
 package rollcall.mirror;
 
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A call of the mirror has failed. The message has no token. */
@@ -28,7 +31,23 @@ public final class RollcallException extends RuntimeException {
     if (cause instanceof InterruptedException) {
       Thread.currentThread().interrupt();
     }
-    return new RollcallException(task + ": " + cause, 0, cause);
+    return new RollcallException(task + ": " + describe(cause), 0, cause);
+  }
+
+  /**
+   * Adds the class of the innermost cause, which tells an unknown host from a refused connection.
+   * That cause's message is left out, because it may quote an answer that echoes the token.
+   */
+  static String describe(Throwable failure) {
+    // Causes can form a cycle.
+    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    Throwable innermost = failure;
+    for (Throwable one = failure; one != null && seen.add(one); one = one.getCause()) {
+      innermost = one;
+    }
+    String name = innermost.getClass().getName();
+    String text = failure.toString();
+    return text.contains(name) ? text : text + " (caused by " + name + ")";
   }
 
   static RollcallException foreign() {

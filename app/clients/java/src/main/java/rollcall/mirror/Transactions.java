@@ -3,6 +3,7 @@ package rollcall.mirror;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.Connection;
+import java.time.Duration;
 import javax.sql.DataSource;
 
 /**
@@ -30,6 +31,21 @@ public interface Transactions {
    * committed. If the work throws, this method rolls back and throws the same exception.
    */
   <T> T run(Work<T> work) throws Exception;
+
+  /**
+   * Runs the work in the same way, but waits for each answer of the database no longer than the
+   * timeout. The mirror calls this method. Its default limits only the work, so override it to keep
+   * a {@link NetworkLimit} until the commit or rollback has ended.
+   */
+  @SuppressWarnings("try") // The limit is only closed.
+  default <T> T run(Duration timeout, Work<T> work) throws Exception {
+    return run(
+        (connection, flush) -> {
+          try (NetworkLimit limit = NetworkLimit.set(connection, timeout)) {
+            return work.run(connection, flush);
+          }
+        });
+  }
 
   /** Returns true if the calling thread is known to be in a transaction of the application. */
   default boolean isActive() {

@@ -66,6 +66,22 @@ class HttpTest {
   }
 
   @Test
+  void aFailedConnectionNamesItsInnerCause() {
+    assertShowsWithoutToken(
+        "java.net.ConnectException (caused by java.nio.channels.",
+        failureOfConnect(Fakes.builder(UNUSED_URL, TOKEN)));
+  }
+
+  @Test
+  void anInnerCauseShowsNoMessageAndMayFormACycle() {
+    var outer = new IOException("outer");
+    outer.initCause(new IllegalStateException(TOKEN, outer));
+    assertEquals(
+        "java.io.IOException: outer (caused by java.lang.IllegalStateException)",
+        RollcallException.describe(outer));
+  }
+
+  @Test
   void aRedirectIsNotFollowed() throws IOException {
     try (var other = new FakeServer(FakeServer.answer(500, ""))) {
       String redirect = "HTTP/1.1 307 X\r\nContent-Length: 0\r\nLocation: " + other.url("http");

@@ -1,6 +1,7 @@
 package rollcall.mirror.spring;
 
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -13,6 +14,7 @@ import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import rollcall.mirror.NetworkLimit;
 import rollcall.mirror.Transactions;
 
 /**
@@ -65,6 +67,23 @@ public final class SpringTransactions implements Transactions {
     } finally {
       TransactionSynchronizationManager.bindResource(factory, resource);
     }
+  }
+
+  /** Spring completes a transaction after its commit or rollback, and before it releases it. */
+  @Override
+  public <T> T run(Duration timeout, Work<T> work) throws Exception {
+    return run(
+        (connection, flush) -> {
+          NetworkLimit limit = NetworkLimit.set(connection, timeout);
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                  limit.close();
+                }
+              });
+          return work.run(connection, flush);
+        });
   }
 
   /**
