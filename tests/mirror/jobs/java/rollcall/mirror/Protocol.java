@@ -74,11 +74,12 @@ final class Protocol {
   }
 
   static Mirror.Builder builder(Json request, DataSource pool, LoginStore store) {
+    Json patience = request.get("database_timeout");
     return Mirror.builder(
             request.get("url").text(), request.get("token").text(), Transactions.jdbc(pool), store)
         .httpClient(CLIENT)
         .timeout(seconds(request.get("timeout")))
-        .databaseTimeout(seconds(request.get("database_timeout")))
+        .databaseTimeout(patience.isNull() ? Duration.ofMinutes(5) : seconds(patience))
         .budget(seconds(request.get("budget")))
         .report(!request.get("without").is("report"));
   }
