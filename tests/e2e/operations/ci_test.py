@@ -15,7 +15,7 @@ PROGRAMS = ["bin/make", "deploy/packages", "deploy/docs/setup", "tests/run", "te
             "tests/console/setup", "tests/clients/setup", "tests/mutants/run", "tests/certbot/run",
             "tests/frameworks/setup", "tests/frameworks/run", "tests/senders/setup",
             "tests/senders/run", "tests/mirror/setup-go", "tests/fleet/main.py",
-            "build/release/sim", "build/release/crash", "build/release/rot"]
+            "tests/portable/run", "build/release/sim", "build/release/crash", "build/release/rot"]
 #: A call that matches the pattern WHEN first runs the commands THEN.
 STUB = """#!/bin/sh
 call="${TESTS_SHARE:-${0##*/bin/} $*}"
@@ -221,7 +221,7 @@ def test_a_repaired_script_of_one_suite_repeats_only_that_suite(ci):
     ci.run(".ci/release server containers schema")
     ci.write("tests/container/steps.sh", "repaired")
     output = ci.run(".ci/release server containers schema")
-    assert named("OK", output) == {"step:container", "step:one-host", "step:chart"}
+    assert named("OK", output) == {"step:container", "step:one-host", "step:chart", "step:try"}
 
 
 @pytest.mark.parametrize("file, kept", [("docs/picture.png", {"unit:map/*", "sim/quick"}),
