@@ -426,8 +426,9 @@ const (
 	RefusalFull        Refusal = "full"        // The customer has no free seat.
 )
 
-// Accept makes the invited person a member, or refuses. Call it outside your transactions, when somebody follows the
-// invitation's secret link. It ends the login's credentials, so let the person choose a password afterwards.
+// Accept makes the invited person a member, or refuses. Call it outside your transactions, from a button's POST on
+// the page of the secret link, because mail scanners open links.
+// It ends the login's credentials, so let the person choose a password afterwards.
 //
 // If Accept returns an error, the acceptance was rolled back. Errors of the job that it runs go to the standard logger.
 func (m LoginsMirror) Accept(ctx context.Context, org string, invitation Invitation) (Acceptance, error) {

@@ -219,9 +219,10 @@ class LoginsMirror extends Mirror
     }
 
     /**
-     * Makes the holder of an email a member, or says why not. Call it outside your transactions, when somebody follows
-     * the secret link that you mailed to exactly this email. It ends the login's credentials, so let the person choose
-     * a password afterwards. If a method of the store throws, nothing changes, and the error reaches the caller.
+     * Makes the holder of an email a member, or says why not. Call it outside your transactions, from a button's
+     * POST, because mail scanners open links. The button is on the page of the secret link that you mailed to exactly
+     * this email. The call ends the login's credentials, so let the person choose a password afterwards.
+     * If a method of the store throws, nothing changes, and the error reaches the caller.
      *
      * @param bool $guest the customer's administrator says that the provider does not manage this person
      * @param bool $confirmed the administrator admits the person, although the login may be a leaver's, or the person
