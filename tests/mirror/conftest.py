@@ -8,7 +8,7 @@ import local_stack
 from customer import Customer, Install, application, by_the_guide, released_job
 from job import Job
 
-pytest.register_assert_rewrite("everyday", "faults", "handover", "life", "takeovers",
+pytest.register_assert_rewrite("everyday", "faults", "handover", "life", "stores", "takeovers",
                                "verification")
 
 

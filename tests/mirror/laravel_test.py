@@ -158,6 +158,11 @@ def test_phpunit_passes_in_a_transaction(c: Customer) -> None:
     same(c.shop.sql("SELECT * FROM rollcall_directories WHERE customer = 'tested'"), [])
 
 
+def test_the_store_ends_laravels_sessions_and_tokens(c: Customer) -> None:
+    assert "OK (6 tests" in in_laravel(
+        "APP_ENV=testing phpunit --bootstrap bootstrap/autoload.php tests/Unit")
+
+
 def test_the_scheduler_serves_a_customer_although_another_fails(c: Customer) -> None:
     c.shop.sql("DELETE FROM rollcall_directories")
     c.shop.sql("INSERT INTO rollcall_directories (customer, directory) VALUES ('deleted', 'x')")

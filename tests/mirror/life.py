@@ -1,6 +1,6 @@
 """The scripted life of the mirror. A file of tests imports it, and each test gets a new customer.
 
-The tests of four other modules are imported, so that all share one application. In the last
+The tests of five other modules are imported, so that all share one application. In the last
 tests, the application's database, a directory or the whole cluster goes back to a backup.
 """
 import os
@@ -12,6 +12,7 @@ from faults import *  # noqa: F401, F403
 from job import Refused, raises
 from scim import same
 from server import api
+from stores import *  # noqa: F401, F403
 from takeovers import *  # noqa: F401, F403
 from verification import *  # noqa: F401, F403
 from waiting import wait_until

@@ -113,6 +113,16 @@ def test_a_leavers_session_is_refused_at_the_next_request(app: Instance, c: Cust
     assert c.is_confirmed()
 
 
+def test_the_store_hides_a_retired_email(c: Customer) -> None:
+    ann = c.login("ann")
+    c.leave("ann")
+    c.ends_with("bob", "cem")
+    c.shop.set_email(ann, f"{ann}@former.invalid")
+    c.come_back("ann")
+    c.run()
+    assert ann not in [str(login) for _, login, _ in c.shop.members(c.org)]
+
+
 def test_a_former_holders_session_ends(app: Instance, c: Customer) -> None:
     sign_up(c, "dan")
     former = app.session(c.email("dan"))

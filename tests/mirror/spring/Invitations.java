@@ -25,7 +25,7 @@ record Invitations(Mirror mirror) {
   @PostMapping("/test/accept")
   Acceptance accept(String org, String email, boolean guest) {
     var sent = new Sent(org, email, Instant.MAX, guest, false);
-    // From the guide: In the controller of an invitation's link
+    // From the guide: In the controller of an invitation's POST
     return result;
   }
 }

@@ -7,6 +7,7 @@ import (
 	"database/sql"
 	"encoding/hex"
 	"os"
+	"strings"
 
 	"rollcall"
 )
@@ -30,10 +31,10 @@ func (s Shop) Members(ctx context.Context, db rollcall.Querier, org string) ([]r
 	return s.read(ctx, db, "org = ?", org)
 }
 
-// Login must also return nil for an anonymised login. These tables have none.
+// Login hides a login with a retired email. It must also hide an anonymised one, which these tables do not have.
 func (s Shop) Login(ctx context.Context, db rollcall.Querier, _, id string) (*rollcall.LoginRow, error) {
 	logins, err := s.read(ctx, db, "logins.id = ?", id)
-	if err != nil || len(logins) == 0 {
+	if err != nil || len(logins) == 0 || strings.HasSuffix(logins[0].Email.String, "@former.invalid") {
 		return nil, err
 	}
 	return &logins[0], nil
@@ -78,7 +79,7 @@ func (s Shop) AddMember(ctx context.Context, db rollcall.Querier, org, id string
 }
 
 func (s Shop) SetRoles(ctx context.Context, db rollcall.Querier, org, id string, oldRoles, newRoles []string) error {
-	query := "UPDATE memberships SET role = ? WHERE org = ? AND login_id = ? AND role = ?"
+	query := "UPDATE memberships SET role = ? WHERE org = ? AND login_id = ? AND COALESCE(role, '') = ?"
 	return s.exec(ctx, db, query, newRoles[0], org, id, oldRoles[0])
 }
 

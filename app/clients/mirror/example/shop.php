@@ -44,12 +44,13 @@ final class Shop extends LoginStore
         return self::logins(query($db, $sql, $org));
     }
 
-    /** If you anonymise logins instead of deleting them, leave those out here. */
+    /** Hides a login with a retired email. If you anonymise logins instead of deleting them, hide those too. */
     public function login(PDO $db, string $org, string $id): ?LoginRow
     {
         $sql = 'SELECT logins.*, org, role
             FROM logins LEFT JOIN memberships ON login_id = logins.id WHERE logins.id = ?';
-        return self::logins(query($db, $sql, $id))[0] ?? null;
+        $login = self::logins(query($db, $sql, $id))[0] ?? null;
+        return str_ends_with($login->email ?? '', '@former.invalid') ? null : $login;
     }
 
     /** The sign-up stores emails in lower case. If yours does not, compare them without case. */
@@ -82,7 +83,7 @@ final class Shop extends LoginStore
 
     public function setRoles(PDO $db, string $org, string $id, array $old, array $new): void
     {
-        $sql = 'UPDATE memberships SET role = ? WHERE org = ? AND login_id = ? AND role = ?';
+        $sql = "UPDATE memberships SET role = ? WHERE org = ? AND login_id = ? AND COALESCE(role, '') = ?";
         query($db, $sql, $new[0], $org, $id, $old[0]);
     }
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 
 	"gorm.io/gorm"
 
@@ -74,11 +75,15 @@ func (s Shop) Members(ctx context.Context, tx rollcall.Querier, org string) ([]r
 	return logins, err
 }
 
-// Login returns nil for a hidden login. It must also do so for an anonymised one, which these models do not have.
+// Login returns nil for a hidden login, and for one with a retired email. It must also do so for an anonymised one,
+// which these models do not have.
 func (s Shop) Login(ctx context.Context, tx rollcall.Querier, _, id string) (*rollcall.LoginRow, error) {
 	var login Login
 	if err := s.Join(ctx, tx).Preload("Memberships").Find(&login, "id = ?", id).Error; err != nil || login.ID == 0 {
 		return nil, err
+	}
+	if strings.HasSuffix(login.Email.String, "@former.invalid") {
+		return nil, nil
 	}
 	return rowOf(login, login.Memberships...), nil
 }
@@ -125,8 +130,8 @@ func (s Shop) AddMember(ctx context.Context, tx rollcall.Querier, org, id string
 }
 
 func (s Shop) SetRoles(ctx context.Context, tx rollcall.Querier, org, id string, oldRoles, newRoles []string) error {
-	unchanged := s.Join(ctx, tx).Model(&Membership{}).Where("org = ? AND login_id = ? AND role = ?", org, id, oldRoles[0])
-	return unchanged.Update("role", newRoles[0]).Error
+	unchanged := "org = ? AND login_id = ? AND COALESCE(role, '') = ?"
+	return s.Join(ctx, tx).Model(&Membership{}).Where(unchanged, org, id, oldRoles[0]).Update("role", newRoles[0]).Error
 }
 
 // RemoveMember must also end the member's API keys at this customer. These models have none.

@@ -9,6 +9,7 @@ namespace App;
 
 use Illuminate\Support\Collection;
 use Illuminate\Support\Facades\DB;
+use Illuminate\Support\Facades\Schema;
 use PDO;
 use Rollcall\LoginRow;
 use Rollcall\LoginStore;
@@ -30,10 +31,11 @@ class Shop extends LoginStore
         return $this->logins('org', $org);
     }
 
-    /** If you anonymise logins instead of deleting them, leave those out here. */
+    /** Hides a login with a retired email. If you anonymise logins instead of deleting them, hide those too. */
     public function login(PDO $db, string $org, string $id): ?LoginRow
     {
-        return $this->logins('logins.id', $id)->first();
+        $login = $this->logins('logins.id', $id)->first();
+        return str_ends_with($login->email ?? '', '@former.invalid') ? null : $login;
     }
 
     /** The sign-up stores emails in lower case. If yours does not, compare them without case. */
@@ -49,13 +51,20 @@ class Shop extends LoginStore
 
     public function setEmail(PDO $db, string $org, string $id, string $email): void
     {
+        $this->endResetLinks($id);
         DB::table('logins')->where('id', $id)->update(['email' => $email, 'verified' => true]);
     }
 
-    /** If you store sessions, tokens to remember or reset a login, passkeys or API keys, delete them here. */
+    /** If you store passkeys, linked sign-ins or other API keys than Sanctum's, delete them here too. */
     public function endCredentials(PDO $db, string $org, string $id): void
     {
         DB::table('logins')->where('id', $id)->update(['password_digest' => self::unknownPassword()]);
+        if (Schema::hasColumn('logins', 'remember_token')) {
+            DB::table('logins')->where('id', $id)->update(['remember_token' => null]);
+        }
+        $this->endResetLinks($id);
+        $this->endStoredSessions($id);
+        $this->endSanctumTokens($id);
     }
 
     public function addMember(PDO $db, string $org, string $id, array $roles): void
@@ -65,14 +74,39 @@ class Shop extends LoginStore
 
     public function setRoles(PDO $db, string $org, string $id, array $old, array $new): void
     {
-        $unchanged = ['org' => $org, 'login_id' => $id, 'role' => $old[0]];
-        DB::table('memberships')->where($unchanged)->update(['role' => $new[0]]);
+        $membership = DB::table('memberships')->where(['org' => $org, 'login_id' => $id]);
+        $membership->whereRaw("COALESCE(role, '') = ?", [$old[0]])->update(['role' => $new[0]]);
     }
 
     /** If members have API keys, also delete those for this customer. */
     public function removeMember(PDO $db, string $org, string $id): void
     {
         DB::table('memberships')->where(['org' => $org, 'login_id' => $id])->delete();
+    }
+
+    private function endResetLinks(string $id): void
+    {
+        $table = config('auth.passwords.users.table', 'password_reset_tokens');
+        if (Schema::hasTable($table)) {
+            DB::table($table)->where('email', DB::table('logins')->where('id', $id)->value('email'))->delete();
+        }
+    }
+
+    private function endStoredSessions(string $id): void
+    {
+        $connection = DB::connection(config('session.connection'));
+        $table = config('session.table', 'sessions');
+        if ($connection->getSchemaBuilder()->hasColumns($table, ['user_id', 'payload'])) {
+            $connection->table($table)->where('user_id', $id)->delete();
+        }
+    }
+
+    private function endSanctumTokens(string $id): void
+    {
+        if (Schema::hasTable('personal_access_tokens')) {
+            $type = app(config('auth.providers.users.model'))->getMorphClass();
+            DB::table('personal_access_tokens')->where(['tokenable_type' => $type, 'tokenable_id' => $id])->delete();
+        }
     }
 
     /** @return Collection<LoginRow> */

@@ -76,7 +76,7 @@ class ShopTest extends TestCase
 
     private function follow(object $invitation): Acceptance|string
     {
-        // From the guide: In the controller of an invitation's link
+        // From the guide: In the controller of an invitation's POST
         return $result;
     }
 

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -17,7 +18,9 @@ final class ShopStore implements LoginStore {
 
   @Override
   public Optional<LoginRow> login(Scope scope, String id) throws SQLException {
-    return read(scope, "logins.id = ?", Long.valueOf(id)).stream().reduce(ShopStore::merge);
+    return read(scope, "logins.id = ?", Long.valueOf(id)).stream()
+        .reduce(ShopStore::merge)
+        .filter(login -> !String.valueOf(login.email()).endsWith("@former.invalid"));
   }
 
   @Override
@@ -57,7 +60,8 @@ final class ShopStore implements LoginStore {
   @Override
   public void setRoles(Scope scope, String id, List<String> oldRoles, List<String> newRoles)
       throws SQLException {
-    String sql = "UPDATE memberships SET role = ? WHERE org = ? AND login_id = ? AND role = ?";
+    String sql =
+        "UPDATE memberships SET role = ? WHERE org = ? AND login_id = ? AND COALESCE(role, '') = ?";
     Sql.update(
         scope.connection(), sql, newRoles.get(0), scope.org(), Long.valueOf(id), oldRoles.get(0));
   }
@@ -85,7 +89,7 @@ final class ShopStore implements LoginStore {
         row.getString("name"),
         row.getBoolean("verified"),
         row.getBoolean("staff"),
-        org == null ? Map.of() : Map.of(org, List.of(row.getString("role"))));
+        org == null ? Map.of() : Map.of(org, List.of(Objects.toString(row.getString("role"), ""))));
   }
 
   private static LoginRow merge(LoginRow one, LoginRow other) {

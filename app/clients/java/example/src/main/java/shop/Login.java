@@ -27,6 +27,11 @@ class Login {
     this.passwordDigest = passwordDigest;
   }
 
+  /** Returns true if staff have replaced the email, so that a successor gets a new login. */
+  boolean isRetired() {
+    return email != null && email.endsWith("@former.invalid");
+  }
+
   /** Returns a digest whose password nobody knows. Without the prefix, a sign-in would throw. */
   static String unknownPassword() {
     String random = (UUID.randomUUID() + "-" + UUID.randomUUID()).replace("-", "");

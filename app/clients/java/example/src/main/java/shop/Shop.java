@@ -21,7 +21,7 @@ class Shop implements LoginStore {
 
   @Override
   public Optional<LoginRow> login(Scope scope, String id) {
-    Optional<Login> found = logins.findById(Long.valueOf(id));
+    Optional<Login> found = logins.findById(Long.valueOf(id)).filter(login -> !login.isRetired());
     return found.map(login -> row(login, memberships.findByLoginId(login.id)));
   }
 
