@@ -27,10 +27,14 @@ def test_the_cases_pass_on_postgresql(tmp_path: Path) -> None:
     # The later definitions replace the earlier ones.
     blocks = re.findall(r"```python\n# shop/members\.py\b.*?\n(.*?)```", page, re.S)
     (shop / "members.py").write_text("\n".join(blocks))
+    blocks = dict(re.findall(r"```python\n# (\S+), with single sign-on\n(.*?)```", page, re.S))
+    for name, code in blocks.items():
+        with (tmp_path / name).open("a") as file:
+            file.write(code)
 
     with postgres():
         variables = os.environ | {"PYTHONPATH": str(ROOT / "app/clients/python")}
         done = subprocess.run([sys.executable, "-Bm", "django", "test", "--settings=settings",
                                "cases"], cwd=tmp_path, env=variables, text=True,
                               capture_output=True)
-    assert done.returncode == 0 and "Ran 11 tests" in done.stderr, done.stderr
+    assert done.returncode == 0 and "Ran 16 tests" in done.stderr, done.stderr

@@ -124,6 +124,18 @@ def test_a_person_joins_gets_a_role_and_leaves(app: Application) -> None:
     same(app.members(), {})
 
 
+def test_the_store_hides_a_retired_email(app: Application) -> None:
+    app.go_live()
+    ann = app.maple.join(email=ANN)
+    app.members()
+    ann.leave()
+    app.members()
+    [retired] = query("UPDATE logins SET email = id || '@former.invalid' RETURNING id")
+    ann.rejoin()
+    app.members()
+    same(query("SELECT org FROM memberships WHERE login = %s", retired), [])
+
+
 def test_an_unsigned_webhook_is_refused(app: Application) -> None:
     same(app.post(b"{}", {}), 401)
 

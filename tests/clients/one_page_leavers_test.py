@@ -63,6 +63,15 @@ class _Cases:
         same(customer.members(), [customer.ann])
         assert not leaver.gets_in()
 
+    def test_the_store_hides_a_retired_email(self) -> None:
+        customer = live_customer()
+        user = customer.assign(customer.ann)
+        customer.change(user, "active", False)
+        [retired] = query("""UPDATE logins SET email = id || '@former.invalid' WHERE email = %s
+                             RETURNING id""", customer.ann)
+        customer.change(user, "active", True)
+        same(query("SELECT org FROM memberships WHERE login = %s", retired), [])
+
     def test_a_sitting_member_keeps_the_password(self) -> None:
         customer = Customer()
         add_login(customer.ann, **{customer.org: "admin"})

@@ -56,7 +56,9 @@ class Logins:
     async def login(self, db: AsyncSession, org: str, id: str) -> LoginRow | None:
         query = select(logins, memberships).outerjoin(memberships).where(logins.c.id == int(id))
         rows = list(await db.execute(query))
-        return row_of(rows[0], rows) if rows else None
+        if not rows or (rows[0].email or "").endswith("@former.invalid"):  # A retired email.
+            return None
+        return row_of(rows[0], rows)
 
     async def holders(self, db: AsyncSession, org: str, email: str) -> list[int]:
         return list(await db.scalars(select(logins.c.id).filter_by(email=email)))
@@ -122,6 +124,7 @@ async def setup_link(org: str, provider: str) -> str:
 async def accept(
     org: str, email: str, expires: datetime, guest: bool = False, confirmed: bool = False
 ) -> Acceptance:
+    """Call this from the POST of a button on the link's page, because mail scanners open links."""
     async with AsyncSession(engine) as db:
         return await members.accept(
             db, org, email, expires=expires, guest=guest, confirmed=confirmed

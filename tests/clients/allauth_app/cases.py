@@ -60,6 +60,13 @@ def who(browser: Client) -> str:
     return browser.get("/me").content.decode()
 
 
+def sign_on(email: str, provider: str = "google", **claims: str) -> str:
+    """Returns the email of the login that opens."""
+    browser = Client()
+    browser.get(f"/sign-on/{provider}", {"id": "1", "email": email} | claims)
+    return who(browser)
+
+
 def opened_by_mailbox(email: str) -> str:
     """Resets a password through this mailbox, and returns the email of the login that opens."""
     browser = Client()
@@ -169,3 +176,35 @@ class AllauthTest(TransactionTestCase):
         self.assertEqual([who(session), who(sign_in(ANN)), opened_by_mailbox(PRIVATE)], [""] * 3)
         self.assertFalse(SocialAccount.objects.exists())
         self.assertEqual(opened_by_mailbox(ANN), ANN)
+
+    def test_a_new_login_is_opened_by_single_sign_on(self) -> None:
+        self.maple.join(email=ANN)
+        self.assertEqual(self.deliver(), [ANN])
+        self.assertEqual(sign_on(ANN, hd="maple.example"), ANN)
+
+    def test_single_sign_on_works_again_after_its_link_has_ended(self) -> None:
+        self.assertEqual(sign_on(ANN, hd="maple.example"), ANN)
+        self.maple.join(email=ANN)
+        self.assertEqual(self.deliver(), [ANN])
+        self.assertFalse(SocialAccount.objects.exists())
+        self.assertEqual(sign_on(ANN, hd="maple.example"), ANN)
+
+    def test_only_a_provider_that_vouches_for_the_email_opens_a_login(self) -> None:
+        add_login(ANN)
+        self.assertEqual([sign_on(ANN), sign_on(ANN, hd="maple.example", unverified="yes"),
+                          sign_on(ANN, "own", hd="maple.example")], [""] * 3)
+
+    def test_single_sign_on_verifies_a_member_and_locks_a_stranger_out(self) -> None:
+        login = Login.objects.get(pk=sign_up(ANN))
+        for provider in "own", "google":
+            SocialAccount.objects.create(user=login, provider=provider, uid="1")
+        Membership.objects.create(org="maple", login=login)
+        self.assertEqual(sign_on(ANN, hd="maple.example"), ANN)
+        self.assertEqual([who(sign_in(ANN)), sign_on(ANN, "own")], ["", ""])
+        self.assertTrue(AllauthLogins().login(connection, "maple", login.pk).verified)
+
+    def test_a_linked_account_with_another_email_verifies_nothing(self) -> None:
+        login = add_login(ANN, verified=False)
+        SocialAccount.objects.create(user=login, provider="google", uid="1")
+        sign_on("stranger@gmail.com")
+        self.assertFalse(AllauthLogins().login(connection, "maple", login.pk).verified)

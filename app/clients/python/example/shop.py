@@ -29,6 +29,8 @@ class Shop(LoginStore):
         if not found:
             return None
         email, name, verified, staff = found
+        if email and email.endswith("@former.invalid"):  # Staff have retired this email.
+            return None
         held = db.execute("SELECT org, role FROM memberships WHERE login = ?", [id])
         roles = {customer: [role] for customer, role in held}
         return LoginRow(id, email, name, bool(verified), bool(staff), roles)

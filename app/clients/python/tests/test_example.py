@@ -23,3 +23,11 @@ def test_the_examples_store_does_its_duties():
 
     members = Members(None, None, logins=Shop(), roles=["admin", "member"])
     check_logins(members, db, customers=("maple", "oak"), sign_up=sign_up, signs_in=signs_in)
+
+
+def test_the_examples_store_hides_a_retired_email():
+    db = sqlite3.connect(":memory:")
+    db.executescript(SCHEMA)
+    db.execute("INSERT INTO logins (id, email) VALUES (1, '1@former.invalid'), (2, NULL)")
+    assert Shop().login(db, "maple", "1") is None
+    assert Shop().login(db, "maple", "2")

@@ -31,7 +31,9 @@ export const logins: LoginStore<Database> = {
   },
   login(db, org, id) {
     const login = db.get('SELECT * FROM logins WHERE id = ?', [id]);
-    return login && loginRow(login, db.all('SELECT * FROM memberships WHERE login = ?', [id]));
+    // Staff retire an email by replacing it with one in this domain.
+    if (!login || String(login.email).endsWith('@former.invalid')) return null;
+    return loginRow(login, db.all('SELECT * FROM memberships WHERE login = ?', [id]));
   },
   holders(db, org, email) {
     return db.all('SELECT id FROM logins WHERE email = ?', [email]).map(({ id }) => String(id));

@@ -1,4 +1,5 @@
 // Tests the example's store, as an application tests its own.
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import driver from 'node-sqlite3-wasm';
 import { Members, sqlite } from 'rollcall-client';
@@ -24,4 +25,12 @@ test("the example's store does its duties", async () => {
 
   const members = new Members({ database: sqlite(db), logins, roles: ['admin', 'member'] });
   await checkLogins(members, { customers: ['maple', 'oak'], signUp, signsIn });
+});
+
+test("the example's store hides a retired email", () => {
+  const db = new driver.Database();
+  db.exec(SCHEMA);
+  db.run("INSERT INTO logins (id, email) VALUES (1, '1@former.invalid'), (2, NULL)");
+  assert.ok(!logins.login(db, 'maple', '1'));
+  assert.ok(logins.login(db, 'maple', '2'));
 });
