@@ -22,11 +22,14 @@ def test_the_guide_works_as_written(cluster):
 
     # Without input, job.rb only connects and defines the models.
     *ruby, models = map(str, build("ruby", STACK))
-    show = "warn [status.state, *Membership.pluck(:role)].join(' ')"
+    show = "warn [status.state, *Membership.pluck(:role).sort].join(' ')"
     run = shlex.join([*ruby, "-r", models, "-e", guide_block("# usage.rb") + show])
     run += " </dev/null 2>>states\n"
 
     with on_postgresql() as shop:
         shop.follow_guide()
+        shop.invite("maple", shop.sign_up("owner@maple.example", True), "owner")
         shell("set -e\n" + prepare + run + assign + go_live + run + leave + run)
-    same((STACK / "states").read_text().splitlines(), ["rehearsal", "live admin", "live"])
+    # The mirror's log goes to the same file, and must be empty.
+    same((STACK / "states").read_text().splitlines(),
+         ["rehearsal owner", "live admin owner", "live owner"])

@@ -850,6 +850,7 @@ class Mirror
         $this->reportTo($directory)?->repeatDisconnect($store);
         self::adopt($directory, $store);
         $link = $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
+        $this->warnOfWrongIntegration($org, $directory);
         return $this->domains ? str_replace('#', '?domains#', $link) : $link;
     }
 
@@ -892,6 +893,11 @@ class Mirror
         }
         $list = fn (): array => $this->db->read(fn (): array => $this->app->list($this->db->pdo(), $org));
         return (new Profiles(new Directory(clone $this->http, $org), $store))->call($list);
+    }
+
+    /** @internal Only a LoginsMirror knows the application's roles. */
+    protected function warnOfWrongIntegration(string $org, Directory $directory): void
+    {
     }
 
     private function reportTo(Directory $directory): ?Report
@@ -2008,6 +2014,14 @@ final class Directory
     public function profiles(): array
     {
         return $this->readPages("{$this->path}/profiles?limit=1000", 'users', self::profileFrom(...));
+    }
+
+    /** @return list<string> the names of the roles that all customers share */
+    public function sharedRoles(): array
+    {
+        $roles = $this->http->request('GET', '/roles', patience: 0.2);
+        self::expectList($roles, fn (mixed $role): bool => is_string($role['name'] ?? null));
+        return array_column($roles, 'name');
     }
 
     /** @return list<Leaver> */

@@ -283,6 +283,16 @@ module Rollcall
       super(**options, app: @rules, domains: true)
     end
 
+    # Connects as Mirror#connect does. It also logs a warning if the store reports no owner, or if `roles` does not
+    # fit Rollcall.
+    # @return [String] the set-up link
+    def connect(org, **options)
+      link = super
+      problems = with_directory(org) { |directory| Integration.new(self, org.to_s, directory).problems }
+      problems.each { |problem| log_warning(org, problem) }
+      link
+    end
+
     # Accepts an invitation. Call it outside your transactions, from a button's POST, because mail scanners open links.
     # The button is on the page of the secret link that you have mailed to exactly this email.
     # The call ends the login's credentials, so let the person choose a password afterwards.
@@ -317,6 +327,12 @@ module Rollcall
     rescue StandardError => e
       log(org, e)
       nil
+    end
+
+    # A released application's logger needs only the method `error`.
+    def log_warning(org, problem)
+      logger = @options[:logger]
+      logger.warn("Rollcall: #{org}: #{problem}") if logger.respond_to?(:warn)
     end
 
     def log(org, error)
@@ -388,4 +404,62 @@ module Rollcall
   end
 
   private_constant :LoginOptions, :LoginRules, :Admission
+
+  # Finds a store or options that do not fit Rollcall. Such a mistake causes no error, and would show only when the
+  # customer goes live. The status cannot name it, because customers read the status.
+  class Integration
+    def initialize(mirror, org, directory)
+      @mirror = mirror
+      @org = org
+      @directory = directory
+    end
+
+    # @return [Array<String>]
+    def problems = [unless_failed { check_owner }, unless_failed { check_shared_roles }, check_default_role].compact
+
+    private
+
+    # A failed read only skips its comparison, because `connect` has already succeeded.
+    def unless_failed
+      yield
+    rescue StandardError
+      nil
+    end
+
+    def check_owner
+      members = Locks.read { @mirror.logins.members(@org).to_a }
+      return if members.any? { |login| login.owner?(@org) }
+
+      held = members.flat_map { |login| login.roles.fetch(@org, []) }
+      %(`members` returns nobody with the role "owner"; it returns the roles #{quote(held)}. ) \
+        'Going live can remove or demote the real owner, and an owner whom `members` omits keeps access after ' \
+        'leaving. Report each owner with the role "owner" in `members` and `login`.'
+    end
+
+    # No group needs to give the default role, and a name with "_" is a customer's custom role.
+    def check_shared_roles
+      mapped = @mirror.roles.reject { |role| role == @mirror.roles.last || role.start_with?('_') }
+      return if mapped.empty?
+
+      shared = @directory.shared_roles
+      missing = mapped - shared
+      return if missing.empty?
+
+      "`roles` has #{quote(missing)}, but Rollcall's shared roles are #{quote(shared)}. " \
+        'No group can give a missing role, so going live demotes the members who have it. ' \
+        "Create it with `POST /roles`, or use Rollcall's name in `roles` and in your store."
+    end
+
+    def check_default_role
+      return if @mirror.public_members || @mirror.roles.last != @mirror.guest
+
+      %(The default role "#{@mirror.guest}", the last of `roles`, is a guests' role. ) \
+        'Members with it stay although the provider has not assigned them, so a leaver can keep access. ' \
+        'End `roles` with another role, or set `public_members` if anybody may be a member.'
+    end
+
+    def quote(roles) = roles.uniq.sort.inspect
+  end
+
+  private_constant :Integration
 end

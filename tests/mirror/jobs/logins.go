@@ -25,6 +25,7 @@ type request struct {
 	Timeout, Budget                        float64
 	Roles, Without                         []string
 	Domains                                *bool
+	PublicMembers                          bool `json:"public_members"`
 	Callbacks                              bool
 	Invitation                             rollcall.Invitation
 }
@@ -182,6 +183,7 @@ func newMirror(base rollcall.Mirror, r request) (rollcall.LoginsMirror, error) {
 		base.App = struct{ rollcall.App }{}
 	}
 	options := rollcall.LoginOptions{Logins: fullStore{}, Roles: r.Roles, Guest: r.Guest}
+	options.PublicMembers = r.PublicMembers
 	if len(r.Without) > 0 {
 		options.Logins = plainStore{}
 	}

@@ -106,6 +106,7 @@ function newMirror(PDO $db, object $request): LoginsMirror
         logins: $store,
         onError: fn (Throwable $error): mixed => relay($db, 'report', $error->getMessage()),
         report: true,
+        publicMembers: $request->public_members ?? false,
         app: empty($request->callbacks) ? null : new LoginRules($store, ['member'], 'guest'),
     );
 }

@@ -39,7 +39,8 @@ end
 def mirror_for(request)
   logger = Logger.new(IO::NULL)
   logger.define_singleton_method(:error) { |message| relay('report', message) }
-  options = request.slice(:url, :token, :timeout, :budget, :roles, :guest, :domains)
+  logger.singleton_class.alias_method(:warn, :error)
+  options = request.slice(:url, :token, :timeout, :budget, :roles, :guest, :public_members, :domains)
   options[:app] = Object.new if request[:callbacks]
   Rollcall::LoginsMirror.new(logins: store_without(request[:without].to_a), report: true, logger:, **options)
 end

@@ -56,6 +56,8 @@ class Rules:
         self._methods = methods_of(store)
         self.roles = list(roles)
         self.guest = guest
+        #: The roles whose members stay although the provider has not assigned them.
+        self.guest_roles = {guest, *_GUEST_ROLES}
         self.public_members = public_members
 
     def tables(self, db: Any, org: str) -> Tables:
@@ -63,7 +65,7 @@ class Rules:
 
     def list_members(self, db: Any, org: str, ids: list[str] | None) -> list[Row]:
         """Whoever typed an unverified email could get an employee's roles, so it is left out."""
-        kept = {OWNER, self.guest, *_GUEST_ROLES}
+        kept = {OWNER, *self.guest_roles}
         return [
             Row(
                 login.id,

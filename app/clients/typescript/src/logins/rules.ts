@@ -20,6 +20,8 @@ export class LoginRules<C> {
   /** The roles that a provider may give, from the highest to the default. */
   readonly roles: string[];
   readonly guest: string;
+  /** The roles whose members stay although the provider has not assigned them. */
+  readonly guestRoles: string[];
   readonly publicMembers: boolean;
 
   constructor(options: LoginsOptions<C>) {
@@ -27,6 +29,7 @@ export class LoginRules<C> {
     this.store = options.logins;
     this.roles = [...options.roles];
     this.guest = options.guest ?? 'guest';
+    this.guestRoles = [this.guest, ...USUAL_GUEST_ROLES];
     this.publicMembers = options.publicMembers ?? false;
   }
 
@@ -36,7 +39,7 @@ export class LoginRules<C> {
 
   /** Lists the members. Anybody can sign up with any email, so only a verified one is matched. */
   readonly list = async (db: C, org: string, ids: string[] | null): Promise<Row[]> => {
-    const kept = [OWNER, this.guest, ...USUAL_GUEST_ROLES];
+    const kept = [OWNER, ...this.guestRoles];
     const members = await this.readerOf(db, org).members(ids);
     return members.map(({ id, email, name, verified, held }) => ({
       id,

@@ -43,7 +43,7 @@ record RelayedJob(DataSource pool) {
     if (request.get("guest").isText()) {
       builder.guest(request.get("guest").text());
     }
-    Mirror mirror = builder.build();
+    Mirror mirror = builder.publicMembers(request.get("public_members").flagOrFalse()).build();
     return switch (call) {
       case "new" -> null;
       case "check" -> {

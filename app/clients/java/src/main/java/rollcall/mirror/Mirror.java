@@ -57,7 +57,8 @@ public final class Mirror {
   /**
    * Creates the customer's directory, and returns a secret set-up link. Until the customer goes
    * live, the mirror removes leavers but adds no new members. The call can be repeated, and changes
-   * no member.
+   * no member. It logs a warning if the store reports no owner, or if the roles do not fit
+   * Rollcall.
    */
   public String connect(String org, Setup setup) {
     var directory = new Directory(http, org);
@@ -66,7 +67,9 @@ public final class Mirror {
     Customer customer = Customer.readWithoutLimit(database, org);
     reportFor(org).repeatDisconnection(customer);
     adopt(directory, customer);
-    return directory.createSetupLink(setup);
+    String link = directory.createSetupLink(setup);
+    new Integration(rules, http, org).warn();
+    return link;
   }
 
   /** Stops provisioning for the customer. Its members stay, and later runs do nothing. */
