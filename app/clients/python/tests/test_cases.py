@@ -28,7 +28,7 @@ def parse_step(step: Json) -> steps.Step:
             members["person"] = messages.parse_answer(step["person"])
         case "settle":
             return steps.Settle(messages.parse_status(members))
-        case "restore" | "match" | "spare" | "note" | "reserve":
+        case "restore" | "match" | "spare" | "note" | "reserve" | "mark":
             members["people"] = [*map(messages.parse_answer, step["people"])]
     return getattr(steps, step["do"].capitalize())(**members)
 

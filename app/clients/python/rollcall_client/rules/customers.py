@@ -123,6 +123,7 @@ def disconnect(draft: Draft, forgets_roles: bool) -> None:
         # Stop marking the account as a leaver's. The library ignores a disconnected customer's user
         # updates, so it would not learn that the person has returned.
         account.leaver = None
+        account.marked_hash = None
         if forgets_roles:
             account.roles = None
 
@@ -167,6 +168,7 @@ def _forget_directory(draft: Draft) -> None:
         remember_lost_user(draft, account)
         account.user_id = None
         account.namesake = None
+        account.marked_hash = None
         account.former_ids = []
         if not draft.customer.connected:
             # Clear the list of people to whom the account may belong (`claimants`), because a

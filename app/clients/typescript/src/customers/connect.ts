@@ -88,7 +88,7 @@ export async function connect<C>(
   }
 
   const leftOut: Record<string, string> = {};
-  const enrolment = new Enrolment(engine, customer, directory.live);
+  const enrolment = new Enrolment(engine, customer, directory.live, Boolean(directory.was_live));
   const unbound = accounts.filter((one) => !one.user_id).map((one) => one.id);
   for (const id of select ? await select() : unbound) {
     const obstacle = await enrolment.enrol(id);

@@ -5,9 +5,12 @@ import { pathOf, type Api } from '../http/api.js';
 import type { Account, Step } from '../records.js';
 import { NAME_BYTES_MAX } from '../rules/binding.js';
 import { needsUser } from '../rules/events.js';
+import { isMarked } from '../rules/marks.js';
+import type { User } from '../rules/messages.js';
 import type { Parameter } from '../rules/steps.js';
 
 const INVALID_BODY = [400, 422];
+const EMAIL_TAKEN = 409;
 
 /** The API clients whose token is not allowed to add users to a directory that has been live. */
 const refused = new WeakSet<Api>();
@@ -23,7 +26,7 @@ export async function enrolNewMembers<C>(
   ids: string[],
   wasLive = false,
 ): Promise<void> {
-  const enrolment = new Enrolment(engine, customer, false);
+  const enrolment = new Enrolment(engine, customer, false, wasLive);
   for (const id of ids) {
     if (wasLive && refused.has(engine.api)) return;
     await enrolment.enrol(id);
@@ -43,6 +46,7 @@ export class Enrolment<C> {
     readonly engine: Engine<C>,
     readonly customer: string,
     private isLive: boolean,
+    private readonly wasLive: boolean,
   ) {}
 
   /**
@@ -61,14 +65,48 @@ export class Enrolment<C> {
     // directory, Rollcall would match the placeholder to the next person who is provisioned with
     // this email, and that person would get the account.
     let obstacle = 'the directory is live';
+    let isTaken = false;
     try {
       if (!this.isLive) return await this.#addUser(account);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       obstacle = error.message;
       this.isForbidden ||= error.status === 403;
+      isTaken = error.status === EMAIL_TAKEN;
     }
-    return (await this.#offer(id, 'userName', account.email)).user_id ? null : obstacle;
+    if ((await this.#offer(id, 'userName', account.email)).user_id) return null;
+    if (isTaken) await this.#followHolder(account, account.email);
+    return obstacle;
+  }
+
+  /**
+   * Lets going live remove a member whose email an imported user has. The member is linked to an
+   * unassigned user, and marked if the user is inactive. Once the directory has been live, such a
+   * member may have been invited back, and stays.
+   */
+  async #followHolder(account: Account, email: string): Promise<void> {
+    if (!this.engine.options.listMembers || this.isLive || this.wasLive) return;
+    if (isMarked(account, email)) return;
+    const holders = await this.#findHolders(email);
+    const [first] = holders;
+    if (holders.some((user) => user.active === false)) {
+      const step: Step = { do: 'mark', account: account.id, email, people: [] };
+      await this.engine.write(this.customer, (writer) => writer.take(step));
+    } else if (first && holders.length === 1 && !first.externalId) {
+      await this.#offer(account.id, 'id', first.id);
+    }
+  }
+
+  /**
+   * Searches by SCIM, because Rollcall would count a request to /access as a sign-in. After a
+   * failure, the next run of the job searches again.
+   */
+  async #findHolders(email: string): Promise<User[]> {
+    const filter = encodeURIComponent(`emails.value eq ${JSON.stringify(email)}`);
+    const query = `attributes=active,externalId&filter=${filter}`;
+    const path = `${pathOf(this.customer)}/scim/v2/Users?${query}`;
+    const answer = await this.engine.api.tryRequest<{ Resources?: User[] }>('GET', path);
+    return answer?.Resources ?? [];
   }
 
   async #addUser(account: Account): Promise<string | null> {

@@ -89,8 +89,11 @@ export class Comparison<C> {
     const changed = await this.#findChanged(pairs);
 
     const named = new Set(users.map((user) => user.id));
-    const isUrgent = (pair: Pair): boolean =>
-      ids.has(pair.id) || this.#userIdsOf(pair).some((id) => named.has(id));
+    const isUrgent = (pair: Pair): boolean => {
+      // Going live removes a marked member, although none of its events names that member.
+      if (pair.account?.marked_hash) return true;
+      return ids.has(pair.id) || this.#userIdsOf(pair).some((id) => named.has(id));
+    };
     const others = changed.filter((pair) => !isUrgent(pair));
     await this.#apply([...changed.filter(isUrgent), ...others.slice(0, COMPARED_PER_TRANSACTION)]);
   }

@@ -6,6 +6,7 @@ import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account, Customer, Provider } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { hasMoved, hashEmail, isOwner } from '../rules/logins.js';
+import { isMarked } from '../rules/marks.js';
 import type { Found, User } from '../rules/messages.js';
 import { isVacated } from '../rules/records.js';
 import { waitingIds } from '../storage/backlog.js';
@@ -133,9 +134,24 @@ async function readTables<C>(
 function warningsOf(customer: Customer, directory: Listing, { pairs }: Tables): string[] {
   const warnings = { ...directory.warnings };
   delete warnings.delivery; // Hide this warning, because only the vendor can fix its webhooks.
+  const marked = markedEmails(pairs);
+  if (marked.length > 0) {
+    warnings.marked =
+      'These members have the email of a deactivated user, and going live removes them unless ' +
+      `they are assigned: ${marked.join(', ')}. Remove former employees now, because a new ` +
+      'person with the same email would get their login.';
+  }
   const hadOwner = customer.had_owner || pairs.some(({ account }) => account && isOwner(account));
   if (hadOwner && !pairs.some(({ row }) => row?.keep)) warnings.no_owner = NO_OWNER;
   return Object.values(warnings);
+}
+
+function markedEmails(pairs: Pair[]): string[] {
+  const emails = [];
+  for (const { row, account } of pairs) {
+    if (row?.email && !row.keep && account && isMarked(account, row.email)) emails.push(row.email);
+  }
+  return emails.sort();
 }
 
 function addMember(status: Required<MembersStatus>, pair: Pair, { people }: Listing): void {

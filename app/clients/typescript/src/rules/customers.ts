@@ -125,6 +125,7 @@ export function disconnect(draft: Draft, forgetsRoles = false): void {
     // Stop marking the account as a leaver's. The library ignores a disconnected customer's user
     // updates, so it would not learn that the person has returned.
     account.leaver = null;
+    delete account.marked_hash;
     if (forgetsRoles) account.roles = null;
   }
 }
@@ -170,6 +171,7 @@ function forgetDirectory(draft: Draft): void {
     rememberLostUser(draft, account);
     account.user_id = null;
     account.namesake = null;
+    delete account.marked_hash;
     account.former_ids = [];
     // Clear the list of people to whom the account may belong (`claimants`), because a disconnected
     // customer will review all its members before a new directory goes live.

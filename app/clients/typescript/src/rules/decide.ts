@@ -10,6 +10,7 @@ import { leave, offer, receive } from './events.js';
 import { endSettledWarnings } from './forgotten.js';
 import { exempt } from './guests.js';
 import { closeSecondLogins, isOwner, note } from './logins.js';
+import { mark } from './marks.js';
 import { provide } from './provisioning.js';
 import type { Account, Customer } from './records.js';
 import { remove } from './removal.js';
@@ -75,6 +76,9 @@ function take(draft: Draft, step: Step): Verdict {
       return DONE;
     case 'reserve':
       reserve(draft, step);
+      return DONE;
+    case 'mark':
+      mark(draft, step);
       return DONE;
     case 'leave':
       leave(draft, step.person, step.missed);

@@ -2,6 +2,7 @@
 import { awaitsUser, enteredWithAnotherKey, hasNameOf, setOpen } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameIssuer } from './issuers.js';
+import { closeMarked } from './marks.js';
 import type { User } from './messages.js';
 import type { Account, Customer } from './records.js';
 
@@ -22,7 +23,11 @@ const SECOND_ACCOUNTS_KEPT = 100;
  * that may have a session are, so that new invitations stay active.
  */
 export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void {
-  if (draft.features.members) return; // In the class `Members`, these accounts stay active.
+  // In the class `Members`, only marked accounts are deactivated.
+  if (draft.features.members) {
+    closeMarked(draft, hasJustGoneLive);
+    return;
+  }
   for (const account of draft.accounts) {
     if (!account.open || account.user_id) continue;
     if (account.guest || account.removed) continue;

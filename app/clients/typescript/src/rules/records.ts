@@ -129,6 +129,11 @@ type History = {
    */
   claimants?: string[];
   /**
+   * A hash of the member's email, if the member has no placeholder because an inactive user has
+   * that email. Going live removes such a member. Only the class `Members` uses this field.
+   */
+  marked_hash?: string;
+  /**
    * The id that the account's user had in a directory that was deleted or lost. If a backup brings
    * the directory back, the library uses this id to link the account to that user again.
    */

@@ -80,7 +80,7 @@ export type Step = { answers?: Answers } & Features &
      * if the member has merely disappeared from the application, and was not removed on purpose.
      */
     | { do: 'remove'; account: string; withholds?: boolean }
-    | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' } & Listed)
+    | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' | 'mark' } & Listed)
     | { do: 'provide' | 'decline'; person: Found }
     | { do: 'leave'; person: Found; missed?: boolean }
     | ({ do: 'message' } & Message)
