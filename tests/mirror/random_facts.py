@@ -37,5 +37,6 @@ def draw_facts(random: Random) -> dict:
                     "version": pick(["v1", "v2"])} for one in active],
         "leavers": [{"id": one, "email": pick(EMAILS), "key": pick(KEYS), "inactive": chance(0.5)}
                     for one in some(IDS) if one not in active or chance(0.1)],
+        "without_email": [one for one in active if chance(0.3)],
         **pick(DOMAINS),
     }

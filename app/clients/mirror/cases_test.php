@@ -45,6 +45,7 @@ function factsFrom(array $facts): Facts
         leavers: array_map(fn (array $leaver): Leaver => new Leaver(...$leaver), $facts['leavers']),
         domains: $facts['domains'] ?? null,
         domainsUnknown: $facts['domains_unknown'] ?? false,
+        withoutEmail: $facts['without_email'] ?? [],
     );
 }
 

@@ -122,8 +122,9 @@ func lowerASCII(letter rune) rune {
 
 // The decision is pure: it uses neither the database nor the network.
 //
-// cases.json is a list of {"name", "facts", "expect"}. "facts" is the input of decide, in which "domains" and
-// "domains_unknown" are optional. "expect" is the plan that decide must return, in this shortened form:
+// cases.json is a list of {"name", "facts", "expect"}. "facts" is the input of decide, in which "domains",
+// "domains_unknown" and "without_email" are optional. "expect" is the plan that decide must return, in this shortened
+// form:
 //
 //	steps                a list of {"action", "login", "link", "email"}, in order, where
 //	                     "email" is that of the step's person, or "" without a person
@@ -202,8 +203,31 @@ type facts struct {
 	People   []Person          `json:"people"`
 	Leavers  []leaver          `json:"leavers"`
 
+	WithoutEmail []string `json:"without_email"` // The ids of unassigned people whose email is only their userName.
+
 	VerifiedDomains []string `json:"domains"`         // Nil if Mirror.Domains is off, or the request failed.
 	DomainsUnknown  bool     `json:"domains_unknown"` // The request for the domains has failed.
+}
+
+// Rule 9: emailsInUse returns the emails for which no placeholder is added. A user whose email is only its userName
+// has no email once it is deactivated, so rule 6 would not find its member without a placeholder.
+func (f *facts) emailsInUse() map[string]bool {
+	lacking := map[string]bool{}
+	for _, id := range f.WithoutEmail {
+		lacking[id] = true
+	}
+	emails := f.addressesOfAssigned()
+	for _, person := range f.People {
+		if !lacking[person.ID] {
+			emails[person.Email] = true
+		}
+	}
+	for _, one := range f.Leavers {
+		if one.Inactive {
+			emails[one.Email] = true
+		}
+	}
+	return emails
 }
 
 // Rule 14: doubts looks at a member's old and new email, and counts how many of them are outside the verified
@@ -270,6 +294,7 @@ type decision struct {
 	servedKeys        map[string]bool    // The external IDs of people who have a login, or whom addJoiners has seen.
 	activeEmails      map[string]bool
 	assignedAddresses map[string]bool
+	usedEmails        map[string]bool
 	linkedIDs         map[string]bool
 	leaverByID        map[string]leaver   // Keyed by the user's id.
 	leaversWith       map[string][]string // Leavers' ids, by email.
@@ -314,6 +339,7 @@ func newDecision(f facts) *decision {
 		servedKeys:        map[string]bool{},
 		activeEmails:      map[string]bool{},
 		assignedAddresses: f.addressesOfAssigned(),
+		usedEmails:        f.emailsInUse(),
 		linkedIDs:         map[string]bool{},
 		leaverByID:        map[string]leaver{},
 		leaversWith:       map[string][]string{},
@@ -612,12 +638,7 @@ func (d *decision) noteUnmanaged(login string) {
 		return
 	}
 	d.unmanaged = append(d.unmanaged, login)
-	for _, id := range d.leaversWith[member.Email] {
-		if d.leaverByID[id].Inactive {
-			return
-		}
-	}
-	if !d.WasLive && !member.Keep && d.isUnlisted(member) && !d.assignedAddresses[member.Email] {
+	if !d.WasLive && !member.Keep && member.Email != "" && !d.usedEmails[member.Email] {
 		d.announce = append(d.announce, login)
 	}
 }
@@ -676,6 +697,9 @@ type Options struct {
 	ReturnURL string         // The URL to which the set-up page links back.
 	Contact   string         // Where the set-up page sends people for help.
 	Settings  map[string]any // Further fields of a new directory, such as "default_role".
+	// Imported accepts an imported directory that has leavers and has never been live. The first run then removes the
+	// members who have a leaver's email.
+	Imported bool
 }
 
 var (
@@ -700,7 +724,7 @@ func (m Mirror) Connect(ctx context.Context, org string, options Options) (strin
 	if _, err := m.readDomains(ctx, org); err != nil {
 		return "", err
 	}
-	if err := m.adoptDirectory(ctx, org); err != nil {
+	if err := m.adoptDirectory(ctx, org, options.Imported); err != nil {
 		return "", err
 	}
 	return m.createSetupLink(ctx, org, options)
@@ -709,7 +733,7 @@ func (m Mirror) Connect(ctx context.Context, org string, options Options) (strin
 // Rule 1: adoptDirectory records which directory the customer uses. It accepts a directory that is not yet recorded
 // only if the directory has never been live and has no leavers. With a used directory, the next run could remove
 // members who merely share an email with its leavers.
-func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
+func (m Mirror) adoptDirectory(ctx context.Context, org string, isImported bool) error {
 	known, err := m.customerIn(ctx, m.DB, org)
 	if err != nil {
 		return err
@@ -723,10 +747,43 @@ func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
 	if err != nil {
 		return err
 	}
-	if found.WasLive || len(leavers) > 0 {
+	switch {
+	case found.WasLive:
 		return errForeign
+	case len(leavers) > 0 && !isImported:
+		return fmt.Errorf("%w; if you have imported its users, set Options.Imported instead", errForeign)
+	case len(leavers) > 0:
+		if err := m.refuseMassRemoval(ctx, org, leavers); err != nil {
+			return err
+		}
 	}
 	return m.follow(ctx, org, found.Created)
+}
+
+// Rule 1: refuseMassRemoval fails if the first run would remove more than half of the members. A customer may have
+// unassigned everybody before the export, and its members have then not left.
+func (m Mirror) refuseMassRemoval(ctx context.Context, org string, leavers []leaver) error {
+	first := run{Mirror: m, org: org}
+	members, err := first.listMembers(ctx)
+	if err != nil {
+		return err
+	}
+	people, err := m.readPeople(ctx, org)
+	if err != nil {
+		return err
+	}
+	removals := 0
+	for _, next := range decide(facts{Members: members, People: people, Leavers: leavers}).steps {
+		if next.action == actionRemove {
+			removals++
+		}
+	}
+	if 2*removals <= len(members) {
+		return nil
+	}
+	return fmt.Errorf("rollcall: connecting %s would remove %d of its %d members, who have a leaver's email; "+
+		"if they have left, remove them first, and otherwise import a correct file into a new directory",
+		org, removals, len(members))
 }
 
 // Disconnect stops provisioning for the customer. Its members stay, and later runs do nothing.
@@ -948,6 +1005,11 @@ func (r *run) read(ctx context.Context) error {
 	}
 	if err = r.addLeaversKeys(ctx); err != nil {
 		return err
+	}
+	if !r.WasLive {
+		if r.WithoutEmail, err = r.readIDsWithoutEmail(ctx, r.org, r.People); err != nil {
+			return err
+		}
 	}
 	// Read the directory again, because it may have been replaced or restored while the lists were read.
 	after, err := r.ownDirectory(ctx)
@@ -1858,6 +1920,38 @@ func (m Mirror) readPeople(ctx context.Context, org string) ([]Person, error) {
 		people = append(people, answer.person())
 	}
 	return people, nil
+}
+
+// Rule 2: readIDsWithoutEmail finds the unassigned people who have no email. The list of people shows the userName as
+// their email, and only the list of unassigned users tells the two cases apart.
+func (m Mirror) readIDsWithoutEmail(ctx context.Context, org string, people []Person) ([]string, error) {
+	mayExist := false
+	for _, person := range people {
+		mayExist = mayExist || (person.Key == "" && person.Email == person.UserName)
+	}
+	if !mayExist {
+		return nil, nil
+	}
+	var users []struct {
+		ID    json.Number
+		Email string
+	}
+	if err := m.request(ctx, "GET", pathOf(org)+"/users?claimed=false", nil, &users); err != nil {
+		return nil, err
+	}
+	if users == nil {
+		return nil, errIncomplete
+	}
+	var ids []string
+	for _, one := range users {
+		if one.ID == "" {
+			return nil, errIncomplete
+		}
+		if one.Email == "" {
+			ids = append(ids, one.ID.String())
+		}
+	}
+	return ids, nil
 }
 
 // A userProfile is an item of /profiles.

@@ -272,6 +272,7 @@ final class Facts
      * @param list<Leaver> $leavers
      * @param ?list<string> $domains the verified domains; null if that option is off, or the request failed
      * @param bool $domainsUnknown the request for the domains has failed
+     * @param list<string> $withoutEmail the ids of the unassigned people whose email is only their userName
      */
     public function __construct(
         public readonly bool $live,
@@ -283,6 +284,7 @@ final class Facts
         public readonly array $leavers,
         public readonly ?array $domains = null,
         public readonly bool $domainsUnknown = false,
+        public readonly array $withoutEmail = [],
     ) {
     }
 
@@ -304,6 +306,20 @@ final class Facts
     {
         $assigned = array_filter($this->people, fn (Person $person): bool => $person->isAssigned());
         return array_column($assigned, null, 'email') + array_column($assigned, null, 'userName');
+    }
+
+    /**
+     * Rule 9: finds the emails for which no placeholder is added. A user whose email is only its userName has no email
+     * once it is deactivated, so rule 6 would not find its member without a placeholder.
+     *
+     * @return array<Person|Leaver> by email
+     */
+    public function holdersByEmail(): array
+    {
+        $lacking = array_flip($this->withoutEmail);
+        $people = array_filter($this->people, fn (Person $person): bool => !isset($lacking[$person->id]));
+        $inactive = array_filter($this->leavers, fn (Leaver $leaver): bool => $leaver->inactive);
+        return $this->assignedByAddress() + array_column([...$people, ...$inactive], null, 'email');
     }
 
     /**
@@ -529,8 +545,8 @@ final class Decision
     private readonly array $leaverById;
     /** @var array<Leaver> */
     private readonly array $leaverByEmail;
-    /** @var array<Leaver> */
-    private readonly array $inactiveByEmail;
+    /** @var array<Person|Leaver> */
+    private readonly array $holderByEmail;
     /** @var array<int> */
     private readonly array $leaverCountByEmail;
     /** @var array<Person> the people who have a login, or whom `addJoiners` has seen, by external ID */
@@ -545,8 +561,7 @@ final class Decision
         $this->linkById = array_column($facts->links, null, 'id');
         $this->leaverById = array_column($facts->leavers, null, 'id');
         $this->leaverByEmail = array_column($facts->leavers, null, 'email');
-        $inactive = array_filter($facts->leavers, fn (Leaver $leaver): bool => $leaver->inactive);
-        $this->inactiveByEmail = array_column($inactive, null, 'email');
+        $this->holderByEmail = $facts->holdersByEmail();
         $this->leaverCountByEmail = array_count_values(array_column($facts->leavers, 'email'));
     }
 
@@ -779,8 +794,8 @@ final class Decision
             return;
         }
         $this->plan->unmanaged[] = $login;
-        $isTaken = isset($this->assignedByAddress[$member->email]) || isset($this->inactiveByEmail[$member->email]);
-        if (!$this->facts->wasLive && !$member->keep && $this->isUnlisted($member) && !$isTaken) {
+        $isUnused = $member->email !== '' && !isset($this->holderByEmail[$member->email]);
+        if (!$this->facts->wasLive && !$member->keep && $isUnused) {
             $this->plan->announce[] = $login;
         }
     }
@@ -831,6 +846,8 @@ class Mirror
      *
      * @param string $provider for example 'okta', 'entra', 'google' or 'other'
      * @param array<string, mixed> $settings further fields of a new directory, such as `default_role`
+     * @param bool $imported accepts an imported directory that has leavers and has never been live. The first run then
+     *     removes the members who have a leaver's email.
      * @return string the set-up link, whose page shows $name, $returnUrl and $contact
      */
     public function connect(
@@ -840,6 +857,7 @@ class Mirror
         ?string $returnUrl = null,
         ?string $contact = null,
         array $settings = [],
+        bool $imported = false,
     ): string {
         $directory = new Directory(clone $this->http, $org);
         $directory->create($provider, $settings + array_filter(['display_name' => $name]));
@@ -848,7 +866,7 @@ class Mirror
         }
         $store = new Store($this->db, $org, limitsReads: false);
         $this->reportTo($directory)?->repeatDisconnect($store);
-        self::adopt($directory, $store);
+        $this->adopt($org, $directory, $store, $imported);
         $link = $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
         $this->warnOfWrongIntegration($org, $directory);
         return $this->domains ? str_replace('#', '?domains#', $link) : $link;
@@ -910,16 +928,41 @@ class Mirror
      * directory has never been live and has no leavers. With a used directory, the next run could remove members who
      * merely share an email with its leavers.
      */
-    private static function adopt(Directory $directory, Store $store): void
+    private function adopt(string $org, Directory $directory, Store $store, bool $imported): void
     {
         $found = $directory->read();
         if ($found['created'] === $store->directory) {
             return;
         }
-        if ($found['was_live'] || $directory->leavers() !== []) {
+        if ($found['was_live']) {
             throw new RuntimeException(FOREIGN);
         }
+        $leavers = $directory->leavers();
+        if ($leavers !== []) {
+            if (!$imported) {
+                throw new RuntimeException(FOREIGN . '; if you have imported its users, pass `imported: true` instead');
+            }
+            $this->refuseMassRemoval($org, $directory, $leavers);
+        }
         $store->follow($found['created']);
+    }
+
+    /**
+     * Rule 1: a customer may have unassigned everybody before the export. Its members have then not left.
+     *
+     * @param list<Leaver> $leavers
+     */
+    private function refuseMassRemoval(string $org, Directory $directory, array $leavers): void
+    {
+        $members = $this->db->read(fn (): array => $this->app->list($this->db->pdo(), $org));
+        $plan = decide(new Facts(false, false, false, [], $members, $directory->people(), $leavers));
+        $removals = count(array_filter($plan->steps, fn (Step $step): bool => $step->action === Action::Remove));
+        $total = count($members);
+        if (2 * $removals > $total) {
+            throw new RuntimeException("Rollcall: connecting $org would remove $removals of its $total members, "
+                . "who have a leaver's email; if they have left, remove them first, "
+                . 'and otherwise import a correct file into a new directory');
+        }
     }
 }
 
@@ -1183,10 +1226,20 @@ final class Run
         $members = $this->members();
         $people = $this->directory->people();
         $leavers = $this->withKeys($this->directory->leavers(), $links);
+        $withoutEmail = $found['was_live'] ? [] : $this->directory->idsWithoutEmail($people);
         // Read the directory again, because it may have been replaced or restored while the lists were read.
         $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
         $restored = in_array('restored', array_column($warnings, 'kind'), true);
-        return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
+        return new Facts(
+            $found['live'],
+            $found['was_live'],
+            $restored,
+            $links,
+            $members,
+            $people,
+            $leavers,
+            withoutEmail: $withoutEmail,
+        );
     }
 
     /**
@@ -1993,6 +2046,25 @@ final class Directory
     public function people(): array
     {
         return $this->readPages("{$this->path}/access-list?limit=1000", 'users', self::personFrom(...));
+    }
+
+    /**
+     * Rule 2: the list of people shows the userName as the email of a user who has none. Only the list of unassigned
+     * users tells the two cases apart.
+     *
+     * @param list<Person> $people
+     * @return list<string>
+     */
+    public function idsWithoutEmail(array $people): array
+    {
+        $mayLackEmail = fn (Person $person): bool => !$person->isAssigned() && $person->email === $person->userName;
+        if (array_filter($people, $mayLackEmail) === []) {
+            return [];
+        }
+        $users = $this->http->request('GET', "{$this->path}/users?claimed=false");
+        self::expectList($users, self::isUser(...));
+        $lacking = array_filter($users, fn (array $user): bool => ($user['email'] ?? '') === '');
+        return array_map(strval(...), array_column($lacking, 'id'));
     }
 
     /** @return list<string> each spelling of the verified domains */

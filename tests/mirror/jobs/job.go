@@ -30,6 +30,7 @@ type request struct {
 	Call, Org, URL, Token, Provider, Without, Owned, Query string
 	Timeout, Budget                                        float64
 	Invitation                                             rollcall.Invitation
+	Imported                                               bool
 	Watch                                                  bool
 }
 
@@ -117,7 +118,7 @@ func perform(mirror rollcall.LoginsMirror, r request) (any, error) {
 	switch r.Call {
 	case "connect":
 		settings := map[string]any{"default_role": "member"}
-		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: settings})
+		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: settings, Imported: r.Imported})
 	case "disconnect":
 		return nil, mirror.Disconnect(ctx, r.Org)
 	case "profiles":

@@ -89,7 +89,11 @@ function call(Mirror $mirror, object $request): mixed
 {
     $settings = ['default_role' => 'member'];
     return match ($request->call) {
-        'connect' => $mirror->connect($request->org, provider: $request->provider, settings: $settings),
+        'connect' => $mirror->connect(
+            $request->org,
+            ...array_intersect_key((array) $request, array_flip(['provider', 'imported'])),
+            settings: $settings,
+        ),
         'disconnect' => $mirror->disconnect($request->org),
         'catch_up' => $mirror->catchUp($request->org),
         'profiles' => (object) array_map(

@@ -91,7 +91,9 @@ final class Protocol {
       case "connect" ->
           mirror.connect(
               org,
-              Setup.provider(request.get("provider").text()).setting("default_role", "member"));
+              Setup.provider(request.get("provider").text())
+                  .setting("default_role", "member")
+                  .imported(request.get("imported").flagOrFalse()));
       case "disconnect" -> {
         mirror.disconnect(org);
         yield null;

@@ -7,7 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Everything that a run has read. The links and members are by login. */
+/**
+ * Everything that a run has read. The links and members are by login.
+ *
+ * @param withoutEmail the ids of the unassigned people whose email is only their userName
+ */
 record Facts(
     boolean live,
     boolean wasLive,
@@ -16,10 +20,11 @@ record Facts(
     Map<String, Member> members,
     List<Person> people,
     List<Leaver> leavers,
+    Set<String> withoutEmail,
     Domains domains) {
 
   Facts with(Domains other) {
-    return new Facts(live, wasLive, restored, links, members, people, leavers, other);
+    return new Facts(live, wasLive, restored, links, members, people, leavers, withoutEmail, other);
   }
 
   /** Returns the logins that have a link or are members, in ascending order. */

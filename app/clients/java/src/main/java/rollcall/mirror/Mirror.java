@@ -6,6 +6,7 @@ import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +67,7 @@ public final class Mirror {
     directory.domains(); // This throws if the cluster is too old to verify domains.
     Customer customer = Customer.readWithoutLimit(database, org);
     reportFor(org).repeatDisconnection(customer);
-    adopt(directory, customer);
+    adopt(directory, customer, setup.imported);
     String link = directory.createSetupLink(setup);
     new Integration(rules, http, org).warn();
     return link;
@@ -164,15 +165,42 @@ public final class Mirror {
    * Rule 1: refuses a used directory, because the next run could remove members who merely share an
    * email with its leavers.
    */
-  private void adopt(Directory directory, Customer customer) {
+  private void adopt(Directory directory, Customer customer, boolean imported) {
     Directory.State found = directory.state();
     if (found.created().equals(customer.directory())) {
       return;
     }
-    if (found.wasLive() || !new Users(directory).leavers().isEmpty()) {
+    if (found.wasLive()) {
       throw RollcallException.foreign();
     }
+    List<Leaver> leavers = new Users(directory).leavers();
+    if (!leavers.isEmpty()) {
+      if (!imported) {
+        throw RollcallException.foreignOrImported();
+      }
+      refuseMassRemoval(directory, leavers);
+    }
     Customer.follow(database, customer.org(), found.created());
+  }
+
+  /**
+   * Rule 1: a customer may have unassigned everybody before the export. Its members have then not
+   * left.
+   */
+  private void refuseMassRemoval(Directory directory, List<Leaver> leavers) {
+    Map<String, Member> members = callbacks.list(directory.org());
+    List<Person> people = new Users(directory).people();
+    var facts =
+        new Facts(
+            false, false, false, Map.of(), members, people, leavers, Set.of(), Domains.UNREAD);
+    int removals = Decision.decide(facts).removals().size();
+    if (2 * removals > members.size()) {
+      throw new RollcallException(
+          "connecting %s would remove %s of its %s members, who have a leaver's email; "
+                  .formatted(directory.org(), removals, members.size())
+              + "if they have left, remove them first, "
+              + "and otherwise import a correct file into a new directory");
+    }
   }
 
   private Report reportFor(String org) {

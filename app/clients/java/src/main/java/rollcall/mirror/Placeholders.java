@@ -20,7 +20,11 @@ final class Placeholders {
     }
     var unusable = new HashSet<>(facts.assignedAddresses());
     unusable.add("");
-    facts.people().forEach(person -> unusable.add(person.email()));
+    // A user whose email is only its userName has no email once it is deactivated, so rule 6 would
+    // not find its member without a placeholder.
+    facts.people().stream()
+        .filter(person -> !facts.withoutEmail().contains(person.id()))
+        .forEach(person -> unusable.add(person.email()));
     facts.leavers().stream().filter(Leaver::inactive).map(Leaver::email).forEach(unusable::add);
     return unmanaged.stream()
         .filter(login -> !facts.member(login).keep())

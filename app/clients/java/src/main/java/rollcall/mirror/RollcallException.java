@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 /** A call of the mirror has failed. The message has no token. */
 public final class RollcallException extends RuntimeException {
   private static final long serialVersionUID = 1;
+  private static final String FOREIGN =
+      "this is not the directory that the customer is connected to; "
+          + "check Rollcall's URL, or delete the directory and connect again";
 
   /** The HTTP status, or 0. */
   private final int status;
@@ -51,9 +54,12 @@ public final class RollcallException extends RuntimeException {
   }
 
   static RollcallException foreign() {
+    return new RollcallException(FOREIGN);
+  }
+
+  static RollcallException foreignOrImported() {
     return new RollcallException(
-        "this is not the directory that the customer is connected to; "
-            + "check Rollcall's URL, or delete the directory and connect again");
+        FOREIGN + "; if you have imported its users, use `Setup.imported(true)` instead");
   }
 
   static RollcallException incomplete() {

@@ -3,6 +3,7 @@ package rollcall.mirror;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -55,6 +56,7 @@ record Run(
     var users = new Users(directory);
     List<Person> people = users.people();
     List<Leaver> leavers = users.leaversWithKeysFor(links.values());
+    Set<String> withoutEmail = before.wasLive() ? Set.of() : users.idsWithoutEmail(people);
     // The directory may have been replaced or restored while the lists were read.
     Directory.State after = directory.requireConnectedTo(customer);
     return new Facts(
@@ -65,6 +67,7 @@ record Run(
         members,
         people,
         leavers,
+        withoutEmail,
         Domains.UNREAD);
   }
 

@@ -18,6 +18,20 @@ record Users(Directory directory) {
     return directory.readPages("/access-list?limit=1000", "users", Users::person);
   }
 
+  /**
+   * Rule 2: the list of people shows the userName as the email of a user who has none. Only the
+   * list of unassigned users tells the two cases apart.
+   */
+  Set<String> idsWithoutEmail(List<Person> people) {
+    if (people.stream().allMatch(one -> one.isAssigned() || !one.email().equals(one.userName()))) {
+      return Set.of();
+    }
+    return directory.get("/users?claimed=false").body().items().stream()
+        .filter(user -> emailOf(user).isEmpty())
+        .map(user -> user.get("id").id())
+        .collect(Collectors.toSet());
+  }
+
   List<Leaver> leavers() {
     var leavers = new ArrayList<Leaver>();
     directory

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.google.gson.FieldNamingPolicy;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -39,7 +41,9 @@ class CasesTest {
         List.of("1", "10", "9", Character.toString(0xff21), Character.toString(0x1f600));
     Map<String, Link> links =
         sorted.stream().collect(Collectors.toMap(login -> login, login -> Link.EMPTY));
-    var facts = new Facts(true, true, false, links, Map.of(), List.of(), List.of(), Domains.UNREAD);
+    var facts =
+        new Facts(
+            true, true, false, links, Map.of(), List.of(), List.of(), Set.of(), Domains.UNREAD);
     assertEquals(sorted, facts.logins());
   }
 
@@ -60,6 +64,9 @@ class CasesTest {
   private static Facts facts(Json fields) {
     JsonObject others = fields.element().getAsJsonObject().deepCopy();
     others.remove("domains");
+    if (!others.has("without_email")) {
+      others.add("without_email", new JsonArray());
+    }
     Facts facts = GSON.fromJson(others, Facts.class);
     if (fields.get("domains_unknown").flagOrFalse()) {
       return facts.with(Domains.UNKNOWN);
