@@ -78,6 +78,7 @@ class Life:
             self.a_customer_without_a_provider_invites_as_usual,
             self.a_refused_connection_is_explained,
             self.the_store_passes_the_examples_test,
+            self.single_sign_on_opens_and_verifies_logins,
         ]
 
     def assign(self, who: Person) -> None:
@@ -168,6 +169,7 @@ class Life:
         guest = self.invite(Person("guest", "guest@agency.example", "k-guest"))
         self.dee.act("/", guest.form("/", "Accept"))
         same([guest.enters(BIRCH), self.dee.enters(BIRCH)], [False, False])
+        assert guest.elements("/", "form", "may end your sessions")
         guest.press("/", "Accept")
         assert not guest.is_signed_in()
         guest.sign_in()
@@ -293,6 +295,11 @@ class Life:
 
     def the_store_passes_the_examples_test(self) -> None:
         self.stage.run("npm", "test", cwd=APP)
+
+    def single_sign_on_opens_and_verifies_logins(self) -> None:
+        self.stage.run("node_modules/.bin/tsc", "--noCheck", "--module", "commonjs", "--target",
+                       "es2022", "--outDir", ".next/test", "src/lib/auth.ts", cwd=APP)
+        self.stage.run("node", str(Path(__file__).with_name("sign-on.cjs")), cwd=APP)
 
 
 def test_the_life(cluster) -> None:

@@ -56,7 +56,7 @@ export async function invite(form: FormData): Promise<void> {
   revalidatePath(`/customers/${id}/settings`);
 }
 
-/** A person signs in only by an emailed link, so the session stands for an invitation's secret. */
+/** Each way to sign in proves the email, so the session stands for an invitation's secret. */
 export async function accept(form: FormData): Promise<void> {
   const { id: userId, email } = await requireUser();
   const customerId = String(form.get('customer'));

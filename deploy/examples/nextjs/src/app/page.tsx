@@ -27,6 +27,7 @@ export default async function Home({ searchParams }: PageProps<'/'>) {
         <form key={id} action={accept}>
           <input type="hidden" name="customer" value={id} />
           <button>Accept the invitation to {name}</button>
+          <p>Accepting may end your sessions and linked accounts. You then sign in again.</p>
         </form>
       ))}
     </>

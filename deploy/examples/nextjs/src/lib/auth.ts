@@ -6,6 +6,7 @@ import EmailProvider from 'next-auth/providers/email';
 import { notFound, redirect } from 'next/navigation';
 import { db } from './db';
 import { sendMail } from './mail';
+import { google, maySignIn, verifyEmail } from './sign-on';
 
 export const authOptions: NextAuthOptions = {
   adapter: {
@@ -20,8 +21,11 @@ export const authOptions: NextAuthOptions = {
     EmailProvider({
       sendVerificationRequest: ({ identifier, url }) => sendMail(identifier, `Sign in at ${url}`),
     }),
+    ...(process.env.GOOGLE_CLIENT_ID ? [google()] : []),
   ],
+  events: { signIn: verifyEmail },
   callbacks: {
+    signIn: maySignIn,
     session: ({ session, user }) => ({ ...session, userId: user.id }),
   },
 };

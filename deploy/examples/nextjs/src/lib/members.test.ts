@@ -1,9 +1,10 @@
 // Tests the store. It leaves rows behind, so set DATABASE_URL to a test database.
+import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, test } from 'node:test';
 import { checkLogins } from 'rollcall-client/testing';
 import { db, pool } from './db';
-import { members } from './members';
+import { logins, members } from './members';
 
 const HOUR_MS = 60 * 60 * 1000;
 
@@ -22,4 +23,9 @@ test('the store does what the library relies on', async () => {
     },
     signsIn: async (userId) => (await db.session.count({ where: { userId } })) > 0,
   });
+});
+
+test('the store hides a login whose email is retired', async () => {
+  const { id } = await db.user.create({ data: { email: `${randomUUID()}@former.invalid` } });
+  assert.equal(await logins.login(db, 'birch', id), null);
 });

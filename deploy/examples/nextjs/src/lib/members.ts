@@ -10,15 +10,23 @@ function rowOf(user: User & { memberships: Membership[] }): LoginRow {
   return { id, email, name, verified: emailVerified !== null, staff: isStaff, roles };
 }
 
-const logins: LoginStore<Prisma.TransactionClient> = {
+// If you add passwords, passkeys or API keys, end them here too.
+export async function endCredentials(tx: Prisma.TransactionClient, id: string): Promise<void> {
+  const { email } = await tx.user.findUniqueOrThrow({ where: { id } });
+  await tx.verificationToken.deleteMany({ where: { identifier: email } });
+  await tx.session.deleteMany({ where: { userId: id } });
+  await tx.account.deleteMany({ where: { userId: id } });
+}
+
+export const logins: LoginStore<Prisma.TransactionClient> = {
   async members(tx, customerId, ids) {
     const where = { id: { in: ids ?? undefined }, memberships: { some: { customerId } } };
     return (await tx.user.findMany({ where, include: { memberships: true } })).map(rowOf);
   },
-  // If you anonymise logins, return nothing for those.
+  // A login with a retired email is hidden. If you anonymise logins, hide those too.
   async login(tx, _customerId, id) {
     const user = await tx.user.findUnique({ where: { id }, include: { memberships: true } });
-    return user && rowOf(user);
+    return user && !user.email.endsWith('@former.invalid') ? rowOf(user) : null;
   },
   async holders(tx, _customerId, email) {
     return (await tx.user.findMany({ where: { email } })).map(({ id }) => id);
@@ -29,12 +37,7 @@ const logins: LoginStore<Prisma.TransactionClient> = {
   async setEmail(tx, _customerId, id, email) {
     await tx.user.update({ where: { id }, data: { email, emailVerified: new Date() } });
   },
-  // If you add passwords, passkeys, linked accounts or API keys, end them here too.
-  async endCredentials(tx, _customerId, id) {
-    const { email } = await tx.user.findUniqueOrThrow({ where: { id } });
-    await tx.verificationToken.deleteMany({ where: { identifier: email } });
-    await tx.session.deleteMany({ where: { userId: id } });
-  },
+  endCredentials: (tx, _customerId, id) => endCredentials(tx, id),
   async addMember(tx, customerId, userId, [role]) {
     await tx.membership.create({ data: { customerId, userId, role: role as Role } });
   },
