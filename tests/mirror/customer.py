@@ -133,6 +133,11 @@ class Customer:
         self.people[new_name] = self.people.pop(name)
         self.idp.rename(self.people[new_name], self.email(new_name))
 
+    def set_user_name(self, person, user_name):
+        """The provider's next change of the person makes the email the userName again."""
+        operation = {"op": "replace", "path": "userName", "value": user_name}
+        self.idp._patch(f"Users/{person.id}", operation)
+
     def go_live(self):
         api("PUT", f"{self.root}/mappings/{self.idp.group('Admins')}", {"roles": ["admin"]})
         api("PATCH", self.root, {"live": True})

@@ -158,8 +158,13 @@ class Player:
     def do_rejoin(self, person: str) -> None:
         self.customer.come_back(person)
 
-    def do_mail(self, person: str, email: str) -> None:
+    def do_run(self) -> None:
+        self.call("catch_up")
+
+    def do_mail(self, person: str, email: str, user_name: str | None = None) -> None:
         self.customer.idp.rename(self.customer.people[person], email)
+        if user_name:
+            self.customer.set_user_name(self.customer.people[person], user_name)
 
     def do_rename(self, person: str, name: str) -> None:
         self.customer.people[person].name = name
@@ -174,8 +179,13 @@ class Player:
     def do_remove(self, login: str) -> None:
         self.tables.remove_member(ORG, login)
 
-    def do_edit(self, login: str, email: str | None) -> None:
-        self.tables.sql("UPDATE logins SET email = {}, verified = 0 WHERE id = {}", email, login)
+    def do_promote(self, login: str, roles: list[str]) -> None:
+        self.do_remove(login)
+        self.tables.add_member(ORG, login, roles)
+
+    def do_edit(self, login: str, email: str | None, verified: bool = False) -> None:
+        self.tables.sql("UPDATE logins SET email = {}, verified = {} WHERE id = {}",
+                        email, int(verified), login)
 
     def do_anonymise(self, login: str) -> None:
         self.do_edit(login, "anonymous@other.example")
@@ -210,7 +220,10 @@ class Player:
             return
         same(answer["refusal"] or "ok", result)
         members = {row["email"]: row["id"] for row in self.tables.members(ORG)}
-        same(answer["login"] or None, members[email.lower()] if result == "ok" else None)
+        same(answer["login"] or None, members[email.strip().lower()] if result == "ok" else None)
+
+    def do_differing(self, logins: list[str]) -> None:
+        same(sorted(self.call("catch_up")["differing"] or []), logins)
 
     def do_calls(self, made: list[str], not_made: list[str]) -> None:
         same(sorted(self.calls & {*made, *not_made}), sorted(made))

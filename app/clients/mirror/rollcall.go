@@ -266,6 +266,7 @@ const (
 	actionChange action = "change" // Calls Changed.
 	actionCreate action = "create" // Calls Create, and then Changed. The step's login is "".
 	actionLink   action = "link"   // Only saves the link, and runs no callback.
+	actionRename action = "rename" // Only writes the email. It is never part of a plan.
 )
 
 // A step is an action on one login, and the link to save once the action has succeeded.
@@ -273,7 +274,7 @@ type step struct {
 	action action
 	login  string
 	link   link
-	person *Person // Nil unless the action is change or create.
+	person *Person // Nil if the action is remove or link.
 }
 
 type plan struct {
@@ -1074,6 +1075,7 @@ func (r *run) carryOut(ctx context.Context, p plan) error {
 	}
 	r.status.Differing = p.differing
 	r.applyChanges(ctx, p.steps)
+	r.repeatRenames(ctx)
 	// Rule 15: delete the outdated placeholder users. Only log a failure, because the next run tries again.
 	if err := r.withdrawAll(ctx, outdated(r.facts, p)); err != nil {
 		log.Print(err)
@@ -1275,7 +1277,9 @@ func (r *run) attempt(ctx context.Context, s step) bool {
 	err := r.commit(ctx, s)
 	switch {
 	case errors.Is(err, errDeclined):
-		r.status.Waiting = append(r.status.Waiting, *s.person)
+		if s.action != actionRename {
+			r.status.Waiting = append(r.status.Waiting, *s.person)
+		}
 		return true
 	case errors.Is(err, errOvertaken):
 		r.status.Overtaken = true
@@ -1304,10 +1308,16 @@ func (r *run) commit(ctx context.Context, s step) error {
 			return err
 		}
 	}
-	if s.action != actionLink {
-		if err := r.App.Changed(ctx, tx, r.org, s.login, s.person); err != nil {
-			return err
-		}
+	if s.action == actionRename {
+		err = r.App.(renamer).repeatRename(ctx, tx, r.org, s.login, *s.person)
+	} else if s.action != actionLink {
+		err = r.App.Changed(ctx, tx, r.org, s.login, s.person)
+	}
+	if err != nil {
+		return err
+	}
+	if s.link, err = r.linkAfter(ctx, tx, s); err != nil {
+		return err
 	}
 	if err := r.saveLink(ctx, tx, s.login, s.link); err != nil {
 		return err
@@ -1360,6 +1370,81 @@ func orDefault(value, fallback time.Duration) time.Duration {
 		return fallback
 	}
 	return value
+}
+
+// Rule 19: a renamer is an App that is made from a LoginStore, and so can repeat a rename alone.
+type renamer interface {
+	// emailOf returns the member's verified email in lower case, or "".
+	emailOf(ctx context.Context, tx Querier, org, login string) (string, error)
+	// repeatRename writes the person's email, or returns errDeclined if a rule forbids that.
+	repeatRename(ctx context.Context, tx Querier, org, login string, person Person) error
+}
+
+// repeatRenames tries the skipped renames again. One that fails or is declined stays in Differing. The order is random,
+// so that those cannot always use up the budget before the same member.
+func (r *run) repeatRenames(ctx context.Context) {
+	if !implementsRenamer(r.App) || len(r.status.Differing) == 0 {
+		return
+	}
+	steps := r.skippedRenames()
+	for _, i := range rand.New(rand.NewSource(time.Now().UnixNano())).Perm(len(steps)) {
+		revision := r.revision
+		if !r.isLate() && r.attempt(ctx, steps[i]) && r.revision != revision {
+			delete(r.status.Differing, steps[i].login)
+		}
+	}
+}
+
+func implementsRenamer(app App) bool {
+	_, renames := app.(renamer)
+	return renames
+}
+
+// skippedRenames returns a step for each differing member whose rename was skipped, and is within the verified domains.
+func (r *run) skippedRenames() []step {
+	byID := map[string]*Person{}
+	for i := range r.People {
+		byID[r.People[i].ID] = &r.People[i]
+	}
+	var steps []step
+	for login := range r.status.Differing {
+		stored := r.Links[login]
+		person := byID[stored.ID]
+		if person == nil || person.Key != stored.Key || !stored.isContested() {
+			continue
+		}
+		if r.doubts(r.Members[login].Email, *person) == 0 {
+			steps = append(steps, step{actionRename, login, stored, person})
+		}
+	}
+	return steps
+}
+
+// linkAfter returns the link to save once the step's callback has run. The plan cannot know whether a rename succeeds.
+// A mark that outlasted a successful one would undo an email that the member then changes by hand.
+func (r *run) linkAfter(ctx context.Context, tx *sql.Tx, s step) (link, error) {
+	app, renames := r.App.(renamer)
+	if !renames || !r.mayRename(s) {
+		return s.link, nil
+	}
+	email, err := app.emailOf(ctx, tx, r.org, s.login)
+	if err != nil {
+		return link{}, err
+	}
+	next := linkTo(*s.person)
+	next.State += strings.Repeat(doubt, r.doubts(email, *s.person))
+	if email != "" && !hasAddress(*s.person, email) {
+		next.State += contestedSuffix
+	}
+	return next, nil
+}
+
+func (r *run) mayRename(s step) bool {
+	return (s.action == actionChange || s.action == actionRename) && (s.link.isContested() || r.isJoining(s))
+}
+
+func hasAddress(person Person, email string) bool {
+	return person.Email == email || person.UserName == email
 }
 
 // A Dialect is a kind of database.

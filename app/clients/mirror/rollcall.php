@@ -113,6 +113,12 @@ final class Person
         return $this->key !== '';
     }
 
+    /** @internal */
+    public function hasAddress(string $email): bool
+    {
+        return $email === $this->email || $email === $this->userName;
+    }
+
     public function link(): Link
     {
         return new Link($this->id, $this->key, $this->version);
@@ -211,6 +217,17 @@ final class Link
     public function isMatched(): bool
     {
         return $this->key !== '' && !$this->hasLeft() && $this->state !== self::OUT;
+    }
+
+    /** Checks whether the login belongs to a person whom the provider manages, or who has left. */
+    public function isClaimed(): bool
+    {
+        return $this->isOpen() || $this->key !== '';
+    }
+
+    public function names(Person $person): bool
+    {
+        return $this->id === $person->id || ($person->isAssigned() && $this->key === $person->key);
     }
 
     public function awaitsKey(): bool
@@ -354,6 +371,8 @@ enum Action: string
     case Create = 'create';
     /** Only saves the link, and runs no callback. */
     case Link = 'link';
+    /** Only writes the email. It is never part of a plan. */
+    case Rename = 'rename';
 }
 
 /** An action on one login, and the link to save once the action has succeeded. */
@@ -918,6 +937,15 @@ class Mirror
     {
     }
 
+    /**
+     * @internal For LoginsMirror.
+     * @return list<Person>
+     */
+    protected function readActivePeople(string $org): array
+    {
+        return (new Directory(clone $this->http, $org))->people();
+    }
+
     private function reportTo(Directory $directory): ?Report
     {
         return $this->report ? new Report($directory, $this->log) : null;
@@ -1011,7 +1039,7 @@ final class Profiles
     }
 }
 
-/** @internal Thrown if `create` gives the person no usable login. */
+/** @internal Thrown to roll a step back: the person gets no login or seat, or a rule forbids a rename. */
 final class Declined extends RuntimeException
 {
 }
@@ -1162,6 +1190,20 @@ final class Report
     }
 }
 
+/** @internal Rule 19: the callbacks that are made from a LoginStore, and so can repeat a rename alone. */
+interface Renamer
+{
+    /** Returns the member's verified email in lower case, or ''. */
+    public function emailOf(PDO $db, string $org, string $login): string;
+
+    /**
+     * Writes only the email, so that roles which were set by hand stay.
+     *
+     * @throws Declined if a rule forbids the rename
+     */
+    public function repeatRename(PDO $db, string $org, string $login, Person $person, Closure $owns): void;
+}
+
 /** @internal One call of Mirror::catchUp. */
 final class Run
 {
@@ -1303,6 +1345,7 @@ final class Run
         }
         $this->status->differing = $plan->differing;
         $this->applyChanges(array_values(array_diff_key($plan->steps, $removals)), $budget);
+        $this->repeatRenames();
         $this->withdraw(outdated($this->facts, $plan));
         $this->announce($plan->announce);
     }
@@ -1359,6 +1402,51 @@ final class Run
             $this->noteUnfinished($step);
         }
         return $this->store->revision() !== $revision;
+    }
+
+    /**
+     * Rule 19: tries the skipped renames again. One that fails or is declined stays in `differing`. The order is
+     * random, so that those cannot always use up the budget before the same member.
+     */
+    private function repeatRenames(): void
+    {
+        if (!$this->app instanceof Renamer || $this->status->differing === []) {
+            return;
+        }
+        $people = array_column($this->facts->people, null, 'id');
+        foreach ((new Randomizer())->shuffleArray(array_keys($this->status->differing)) as $key) {
+            $login = (string) $key;
+            $link = $this->facts->linkOf($login);
+            $person = $people[$link->id] ?? null;
+            if ($person?->key !== $link->key || !$link->isContested() || $this->isLate()) {
+                continue;
+            }
+            if ($this->factsWithDomains()->doubts($this->facts->members[$login]->email, $person) > 0) {
+                continue;
+            }
+            $revision = $this->store->revision();
+            $this->attempt(new Step(Action::Rename, $login, $link, $person));
+            if ($this->store->revision() !== $revision) {
+                unset($this->status->differing[$login]);
+            }
+        }
+    }
+
+    /**
+     * Rule 19: returns the link to save once the step's callback has run. The plan cannot know whether a rename
+     * succeeds. A mark that outlasted a successful one would undo an email that the member then changes by hand.
+     */
+    private function linkAfter(Step $step): Link
+    {
+        $writesMember = $step->action === Action::Change || $step->action === Action::Rename;
+        $mayRename = $writesMember && ($step->link->isContested() || $this->isJoining($step));
+        if (!$this->app instanceof Renamer || !$mayRename) {
+            return $step->link;
+        }
+        $email = $this->app->emailOf($this->db->pdo(), $this->org, $step->login);
+        $doubts = str_repeat(Link::DOUBT, $this->factsWithDomains()->doubts($email, $step->person));
+        $isSkipped = $email !== '' && !$step->person->hasAddress($email);
+        return $step->link->withState($step->person->version . $doubts . ($isSkipped ? Link::CONTESTED : ''));
     }
 
     /**
@@ -1475,13 +1563,15 @@ final class Run
             return false;
         }
         try {
-            $hookError = $this->store->commit($step->link, fn (): string => $this->runCallbacks($step));
+            $hookError = $this->store->commit(fn (): array => [$this->runCallbacks($step), $this->linkAfter($step)]);
             if ($hookError !== null) {
                 $this->logStep($step, $hookError);
             }
             return true;
         } catch (Declined) {
-            $this->status->waiting[] = $step->person;
+            if ($step->action !== Action::Rename) {
+                $this->status->waiting[] = $step->person;
+            }
             return true;
         } catch (Overtaken) {
             $this->status->overtaken = true;
@@ -1502,7 +1592,9 @@ final class Run
     private function runCallbacks(Step $step): string
     {
         $login = $step->action === Action::Create ? $this->newLogin($step->person) : $step->login;
-        if ($step->action !== Action::Link) {
+        if ($step->action === Action::Rename) {
+            $this->app->repeatRename($this->db->pdo(), $this->org, $login, $step->person, ...$this->furtherArguments());
+        } elseif ($step->action !== Action::Link) {
             $this->app->changed($this->db->pdo(), $this->org, $login, $step->person, ...$this->furtherArguments());
         }
         return $login;
@@ -1670,17 +1762,18 @@ final class Store
     /**
      * Rule 10: runs the callbacks and saves the link in one transaction, so that a crash cannot separate the two.
      *
-     * @param callable(): string $callbacks returns the link's login
+     * @param callable(): array{string, Link} $callbacks returns the login and its link
      * @return ?Throwable the error of a hook that ran after the commit
      */
-    public function commit(Link $link, callable $callbacks): ?Throwable
+    public function commit(callable $callbacks): ?Throwable
     {
         $saved = null;
+        $link = null;
         $error = null;
         try {
-            $this->locks->transaction(function () use ($link, $callbacks, &$saved): void {
+            $this->locks->transaction(function () use ($callbacks, &$saved, &$link): void {
                 $this->advance();
-                $login = $callbacks();
+                [$login, $link] = $callbacks();
                 $this->save($login, $link);
                 $saved = $login;
             });

@@ -314,8 +314,8 @@ func (r loginRules) remove(ctx context.Context, tx Querier, org, id string) erro
 	return r.synced(ctx, tx, org, id, nil)
 }
 
-// saveMember updates or adds the membership, and returns true if the login then is a member. It adds no staff, and
-// nobody without a free seat.
+// saveMember updates or adds the membership, and returns true if the login then is a member. It adds no staff.
+// Without a free seat, it declines the step. The link then stays closed, so the next run tries again.
 func (r loginRules) saveMember(ctx context.Context, tx Querier, org string, login LoginRow, person Person) (bool, error) {
 	if login.isMemberOf(org) {
 		return true, r.updateRoles(ctx, tx, org, login, person)
@@ -323,8 +323,12 @@ func (r loginRules) saveMember(ctx context.Context, tx Querier, org string, logi
 	if login.Staff {
 		return false, nil
 	}
-	if hasSeat, err := r.hasSeat(ctx, tx, org); err != nil || !hasSeat {
+	hasSeat, err := r.hasSeat(ctx, tx, org)
+	if err != nil {
 		return false, err
+	}
+	if !hasSeat {
+		return false, errDeclined
 	}
 	// A former holder of the email may know the password, or still have a session. But a customer may end credentials
 	// only within its own domains.
@@ -361,13 +365,45 @@ func (r loginRules) wantedRoles(sent []string) []string {
 
 func (r loginRules) defaultRole() string { return r.roles[len(r.roles)-1] }
 
-// rename lets the email and the name follow the provider. Whoever sets a login's email can reset its password. So a
-// provider renames only within its customer's domains, and never a login that has rights beyond that provider's reach.
-func (r loginRules) rename(ctx context.Context, tx Querier, org string, login LoginRow, person Person) error {
+// mayRename checks the rules for renames. Whoever sets a login's email can reset its password. So a provider renames
+// only within its customer's domains, and never a login that has rights beyond that provider's reach.
+func mayRename(ctx context.Context, org string, login LoginRow, person Person) bool {
 	if login.Staff || login.isOwnerOf(org) || login.isMemberElsewhere(org) {
-		return nil
+		return false
 	}
-	if !Owns(ctx, login.email()) || !Owns(ctx, person.Email) {
+	return Owns(ctx, login.email()) && Owns(ctx, person.Email)
+}
+
+func (r loginRules) emailOf(ctx context.Context, tx Querier, org, id string) (string, error) {
+	login, err := r.store.Login(ctx, tx, org, id)
+	if err != nil || login == nil || !login.Verified || !login.isMemberOf(org) {
+		return "", err
+	}
+	return lower(login.email()), nil
+}
+
+// repeatRename writes only the email, so that roles which were set by hand stay.
+func (r loginRules) repeatRename(ctx context.Context, tx Querier, org, id string, person Person) error {
+	login, err := r.store.Login(ctx, tx, org, id)
+	if err != nil {
+		return err
+	}
+	if login == nil || !login.Verified || !login.isMemberOf(org) || !mayRename(ctx, org, *login, person) {
+		return errDeclined
+	}
+	holders, err := r.store.Holders(ctx, tx, org, person.Email)
+	if err != nil {
+		return err
+	}
+	if includesOtherThan(holders, login.ID) {
+		return errDeclined
+	}
+	return r.store.SetEmail(ctx, tx, org, id, person.Email)
+}
+
+// rename lets the email and the name follow the provider.
+func (r loginRules) rename(ctx context.Context, tx Querier, org string, login LoginRow, person Person) error {
+	if !mayRename(ctx, org, login, person) {
 		return nil
 	}
 	if err := r.changeEmail(ctx, tx, org, login, person.Email); err != nil {
@@ -423,7 +459,7 @@ const (
 	RefusalOff         Refusal = "off"         // The customer is not connected. Use your ordinary invitation.
 	RefusalUnconfirmed Refusal = "unconfirmed" // The administrator must mark the invitation as Confirmed.
 	RefusalUnassigned  Refusal = "unassigned"  // The provider has not assigned the person, or has removed them.
-	RefusalConflict    Refusal = "conflict"    // The email belongs to staff, to several logins, or to a similar email.
+	RefusalConflict    Refusal = "conflict"    // The email's login is not usable, or is another person's.
 	RefusalMember      Refusal = "member"      // The login is already a member.
 	RefusalFull        Refusal = "full"        // The customer has no free seat.
 )
@@ -440,19 +476,20 @@ func (m LoginsMirror) Accept(ctx context.Context, org string, invitation Invitat
 	if !time.Now().Before(invitation.Expires) {
 		return Acceptance{Refusal: RefusalExpired}, nil
 	}
+	invitation.Email = strings.Trim(invitation.Email, " \t\n\v\f\r")
 	if !isSafelySpelled(invitation.Email) {
 		return Acceptance{Refusal: RefusalSpelling}, nil
 	}
 	invitation.Email = lower(invitation.Email)
-	status, err := m.CatchUp(ctx, org)
+	admission, err := m.prepareAdmission(ctx, org, invitation)
 	if err != nil {
 		log.Printf("rollcall: %s: the run before an acceptance: %v", org, err)
 		return Acceptance{Refusal: RefusalUnavailable}, nil
 	}
-	if status.State == "off" {
+	if admission.status.State == "off" {
 		return Acceptance{Refusal: RefusalOff}, nil
 	}
-	result, err := m.commitAcceptance(ctx, org, status, invitation)
+	result, err := m.commitAcceptance(ctx, admission)
 	if err != nil {
 		return Acceptance{}, fmt.Errorf("rollcall: Accept: %w", err)
 	}
@@ -468,24 +505,56 @@ func isSafelySpelled(email string) bool {
 	return email != "" && utf8.ValidString(email) && lower(email) == strings.Map(lowerASCII, email)
 }
 
+// An admission is an invitation, and what the run before its acceptance has found.
+type admission struct {
+	Invitation
+	org       string
+	status    Status
+	waiting   []Person // The people who are waiting under the invited address.
+	outsiders []Person // Includes each active person who is no member.
+}
+
+func (m LoginsMirror) prepareAdmission(ctx context.Context, org string, invitation Invitation) (admission, error) {
+	status, err := m.CatchUp(ctx, org)
+	a := admission{Invitation: invitation, org: org, status: status}
+	if err != nil {
+		return a, err
+	}
+	// A rehearsal's status does not name the people who are no members, so ask for everybody.
+	if status.State == "rehearsal" {
+		a.outsiders, err = m.readPeople(ctx, org)
+		return a, err
+	}
+	a.waiting = withAddress(status.Waiting, invitation.Email)
+	a.outsiders = append(append(a.outsiders, status.Waiting...), status.Pending...)
+	return a, nil
+}
+
 // commitAcceptance decides and writes in one transaction, which a refusal rolls back.
-func (m LoginsMirror) commitAcceptance(ctx context.Context, org string, status Status, invitation Invitation) (Acceptance, error) {
+func (m LoginsMirror) commitAcceptance(ctx context.Context, a admission) (Acceptance, error) {
 	tx, end, err := m.beginLimited(ctx, lockPatience)
 	if err != nil {
 		return Acceptance{}, err
 	}
 	defer end()
-	if isConnected, err := m.lockCustomer(ctx, tx, org); err != nil || !isConnected {
+	if isConnected, err := m.lockCustomer(ctx, tx, a.org); err != nil || !isConnected {
 		return Acceptance{Refusal: RefusalOff}, err
 	}
-	holders, err := m.rules.store.Holders(ctx, tx, org, invitation.Email)
+	holders, err := m.rules.store.Holders(ctx, tx, a.org, a.Email)
 	if err != nil {
 		return Acceptance{}, err
 	}
-	if refusal, err := m.refusalByStatus(ctx, tx, org, status, invitation, holders); err != nil || refusal != "" {
+	login, err := m.rules.usableHolder(ctx, tx, a.org, holders, a.Email)
+	if err != nil {
+		return Acceptance{}, err
+	}
+	if refusal, err := m.judge(ctx, tx, a, login, holders); err != nil || refusal != "" {
 		return Acceptance{Refusal: refusal}, err
 	}
-	result, err := m.rules.admit(ctx, tx, org, invitation, holders)
+	if login == nil && len(holders) > 0 {
+		return Acceptance{Refusal: RefusalConflict}, nil
+	}
+	result, err := m.rules.admit(ctx, tx, a.org, a.Invitation, login)
 	if err != nil || result.Refusal != "" {
 		return result, err
 	}
@@ -504,38 +573,106 @@ func (m LoginsMirror) lockCustomer(ctx context.Context, tx Querier, org string) 
 	return count > 0, err
 }
 
-// refusalByStatus returns "" if the directory permits the invitation. Once a customer is live, it permits only guests
-// and the people whom the provider has assigned.
-func (m LoginsMirror) refusalByStatus(
-	ctx context.Context, tx Querier, org string, status Status, invitation Invitation, holders []string,
-) (Refusal, error) {
-	if status.State == "rehearsal" {
-		return "", nil
-	}
+// judge returns "" if the directory permits the invitation. Once a customer is live, it permits only guests and the
+// people whom the provider has assigned.
+func (m LoginsMirror) judge(ctx context.Context, tx Querier, a admission, login *LoginRow, holders []string) (Refusal, error) {
 	// The run has not decided about a pending person, who may be a leaver's successor.
-	if personWithEmail(status.Pending, invitation.Email) != nil {
+	if a.status.State == "live" && len(withAddress(a.status.Pending, a.Email)) > 0 {
 		return RefusalUnavailable, nil
 	}
-	person := personWithEmail(status.Waiting, invitation.Email)
-	if person == nil && !invitation.Guest {
-		return RefusalUnassigned, nil
+	stored, err := m.readLink(ctx, tx, a.org, login)
+	if err != nil {
+		return "", err
 	}
-	if person == nil || invitation.Confirmed {
-		return "", nil
+	if login != nil && login.isMemberOf(a.org) {
+		return a.refusalOfMember(*login, stored), nil
 	}
-	if isDoubtful, err := m.isDoubtful(ctx, tx, org, *person, holders); err != nil || isDoubtful {
-		return RefusalUnconfirmed, err
+	if refusal := a.refusalByLink(stored); refusal != "" || a.Confirmed {
+		return refusal, nil
+	}
+	for _, person := range a.waiting {
+		if isDoubtful, err := m.isDoubtful(ctx, tx, a.org, person, holders); err != nil || isDoubtful {
+			return RefusalUnconfirmed, err
+		}
 	}
 	return "", nil
 }
 
-func personWithEmail(people []Person, email string) *Person {
+// refusalOfMember returns "" only for an unverified member. That member is matched to nobody, but the invitation proves
+// the mailbox.
+func (a admission) refusalOfMember(login LoginRow, stored link) Refusal {
+	switch {
+	case len(a.waiting) == 0:
+		return RefusalMember
+	case stored.isClaimed():
+		return RefusalConflict
+	case login.Verified || a.Guest:
+		return RefusalMember
+	case !a.Confirmed:
+		return RefusalUnconfirmed
+	}
+	return ""
+}
+
+// refusalByLink judges a login that is no member. The next run follows its link, whoever has read the mail. It would
+// remove a leaver again, or give the login a removed person's roles.
+func (a admission) refusalByLink(stored link) Refusal {
+	removed := stored.personAmong(a.outsiders)
+	if a.status.State == "rehearsal" {
+		if removed != nil && !hasAddress(*removed, a.Email) {
+			return RefusalConflict
+		}
+		return ""
+	}
+	if len(a.waiting) == 0 && (!a.Guest || stored.isClaimed()) {
+		return RefusalUnassigned
+	}
+	for _, person := range a.waiting {
+		if (removed != nil || !stored.hasLeft()) && !stored.names(person) {
+			return RefusalConflict
+		}
+	}
+	return ""
+}
+
+// isClaimed checks whether the login belongs to a person whom the provider manages, or who has left.
+func (l link) isClaimed() bool { return l.isOpen() || l.Key != "" }
+
+func (l link) names(person Person) bool {
+	return l.ID == person.ID || (isAssigned(&person) && l.Key == person.Key)
+}
+
+func (l link) personAmong(people []Person) *Person {
 	for i := range people {
-		if people[i].Email == email {
+		if l.names(people[i]) {
 			return &people[i]
 		}
 	}
 	return nil
+}
+
+// readLink returns the empty link if there is no login, or if it has none.
+func (m LoginsMirror) readLink(ctx context.Context, tx Querier, org string, login *LoginRow) (link, error) {
+	var stored link
+	if login == nil {
+		return stored, nil
+	}
+	query := m.Dialect.Bind("SELECT user_id, user_key, state FROM rollcall_links WHERE customer = ? AND login = ?")
+	err := tx.QueryRowContext(ctx, query, org, login.ID).Scan(&stored.ID, &stored.Key, &stored.State)
+	if errors.Is(err, sql.ErrNoRows) {
+		return stored, nil
+	}
+	return stored, err
+}
+
+func withAddress(people []Person, email string) []Person {
+	var found []Person
+	for _, person := range people {
+		if hasAddress(person, email) {
+			found = append(found, person)
+		}
+	}
+	return found
 }
 
 // isDoubtful checks whether only an administrator can tell if a waiting person should join. A login with a link may be
@@ -556,19 +693,13 @@ func (m LoginsMirror) isDoubtful(ctx context.Context, tx Querier, org string, pe
 	return links > 0, err
 }
 
-// admit finds or adds the invited login, and makes it a member.
-func (r loginRules) admit(ctx context.Context, tx Querier, org string, invitation Invitation, holders []string) (Acceptance, error) {
-	login, err := r.usableHolder(ctx, tx, org, holders, invitation.Email)
-	if err != nil {
-		return Acceptance{}, err
-	}
-	if login == nil && len(holders) > 0 {
-		return Acceptance{Refusal: RefusalConflict}, nil
-	}
+// admit makes the invited login a member, and first adds it if it is nil. A login that is a member keeps its roles.
+func (r loginRules) admit(ctx context.Context, tx Querier, org string, invitation Invitation, login *LoginRow) (Acceptance, error) {
 	if login != nil && login.isMemberOf(org) {
-		return Acceptance{Refusal: RefusalMember}, nil
+		return Acceptance{Login: login.ID}, r.handOver(ctx, tx, org, login.ID, invitation.Email)
 	}
-	if hasSeat, err := r.hasSeat(ctx, tx, org); err != nil || !hasSeat {
+	hasSeat, err := r.hasSeat(ctx, tx, org)
+	if err != nil || !hasSeat {
 		return Acceptance{Refusal: RefusalFull}, err
 	}
 	var id string
@@ -577,24 +708,24 @@ func (r loginRules) admit(ctx context.Context, tx Querier, org string, invitatio
 	} else if id, err = r.addLogin(ctx, tx, org, invitation.Email, ""); err != nil {
 		return Acceptance{}, err
 	}
-	return Acceptance{Login: id}, r.handOver(ctx, tx, org, id, invitation)
-}
-
-// handOver gives the login to whoever received the invitation. It writes the email again, because the login's user may
-// have changed it meanwhile, and only the invited email is proved. A stranger may have signed up with that email, so
-// the old credentials end.
-func (r loginRules) handOver(ctx context.Context, tx Querier, org, id string, invitation Invitation) error {
-	if err := r.store.SetEmail(ctx, tx, org, id, invitation.Email); err != nil {
-		return err
-	}
-	if err := r.store.EndCredentials(ctx, tx, org, id); err != nil {
-		return err
+	if err := r.handOver(ctx, tx, org, id, invitation.Email); err != nil {
+		return Acceptance{}, err
 	}
 	role := r.defaultRole()
 	if invitation.Guest {
 		role = r.guest
 	}
-	return r.store.AddMember(ctx, tx, org, id, []string{role})
+	return Acceptance{Login: id}, r.store.AddMember(ctx, tx, org, id, []string{role})
+}
+
+// handOver gives the login to whoever received the invitation. It writes the email again, because the login's user may
+// have changed it meanwhile, and only the invited email is proved. A stranger may have signed up with that email, so
+// the old credentials end.
+func (r loginRules) handOver(ctx context.Context, tx Querier, org, id, email string) error {
+	if err := r.store.SetEmail(ctx, tx, org, id, email); err != nil {
+		return err
+	}
+	return r.store.EndCredentials(ctx, tx, org, id)
 }
 
 // isRemovedByNextRun runs the job, which links the new member to a person, or removes a leaver again. The membership is

@@ -239,20 +239,23 @@ class LoginsMirror extends Mirror
         if ($expires <= new DateTimeImmutable()) {
             return new Acceptance(refusal: 'expired');
         }
+        $email = trim($email, " \t\n\v\f\r");
         // Unicode lowercasing turns a look-alike, such as the Kelvin sign, into another person's email.
         if ($email === '' || mb_strtolower($email) !== strtolower($email)) {
             return new Acceptance(refusal: 'spelling');
         }
         $status = $this->tryCatchUp($org);
-        if ($status === null) {
+        $outsiders = $status === null ? null : $this->tryToFindOutsiders($org, $status);
+        if ($outsiders === null) {
             return new Acceptance(refusal: 'unavailable');
         }
+        $admission = new Admission($this->rules, $status, $outsiders, $org, strtolower($email), $guest, $confirmed);
         try {
-            $id = $this->commit(new Admission($this->rules, $status, $org, strtolower($email), $guest, $confirmed));
+            $id = $this->commit($admission);
         } catch (Refused $refused) {
             return new Acceptance(refusal: $refused->getMessage());
         }
-        // This run links the login to the person. It removes the member again if the login is a leaver's.
+        // This run links the login to the person. It removes the member again if that person has left.
         $this->tryCatchUp($org);
         return $this->wasRemoved($org, $id) ? new Acceptance(refusal: 'unassigned') : new Acceptance($id);
     }
@@ -267,6 +270,24 @@ class LoginsMirror extends Mirror
     {
         try {
             return $this->catchUp($org);
+        } catch (Throwable $error) {
+            $this->log->error($error);
+            return null;
+        }
+    }
+
+    /**
+     * Returns the active people who may be no members. A rehearsal's status names none, so then ask for everybody.
+     *
+     * @return ?list<Person>
+     */
+    private function tryToFindOutsiders(string $org, Status $status): ?array
+    {
+        if ($status->state !== 'rehearsal') {
+            return [...$status->waiting, ...$status->pending];
+        }
+        try {
+            return $this->readActivePeople($org);
         } catch (Throwable $error) {
             $this->log->error($error);
             return null;
@@ -314,7 +335,7 @@ final class Refused extends RuntimeException
 }
 
 /** @internal Makes the mirror's three callbacks from a LoginStore. The mirror passes emails in lower case. */
-final class LoginRules implements App
+final class LoginRules implements App, Renamer
 {
     private const OWNER = 'owner';
 
@@ -381,6 +402,24 @@ final class LoginRules implements App
         $this->store->synced($db, $org, $login, $person);
     }
 
+    public function emailOf(PDO $db, string $org, string $login): string
+    {
+        $row = $this->store->login($db, $org, $login);
+        return $row?->verified && $row->isMemberOf($org) ? mb_strtolower($row->email ?? '') : '';
+    }
+
+    public function repeatRename(PDO $db, string $org, string $login, Person $person, Closure $owns): void
+    {
+        $row = $this->store->login($db, $org, $login);
+        if (!$row?->verified || !$row->isMemberOf($org) || !self::mayRename($org, $row, $person, $owns)) {
+            throw new Declined();
+        }
+        if ($this->hasOtherHolder($db, $org, $person->email, $row->id)) {
+            throw new Declined();
+        }
+        $this->store->setEmail($db, $org, $row->id, $person->email);
+    }
+
     /**
      * A row without the customer's roles could hide an owner, whom going live would then remove. So it is an error.
      *
@@ -434,8 +473,11 @@ final class LoginRules implements App
     /** Adds the membership, and returns false if the login may not have one. */
     private function join(PDO $db, string $org, LoginRow $login, Person $person, Closure $owns): bool
     {
-        if ($login->staff || !$this->store->hasSeat($db, $org)) {
+        if ($login->staff) {
             return false;
+        }
+        if (!$this->store->hasSeat($db, $org)) {
+            throw new Declined(); // The link stays closed, so the next run tries again.
         }
         // A former holder of the email may know the password. But a customer has no say over a foreign domain's login.
         if ($owns($login->email)) {
@@ -462,13 +504,18 @@ final class LoginRules implements App
      * Whoever sets a login's email can reset its password. So the provider renames a login only within the customer's
      * domains, and only if the login has no powers that the provider could not give.
      */
-    private function rename(PDO $db, string $org, LoginRow $login, Person $person, Closure $owns): void
+    private static function mayRename(string $org, LoginRow $login, Person $person, Closure $owns): bool
     {
         $isShared = array_diff_key($login->roles, [$org => true]) !== [];
         if ($login->staff || $login->hasRole($org, self::OWNER) || $isShared) {
-            return;
+            return false;
         }
-        if (!$owns($login->email) || !$owns($person->email)) {
+        return $owns($login->email) && $owns($person->email);
+    }
+
+    private function rename(PDO $db, string $org, LoginRow $login, Person $person, Closure $owns): void
+    {
+        if (!self::mayRename($org, $login, $person, $owns)) {
             return;
         }
         if ($login->email !== $person->email && !$this->hasOtherHolder($db, $org, $person->email, $login->id)) {
@@ -488,10 +535,14 @@ final class LoginRules implements App
 /** @internal Checks one invitation against the result of a run, and adds the member. */
 final class Admission
 {
-    /** @param string $email in lower case */
+    /**
+     * @param list<Person> $outsiders includes each active person who is no member
+     * @param string $email in lower case
+     */
     public function __construct(
         private readonly LoginRules $rules,
         private readonly Status $status,
+        private readonly array $outsiders,
         public readonly string $org,
         private readonly string $email,
         private readonly bool $guest,
@@ -510,15 +561,20 @@ final class Admission
             throw new Refused('off');
         }
         $holders = $this->rules->holders($database->pdo(), $this->org, $this->email);
-        if ($this->status->state === 'live') {
-            $this->checkAssignment($database, $holders);
+        $login = $this->rules->usableHolder($database->pdo(), $this->org, $this->email, $holders);
+        $refusal = $this->judge($database, $login, $holders);
+        if ($refusal !== null) {
+            throw new Refused($refusal);
         }
-        return $this->admit($database->pdo(), $holders);
+        if ($holders !== [] && $login === null) {
+            throw new Refused('conflict');
+        }
+        return $this->admit($database->pdo(), $login);
     }
 
     public function isFulfilledBy(?LoginRow $login): bool
     {
-        return $login?->email === $this->email && $login->isMemberOf($this->org);
+        return $login?->email === $this->email && $login->verified && $login->isMemberOf($this->org);
     }
 
     /**
@@ -531,26 +587,68 @@ final class Admission
         return $database->query($sql, $this->org)->rowCount() > 0;
     }
 
-    /** @param list<string> $holders */
-    private function checkAssignment(Database $database, array $holders): void
+    /**
+     * Returns a refusal, unless the directory permits the invitation. The next run follows the login's link, whoever
+     * has read the mail. It would remove a leaver again, or give the login a removed person's roles.
+     *
+     * @param list<string> $holders
+     */
+    private function judge(Database $database, ?LoginRow $login, array $holders): ?string
     {
+        $isLive = $this->status->state === 'live';
         // The run has not finished with a pending person, who may turn out to be a leaver's successor.
-        if ($this->findIn($this->status->pending) !== null) {
-            throw new Refused('unavailable');
+        if ($isLive && $this->invitedAmong($this->status->pending) !== []) {
+            return 'unavailable';
         }
-        $person = $this->findIn($this->status->waiting);
-        if ($person === null && !$this->guest) {
-            throw new Refused('unassigned');
+        $waiting = $isLive ? $this->invitedAmong($this->status->waiting) : [];
+        $link = $login === null ? new Link() : $this->linkOf($database, $login);
+        if ($login?->isMemberOf($this->org)) {
+            return $this->judgeMember($login, $link, $waiting);
         }
-        if ($person !== null && !$this->confirmed && $this->isDoubtful($database, $person, $holders)) {
-            throw new Refused('unconfirmed');
+        $removed = array_values(array_filter($this->outsiders, $link->names(...)))[0] ?? null;
+        if (!$isLive) {
+            return $removed === null || $removed->hasAddress($this->email) ? null : 'conflict';
         }
+        if ($waiting === []) {
+            return $this->guest && !$link->isClaimed() ? null : 'unassigned';
+        }
+        $strangers = array_filter($waiting, fn (Person $person): bool => !$link->names($person));
+        if (($removed !== null || !$link->hasLeft()) && $strangers !== []) {
+            return 'conflict';
+        }
+        $isDoubtful = fn (Person $person): bool => $this->isDoubtful($database, $person, $holders);
+        return $this->confirmed || array_filter($waiting, $isDoubtful) === [] ? null : 'unconfirmed';
     }
 
-    /** @param list<Person> $people */
-    private function findIn(array $people): ?Person
+    /**
+     * An unverified member is matched to nobody, but the invitation proves the mailbox.
+     *
+     * @param array<Person> $waiting
+     */
+    private function judgeMember(LoginRow $login, Link $link, array $waiting): ?string
     {
-        return array_column($people, null, 'email')[$this->email] ?? null;
+        return match (true) {
+            $waiting === [] => 'member',
+            $link->isClaimed() => 'conflict',
+            $login->verified || $this->guest => 'member',
+            !$this->confirmed => 'unconfirmed',
+            default => null,
+        };
+    }
+
+    private function linkOf(Database $database, LoginRow $login): Link
+    {
+        $sql = 'SELECT user_id, user_key, state FROM rollcall_links WHERE customer = ? AND login = ?';
+        return new Link(...$database->query($sql, $this->org, $login->id)->fetchAll(PDO::FETCH_NUM)[0] ?? []);
+    }
+
+    /**
+     * @param list<Person> $people
+     * @return array<Person>
+     */
+    private function invitedAmong(array $people): array
+    {
+        return array_filter($people, fn (Person $person): bool => $person->hasAddress($this->email));
     }
 
     /**
@@ -566,18 +664,12 @@ final class Admission
         return !$person->confirmed || $database->query($sql, $this->org, $person->id, ...$holders)->fetchAll() !== [];
     }
 
-    /** @param list<string> $holders */
-    private function admit(PDO $db, array $holders): string
+    /** A login that is already a member needs no seat, and keeps its roles. */
+    private function admit(PDO $db, ?LoginRow $login): string
     {
         $store = $this->rules->store;
-        $login = $this->rules->usableHolder($db, $this->org, $this->email, $holders);
-        if ($holders !== [] && $login === null) {
-            throw new Refused('conflict');
-        }
-        if ($login?->isMemberOf($this->org)) {
-            throw new Refused('member');
-        }
-        if (!$store->hasSeat($db, $this->org)) {
+        $isJoining = !$login?->isMemberOf($this->org);
+        if ($isJoining && !$store->hasSeat($db, $this->org)) {
             throw new Refused('full');
         }
         $id = $login->id ?? (string) $store->addLogin($db, $this->org, $this->email, '');
@@ -585,7 +677,10 @@ final class Admission
         $store->setEmail($db, $this->org, $id, $this->email);
         // A stranger may have signed up with the email, or a former holder may know the password.
         $store->endCredentials($db, $this->org, $id);
-        $store->addMember($db, $this->org, $id, [$this->guest ? $this->rules->guest : $this->rules->defaultRole()]);
+        if ($isJoining) {
+            $role = $this->guest ? $this->rules->guest : $this->rules->defaultRole();
+            $store->addMember($db, $this->org, $id, [$role]);
+        }
         return $id;
     }
 }

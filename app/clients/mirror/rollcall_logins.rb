@@ -123,6 +123,8 @@ module Rollcall
 
   # Makes the mirror's three callbacks from a LoginStore, and admits invited people.
   class LoginRules
+    include Renamer
+
     def initialize(store, roles, guest)
       @store = store
       @roles = roles
@@ -157,7 +159,8 @@ module Rollcall
       if login.member?(org)
         update_roles(org, login, person)
       else
-        return if login.staff || !seat?(org)
+        return if login.staff
+        raise Run::Declined unless seat?(org) # The link stays closed, so the next run tries again.
 
         join(org, login, person, owns)
       end
@@ -165,17 +168,30 @@ module Rollcall
       call_optional(:synced, org, id, person)
     end
 
-    # Makes the owner of a mailbox a member. The caller holds the customer's lock.
+    # @return [String] the member's verified email in lower case, or ''
+    def email_of(org, id) = (verified_member(org, id)&.email || '').to_s.downcase
+
+    # Writes only the email, so that roles which were set by hand stay.
+    def repeat_rename(org, id, person, owns)
+      login = verified_member(org, id)
+      raise Run::Declined unless login && may_rename?(org, login, person, owns) && free?(org, login, person.email)
+
+      @store.set_email(org, id, person.email)
+    end
+
+    # Makes the owner of a mailbox a member, or verifies one. The caller holds the customer's lock.
+    # @yieldparam login [LoginRow, nil] the usable login that holds the email
+    # @yieldreturn [String, nil] a refusal, if the directory does not permit the invitation
     # @return [Acceptance]
     def admit(org, email, guest)
       ids = holders(org, email)
       login = usable_holder(org, ids, email)
-      return Acceptance.new(refusal: 'conflict') if ids.any? && !login
-      return Acceptance.new(refusal: 'member') if login&.member?(org)
-      return Acceptance.new(refusal: 'full') unless seat?(org)
+      refusal = yield(login) || obstacle(org, ids, login)
+      return Acceptance.new(refusal:) if refusal
 
       id = login ? login.id : @store.add_login(org, email, '').to_s
-      hand_over(org, id, email, guest)
+      hand_over(org, id, email)
+      @store.add_member(org, id, [guest ? @guest : @roles.last]) unless login&.member?(org)
       Acceptance.new(login: id)
     end
 
@@ -189,6 +205,11 @@ module Rollcall
 
       raise Error, "Rollcall: `members` has returned the login '#{login.id}' without the customer's key; " \
                    "add the key '#{org}' to its `roles`"
+    end
+
+    def verified_member(org, id)
+      login = @store.login(org, id) or return
+      login if login.verified && login.member?(org)
     end
 
     def seat?(org) = !@store.respond_to?(:seat?) || @store.seat?(org)
@@ -205,10 +226,15 @@ module Rollcall
 
     # A stranger may have signed up with the email, and may be changing it right now. So write the invited email
     # again, and end the credentials.
-    def hand_over(org, id, email, guest)
+    def hand_over(org, id, email)
       @store.set_email(org, id, email)
       @store.end_credentials(org, id)
-      @store.add_member(org, id, [guest ? @guest : @roles.last])
+    end
+
+    def obstacle(org, holders, login)
+      return 'conflict' if holders.any? && !login
+
+      'full' unless login&.member?(org) || seat?(org)
     end
 
     def remove(org, id)
@@ -303,19 +329,27 @@ module Rollcall
     # @return [Acceptance]
     def accept(org, email, expires:, guest: false, confirmed: false)
       return Acceptance.new(refusal: 'expired') if expires <= Time.now
+
+      email = email[/\S(?:.*\S)?/m].to_s # Unlike `strip`, this drops exactly the ASCII blanks.
       return Acceptance.new(refusal: 'spelling') if email.empty? || email.downcase != email.downcase(:ascii)
 
       status = logging_errors(org) { catch_up(org) }
-      return Acceptance.new(refusal: 'unavailable') unless status
+      outsiders = status && logging_errors(org) { possible_outsiders(org, status) }
+      return Acceptance.new(refusal: 'unavailable') unless outsiders
 
       admission = Admission.new(@rules, org.to_s, email.downcase, guest:, confirmed:)
-      result = Store.on_primary { admission.call(status) { |error| log(org, error) } }
+      result = Store.on_primary { admission.call(status, outsiders) { |error| log(org, error) } }
       result.login ? link_member(org.to_s, result) : result
     end
 
     private
 
-    # The run links the new member to the person. It removes the member again if the login is a leaver's.
+    # Returns the active people who may be no members. A rehearsal's status names none, so then ask for everybody.
+    def possible_outsiders(org, status)
+      status.state == 'rehearsal' ? with_directory(org, &:people) : status.waiting + status.pending
+    end
+
+    # The run links the new member to the person. It removes the member again if that person has left.
     def link_member(org, result)
       logging_errors(org) { catch_up(org) }
       removed = logging_errors(org) { Store.on_primary { !@logins.login(org, result.login)&.member?(org) } }
@@ -350,13 +384,14 @@ module Rollcall
       @confirmed = confirmed
     end
 
+    # @param outsiders [Array<Person>] includes each active person who is no member
     # @yieldparam error [StandardError] the error of an after_commit hook, which cannot undo the acceptance
     # @return [Acceptance]
-    def call(status)
+    def call(status, outsiders)
       result = outcome = nil
       Locks.new.transaction do |connection|
         outcome = connection.current_transaction.state
-        result = judge(status)
+        result = judge(status, outsiders)
         raise ActiveRecord::Rollback if result.refusal
       end
       result or raise Error, 'Rollcall: a method of `logins` has rolled the transaction back'
@@ -369,11 +404,12 @@ module Rollcall
 
     private
 
-    def judge(status)
+    def judge(status, outsiders)
       return Acceptance.new(refusal: 'off') if status.state == 'off' || !lock_customer
+      # The run has not finished with a pending person, so it cannot tell whether that person is a leaver's successor.
+      return Acceptance.new(refusal: 'unavailable') if status.state == 'live' && invited_among(status.pending).any?
 
-      refusal = refusal_by(status) if status.state == 'live'
-      refusal ? Acceptance.new(refusal:) : @rules.admit(@org, @email, @guest)
+      @rules.admit(@org, @email, @guest) { |login| refusal_of(login, status, outsiders) }
     end
 
     # Raising the revision locks the customer's row, and makes an overlapping run give up its outdated plan.
@@ -383,17 +419,50 @@ module Rollcall
       connected.update_all('revision = revision + 1').positive?
     end
 
-    # The run has not finished with a pending person, so it cannot tell whether that person is a leaver's successor.
-    def refusal_by(status)
-      return 'unavailable' if invited_among(status.pending)
+    # The next run follows the login's link, whoever has read the mail. It would remove a leaver again, or give the
+    # login a removed person's roles.
+    def refusal_of(login, status, outsiders)
+      live = status.state == 'live'
+      waiting = live ? invited_among(status.waiting) : []
+      link = link_of(login)
+      return refusal_of_member(login, link, waiting) if login&.member?(@org)
 
-      person = invited_among(status.waiting)
-      return 'unconfirmed' if person && !@confirmed && doubtful?(person)
-
-      'unassigned' unless person || @guest
+      removed = outsiders.find { |person| names?(link, person) }
+      live ? refusal_when_live(link, removed, waiting) : refusal_in_rehearsal(removed)
     end
 
-    def invited_among(people) = people.find { |person| person.email == @email }
+    # An unverified member is matched to nobody, but the invitation proves the mailbox.
+    def refusal_of_member(login, link, waiting)
+      return 'member' if waiting.empty?
+      return 'conflict' if claimed?(link)
+      return 'member' if login.verified || @guest
+
+      'unconfirmed' unless @confirmed
+    end
+
+    def refusal_when_live(link, removed, waiting)
+      return refusal_without_person(link) if waiting.empty?
+      return 'conflict' if another_persons?(link, removed, waiting)
+
+      'unconfirmed' if !@confirmed && waiting.any? { |person| doubtful?(person) }
+    end
+
+    def another_persons?(link, removed, waiting)
+      (removed || !link.left?) && !waiting.all? { |person| names?(link, person) }
+    end
+
+    def refusal_without_person(link) = ('unassigned' if !@guest || claimed?(link))
+    def refusal_in_rehearsal(removed) = ('conflict' if removed && !removed.addresses.include?(@email))
+    def invited_among(people) = people.select { |person| person.addresses.include?(@email) }
+
+    # Checks whether the login belongs to a person whom the provider manages, or who has left.
+    def claimed?(link) = link.open? || !link.key.empty?
+    def names?(link, person) = link.id == person.id || (person.assigned? && link.key == person.key)
+
+    def link_of(login)
+      row = login && Rollcall::LinkRecord.find_by(customer: @org, login: login.id)
+      row ? Link.new(row.user_id, row.user_key, row.state) : EMPTY_LINK
+    end
 
     # A link means that the login may be a leaver's, or that the application has removed the person. After a restore,
     # an unconfirmed person may have left since the backup.

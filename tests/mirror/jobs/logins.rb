@@ -60,7 +60,7 @@ def perform(request)
   case request[:call]
   when 'connect' then mirror.connect(org, provider: request[:provider], settings: { default_role: 'member' })
   when 'disconnect' then mirror.disconnect(org)
-  when 'catch_up' then mirror.catch_up(org).state
+  when 'catch_up' then mirror.catch_up(org).to_h.slice(:state, :differing)
   when 'accept' then accept(mirror, org, **request[:invitation])
   when 'check' then check(mirror)
   end

@@ -1,5 +1,6 @@
 """Plays ../../logins.json against the fake server. ../../README.md describes the format."""
 import json
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
@@ -71,7 +72,10 @@ class Player:
             self.db.commit()
             if self.is_running and action != "accept":
                 self.fake.deliver(partial(self.members.receive, self.db))
-                self.members.catch_up(self.db, "maple")
+                self.run()
+
+    def run(self):
+        self.members.catch_up(self.db, "maple")
 
     def login(self, email, verified=True, staff=False, further=None, roles=()):
         statement = "INSERT INTO logins VALUES (NULL, ?, 'Old', ?, ?, 'old', ?)"
@@ -101,8 +105,10 @@ class Player:
     def rejoin(self, person):
         self.people[person].rejoin()
 
-    def mail(self, person, email):
-        self.people[person].change(email=email)
+    def mail(self, person, email, user_name=None):
+        found = self.people[person]
+        user = found._directory.user(found.id)
+        found._update(replace(user, email=email, user_name=user_name or email))
 
     def rename(self, person, name):
         self.people[person].change(name=name)
@@ -115,9 +121,13 @@ class Player:
     def remove(self, login):
         self.store.remove_member(self.db, "maple", login)
 
-    def edit(self, login, email):
-        statement = "UPDATE logins SET email = ?, verified = false WHERE id = ?"
-        self.db.execute(statement, [email, login])
+    def promote(self, login, roles):
+        self.remove(login)
+        self.store.add_member(self.db, "maple", login, roles)
+
+    def edit(self, login, email, verified=False):
+        statement = "UPDATE logins SET email = ?, verified = ? WHERE id = ?"
+        self.db.execute(statement, [email, verified, login])
 
     def anonymise(self, login):
         self.edit(login, ANONYMOUS)
@@ -158,12 +168,15 @@ class Player:
             return
         assert (got.refusal or "ok") == result
         if result == "ok":
-            assert self.store.row(self.db, got.login).email == email.lower()
+            assert self.store.row(self.db, got.login).email == email.strip().lower()
         else:
             assert got.login is None
 
     def due(self, emails):
         assert self.members.due(self.db, "maple") == emails
+
+    def differing(self, logins):
+        assert sorted(self.members.status(self.db, "maple").differing) == logins
 
     def calls(self, made, not_made):
         assert self.made >= set(made) and self.made.isdisjoint(not_made)

@@ -73,8 +73,12 @@ class Player {
       await this[step.do](step);
       if (!this.#isRunning || step.do === 'accept') continue;
       await this.fake.deliver(this.members.receive);
-      await this.members.catchUp('maple');
+      await this.run();
     }
+  }
+
+  run() {
+    return this.members.catchUp('maple');
   }
 
   login({ verified = true, roles = {}, ...columns }) {
@@ -110,8 +114,9 @@ class Player {
     this.#people.get(person).rejoin();
   }
 
-  mail({ person, email }) {
-    this.#people.get(person).change({ email });
+  mail({ person, email, user_name = email }) {
+    const { directory, id } = this.#people.get(person);
+    directory.updateUser(id, { email, userName: user_name });
   }
 
   rename({ person, name }) {
@@ -128,8 +133,14 @@ class Player {
     store.removeMember(this.db, 'maple', login);
   }
 
-  edit({ login, email }) {
-    this.db.run('UPDATE logins SET email = ?, verified = false WHERE id = ?', [email, login]);
+  promote({ login, roles }) {
+    this.remove({ login });
+    store.addMember(this.db, 'maple', login, roles);
+  }
+
+  edit({ login, email, verified = false }) {
+    const statement = 'UPDATE logins SET email = ?, verified = ? WHERE id = ?';
+    this.db.run(statement, [email, Number(verified), login]);
   }
 
   anonymise({ login }) {
@@ -170,12 +181,17 @@ class Player {
     if (result === 'error') return assert.rejects(accepting, Injected);
     const { login, refusal } = await accepting;
     assert.equal(refusal ?? 'ok', result);
-    if (result === 'ok') assert.equal(readRow(this.db, login).email, email.toLowerCase());
+    if (result === 'ok') assert.equal(readRow(this.db, login).email, email.trim().toLowerCase());
     else assert.equal(login, null);
   }
 
   async due({ emails }) {
     assert.deepEqual(await this.members.due('maple'), emails);
+  }
+
+  async differing({ logins }) {
+    const { differing } = await this.members.status('maple');
+    assert.deepEqual(Object.keys(differing).sort(), logins);
   }
 
   calls({ made, not_made }) {

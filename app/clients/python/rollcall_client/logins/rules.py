@@ -2,13 +2,14 @@
 
 docs/reference/logins.md states them for vendors, and app/clients/logins.json has their cases.
 """
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal
 
 from ..options import Owns
 from ..rules import Account
 from ..rules.identity import fold
+from ..rules.logins import hash_email
 from ..storage.rows import Row
 from .tables import Login, Tables, methods_of
 
@@ -69,7 +70,7 @@ class Rules:
         return [
             Row(
                 login.id,
-                login.email if login.verified else None,
+                _verified_email(login),
                 login.name,
                 keep=not kept.isdisjoint(login.roles or []),
             )
@@ -93,6 +94,7 @@ class Rules:
     def changed(self, db: Any, person: Account, owns: Owns) -> None:
         tables = self.tables(db, person.customer)
         login = tables.login(person.id) if person.open else None
+        person.skipped_rename = None
         if not login:
             tables.call("remove_member", person.id)
             tables.call("synced", person.id, None)
@@ -107,26 +109,62 @@ class Rules:
             tables.call("add_member", login.id, wanted)
         elif person.roles is not None and not _is_owner(login) and set(login.roles) != set(wanted):
             tables.call("set_roles", login.id, login.roles, wanted)
-        _rename(tables, login, person, owns)
+        if not _rename(tables, login, person, owns) and login.email:
+            person.skipped_rename = hash_email(person.customer, login.email)
         tables.call("synced", person.id, person)
 
-    def admit(self, tables: Tables, email: str, is_guest: bool) -> Acceptance:
-        """Makes a member of whoever has shown that they read this mailbox."""
+    def is_rename_due(self, db: Any, person: Account, owns: Owns) -> bool:
+        """Returns True if all rules now permit a rename that `changed` has skipped."""
+        tables = self.tables(db, person.customer)
+        login = tables.login(person.id)
+        if (
+            not login
+            or login.roles is None
+            or not has_skipped_rename(person, _verified_email(login))
+        ):
+            return False
+        return _may_rename(login, person, owns) and _is_free(tables, login, _email_of(person))
+
+    def repeat_rename(self, db: Any, person: Account) -> None:
+        """Writes only the email, so that roles which were set by hand stay."""
+        self.tables(db, person.customer).call("set_email", person.id, _email_of(person))
+        person.skipped_rename = None
+
+    def admit(
+        self,
+        tables: Tables,
+        email: str,
+        is_guest: bool,
+        judge: Callable[[Login | None], Refusal | None],
+    ) -> Acceptance:
+        """Makes a member of whoever has shown that they read this mailbox, or verifies one.
+
+        `judge` gets the login that holds the email, and says whether the directory permits that.
+        """
         holders = tables.holders(email)
         login = _usable_holder(tables, holders, email)
+        if refusal := judge(login):
+            return Acceptance(refusal=refusal)
         if holders and not login:
             return Acceptance(refusal="conflict")
-        if login and login.roles is not None:
-            return Acceptance(refusal="member")
-        if not tables.has_seat():
+        is_joining = not login or login.roles is None
+        if is_joining and not tables.has_seat():
             return Acceptance(refusal="full")
         id = login.id if login else tables.add_login(email, "")
         # The person may be changing the login's email at this moment. Writing the invited email
         # again keeps the other one from becoming verified.
         tables.call("set_email", id, email)
         tables.call("end_credentials", id)
-        tables.call("add_member", id, [self.guest] if is_guest else self.roles[-1:])
+        if is_joining:
+            tables.call("add_member", id, [self.guest] if is_guest else self.roles[-1:])
         return Acceptance(login=id)
+
+
+def has_skipped_rename(account: Account, email: str | None) -> bool:
+    """Returns True if `changed` has skipped a rename, and the login still has the same email."""
+    if not email or not account.skipped_rename:
+        return False
+    return account.skipped_rename == hash_email(account.customer, email)
 
 
 def _usable_holder(tables: Tables, holders: set[str], email: str) -> Login | None:
@@ -144,14 +182,34 @@ def _is_owner(login: Login) -> bool:
     return OWNER in (login.roles or [])
 
 
-def _rename(tables: Tables, login: Login, person: Account, owns: Owns) -> None:
+def _verified_email(login: Login) -> str | None:
+    return login.email if login.verified else None
+
+
+def _email_of(person: Account) -> str:
+    return (person.email or "").lower()
+
+
+def _may_rename(login: Login, person: Account, owns: Owns) -> bool:
     """Whoever chooses a login's email can take the login, so only its sole employer may."""
     if login.staff or _is_owner(login) or login.elsewhere:
-        return
-    if not person.email or not owns(login.email) or not owns(person.email):
-        return
-    email = person.email.lower()
-    if email != login.email and tables.holders(email) <= {login.id}:
+        return False
+    return owns(login.email) and owns(person.email)
+
+
+def _is_free(tables: Tables, login: Login, email: str) -> bool:
+    return tables.holders(email) <= {login.id}
+
+
+def _rename(tables: Tables, login: Login, person: Account, owns: Owns) -> bool:
+    """Lets the email and the name follow the provider. Returns True if the emails then agree."""
+    email = _email_of(person)
+    agrees = email == fold(login.email)
+    if not _may_rename(login, person, owns):
+        return agrees
+    if email != login.email and _is_free(tables, login, email):
         tables.call("set_email", login.id, email)
+        agrees = True
     if person.name and person.name != login.name:
         tables.call("set_name", login.id, person.name)
+    return agrees

@@ -1,10 +1,22 @@
 """Decides from a customer's status who may accept an invitation, and who may get one."""
 import time
+from collections.abc import Mapping
 from datetime import datetime
 
-from ..logins.rules import Refusal
+from ..logins.rules import OWNER, Refusal
+from ..logins.tables import Login
+from ..provisioning.copy import copied_users
+from ..rules import Account
+from ..rules.binding import key_of
 from ..rules.identity import fold
+from ..rules.logins import hash_email
+from ..rules.messages import User
+from ..rules.roster import is_managed
+from ..storage.store import Store
 from .status import MembersStatus, Reading, Waiting
+
+#: Only ASCII blanks are dropped around an invited email. Others may be part of a mailbox's name.
+BLANKS = " \t\n\v\f\r"
 
 
 def refusal_of_invitation(email: str, expires: datetime) -> Refusal | None:
@@ -16,28 +28,79 @@ def refusal_of_invitation(email: str, expires: datetime) -> Refusal | None:
     return None
 
 
-def refusal_by_status(
-    reading: Reading, email: str, is_guest: bool, is_confirmed: bool
-) -> Refusal | None:
-    """Takes the email in lower case."""
-    status = reading.status
-    if status.state == "off":
-        return "off"
-    # The directory may be live while its webhook is late. Going live has then already removed the
-    # unassigned people, and so would miss this one.
-    if status.state == "rehearsal" and not reading.is_directory_live:
-        return None
-    # A pending person may turn out to be a leaver's successor.
-    if _with_email(status.pending, email):
-        return "unavailable"
-    entries = _with_email(status.waiting, email)
-    if any(map(_is_doubtful, entries)) and not is_confirmed:
-        return "unconfirmed"
-    if is_guest:
-        return None
-    if not status.checked:
-        return "unavailable"
-    return None if any(map(_can_be_matched, entries)) else "unassigned"
+class Admission:
+    """Judges an invitation to a lower-case email."""
+
+    def __init__(
+        self, store: Store, reading: Reading, email: str, is_guest: bool, is_confirmed: bool
+    ) -> None:
+        self._store = store
+        self._reading = reading
+        self._email = email
+        self._is_guest = is_guest
+        self._is_confirmed = is_confirmed
+        self._waiting = _with_address(reading.waiting, email)
+
+    def refusal_by_status(self) -> Refusal | None:
+        if self._reading.status.state == "off":
+            return "off"
+        # A pending person may turn out to be a leaver's successor.
+        return "unavailable" if _with_address(self._reading.pending, self._email) else None
+
+    def refusal_by_login(self, login: Login | None) -> Refusal | None:
+        """Takes the login that holds the email, if any. The caller holds the customer's lock."""
+        account = self._store.account(login.id) if login else None
+        if login and login.roles is not None:
+            return self._refusal_of_member(login, account)
+        # The directory may be live while its webhook is late. Going live has then already removed
+        # the unassigned people, and so would miss this one.
+        if self._reading.status.state == "rehearsal" and not self._reading.is_directory_live:
+            return None
+        if account and (refusal := self._refusal_of_former_member(account)):
+            return refusal
+        return self._refusal_of_person()
+
+    def _refusal_of_member(self, login: Login, account: Account | None) -> Refusal | None:
+        """An unverified member is matched to nobody, but the invitation proves the mailbox."""
+        if not self._waiting:
+            return "member"
+        if account and (account.user_key or self._is_managed(account)):
+            return "conflict"
+        if login.verified or self._is_guest:
+            return "member"
+        if OWNER in (login.roles or []) and not self._is_confirmed:
+            return "unconfirmed"
+        return self._refusal_of_person()
+
+    def _refusal_of_former_member(self, account: Account) -> Refusal | None:
+        """The next run follows the login's account, whoever has read the mail.
+
+        It would remove a leaver again, or give the login a removed person's roles.
+        """
+        was_assigned = self._is_managed(account)
+        if not self._waiting:
+            return "unassigned" if was_assigned else None
+        if all(_belongs_to(account, user) for user in self._waiting):
+            return None
+        if was_assigned and account.open:
+            return "conflict"
+        had_email = account.login_hash == hash_email(account.customer, self._email)
+        return "unconfirmed" if (was_assigned or had_email) and not self._is_confirmed else None
+
+    def _refusal_of_person(self) -> Refusal | None:
+        if any(map(_is_doubtful, self._waiting.values())) and not self._is_confirmed:
+            return "unconfirmed"
+        if self._is_guest:
+            return None
+        if not self._reading.status.checked:
+            return "unavailable"
+        # The library matches emails only within ASCII, so the login åsa@ would never follow Åsa@.
+        addresses = [fold(one) for user in self._waiting for one in (user.email, user.user_name)]
+        return None if self._email in addresses else "unassigned"
+
+    def _is_managed(self, account: Account) -> bool:
+        copied = copied_users(self._store).get(account.user_id) if account.user_id else None
+        return is_managed(account, copied.person if copied else None)
 
 
 def due_emails(status: MembersStatus) -> list[str]:
@@ -46,12 +109,20 @@ def due_emails(status: MembersStatus) -> list[str]:
 
 
 def _can_be_matched(person: Waiting) -> bool:
-    """The library matches emails only within ASCII, so the login åsa@ would never follow Åsa@."""
     return (person.email or "").lower() == fold(person.email)
 
 
-def _with_email(people: list[Waiting], email: str) -> list[Waiting]:
-    return [one for one in people if (one.email or "").lower() == email]
+def _with_address(people: Mapping[User, Waiting], email: str) -> dict[User, Waiting]:
+    return {
+        user: person
+        for user, person in people.items()
+        if email in ((user.email or "").lower(), (user.user_name or "").lower())
+    }
+
+
+def _belongs_to(account: Account, user: User) -> bool:
+    has_key = account.user_key is not None and account.user_key == key_of(user)
+    return has_key or user.id == (account.user_id or (account.former_ids or [""])[-1])
 
 
 def _is_doubtful(person: Waiting) -> bool:

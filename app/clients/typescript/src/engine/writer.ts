@@ -263,7 +263,10 @@ export class Writer<C> {
     if (endsOwed) delete account.owed_ending;
     if (!isDeepStrictEqual(old, account)) await this.store.save(account);
 
+    const skippedRename = account.skipped_rename;
     const hasFailed = tells && !(await this.#callChanged(account));
+    // The `changed` of the option `logins` sets this field.
+    if (account.skipped_rename !== skippedRename) await this.store.save(account);
     if (hasFailed) {
       // End the person's sessions. Because `changed` has failed, the application may still grant
       // rights that the person has lost.

@@ -1,4 +1,4 @@
-// Decides whether an invitation may be accepted, from the invitation and the customer's status.
+// The types of `accept`, the checks of an invitation itself, and who may get one.
 import { isDate } from 'node:util/types';
 import { fold } from '../rules/identity.js';
 
@@ -12,7 +12,8 @@ import { fold } from '../rules/identity.js';
  * - `unconfirmed`: Another member had this email, or you have removed this person. An administrator
  *   must confirm the invitation.
  * - `unassigned`: The provider has not assigned this person.
- * - `conflict`: The email belongs to staff, or is not the own email of exactly one login.
+ * - `conflict`: The email belongs to staff, is not the own email of exactly one login, or is
+ *   that of another person's login.
  * - `member`: The login is already a member.
  * - `full`: The customer has no free seat.
  */
@@ -43,15 +44,17 @@ export type AcceptOptions = {
 type Outsider = { email: string | null; former: string | null; removed: boolean };
 
 /** The fields of `MembersStatus` that concern invitations. */
-type Status = {
-  state: 'off' | 'rehearsal' | 'live';
-  waiting: Outsider[];
-  pending: Outsider[];
-  checked?: boolean;
-};
+type Status = { waiting: Outsider[] };
 
 export function refuse(refusal: Refusal): Acceptance {
   return { login: null, refusal };
+}
+
+/** Drops only ASCII blanks around the email. Others may be part of a mailbox's name. */
+export function withoutBlanks(email: string): string {
+  const isKept = (letter: string): boolean => !' \t\n\v\f\r'.includes(letter);
+  const kept = [...email].map(isKept);
+  return [...email].slice(kept.indexOf(true), kept.lastIndexOf(true) + 1).join('');
 }
 
 /** Returns the refusal that follows from the invitation alone, if any. */
@@ -66,26 +69,6 @@ export function refusalOfInvitation(email: string, options: AcceptOptions): Refu
   return null;
 }
 
-/** Returns the refusal that follows from the customer's status for a lower-case email, if any. */
-export function refusalOfStatus(
-  { status, isDirectoryLive }: { status: Status; isDirectoryLive: boolean },
-  email: string,
-  { guest, confirmed }: AcceptOptions,
-): Refusal | null {
-  if (status.state === 'off') return 'off';
-  // The directory may be live while its webhook is late. Going live has then already removed the
-  // unassigned people, and so would miss this one.
-  if (status.state === 'rehearsal' && !isDirectoryLive) return null;
-  const hasEmail = (person: Outsider): boolean => person.email?.toLowerCase() === email;
-  // The library has not yet decided about a pending person, who may be a leaver's successor.
-  if (status.pending.some(hasEmail)) return 'unavailable';
-  const waiting = status.waiting.filter(hasEmail);
-  if (waiting.some(isDoubtful) && !confirmed) return 'unconfirmed';
-  if (guest) return null;
-  if (!status.checked) return 'unavailable';
-  return waiting.some(canBeMatched) ? null : 'unassigned';
-}
-
 /** Returns the lower-case emails that may be invited without asking an administrator. */
 export function dueEmails({ waiting }: Status): string[] {
   const due = waiting.filter((person) => canBeMatched(person) && !isDoubtful(person));
@@ -97,6 +80,7 @@ function canBeMatched({ email }: Outsider): boolean {
   return email?.toLowerCase() === fold(email);
 }
 
-function isDoubtful({ former, removed }: Outsider): boolean {
+/** Returns true if the person may get a leaver's login, or was removed by the application. */
+export function isDoubtful({ former, removed }: Outsider): boolean {
   return former !== null || removed;
 }

@@ -2,9 +2,10 @@
 // of `Members` from a `LoginStore`. See docs/reference/logins.md.
 import type { Account } from '../records.js';
 import { fold } from '../rules/identity.js';
+import { hashEmail } from '../rules/logins.js';
 import type { Owns } from '../storage/domains.js';
 import type { Row } from '../storage/rows.js';
-import { refuse, type Acceptance } from './invitations.js';
+import { refuse, type Acceptance, type Refusal } from './invitations.js';
 import { OWNER, validateLoginsOptions, type LoginsOptions } from './options.js';
 import { LoginReader, parseNewId, type Login } from './reader.js';
 import type { LoginStore } from './store.js';
@@ -68,6 +69,7 @@ export class LoginRules<C> {
     const { customer: org, id } = person;
     const reader = this.readerOf(db, org);
     const login = person.open ? await reader.login(id) : null;
+    delete person.skipped_rename;
     if (!login) {
       await this.store.removeMember(db, org, id);
       await this.store.synced?.(db, org, id, null);
@@ -83,28 +85,56 @@ export class LoginRules<C> {
       if (owns(login.email)) await this.store.endCredentials(db, org, id);
       await this.store.addMember(db, org, id, this.#wantedRoles(person));
     }
-    if (mayRename(login, person, owns)) await rename(reader, login, person);
+    const isRenamed = mayRename(login, person, owns) && (await rename(reader, login, person));
+    if (!isRenamed && login.email && fold(login.email) !== emailOf(person)) {
+      person.skipped_rename = hashEmail(org, login.email);
+    }
     await this.store.synced?.(db, org, id, person);
   };
 
+  /** Returns true if all rules now permit a rename that `changed` has skipped. */
+  async isRenameDue(db: C, person: Account, owns: Owns): Promise<boolean> {
+    const reader = this.readerOf(db, person.customer);
+    const login = await reader.login(person.id);
+    if (!login?.verified || !login.roles.has(person.customer)) return false;
+    if (!hasSkippedRename(person, login.email) || !mayRename(login, person, owns)) return false;
+    return isFree(reader, login, emailOf(person));
+  }
+
+  /** Writes only the email, so that roles which were set by hand stay. */
+  async repeatRename(db: C, person: Account): Promise<void> {
+    await this.store.setEmail(db, person.customer, person.id, emailOf(person));
+    delete person.skipped_rename;
+  }
+
   /**
-   * Makes a member of the person who has followed an invitation to this lower-case email. The
-   * caller must hold the customer's lock.
+   * Makes a member of the person who has followed an invitation to this lower-case email, or
+   * verifies one. `judge` gets the login that holds the email, and says whether the directory
+   * permits that. The caller must hold the customer's lock.
    */
-  async admit(db: C, org: string, email: string, isGuest: boolean): Promise<Acceptance> {
+  async admit(
+    db: C,
+    org: string,
+    email: string,
+    isGuest: boolean,
+    judge: (login: Login | null) => Promise<Refusal | null>,
+  ): Promise<Acceptance> {
     const reader = this.readerOf(db, org);
     const holders = await reader.holders(email);
     const login = await findUsable(reader, holders, email);
+    const refusal = await judge(login);
+    if (refusal) return refuse(refusal);
     if (holders.length > 0 && !login) return refuse('conflict');
-    if (login?.roles.has(org)) return refuse('member');
-    if (!(await reader.hasSeat())) return refuse('full');
+    const isJoining = !login?.roles.has(org);
+    if (isJoining && !(await reader.hasSeat())) return refuse('full');
     const id = login?.id ?? (await addLogin(reader, email, ''));
     // The login's email may be changing at this moment. Writing it again ensures that only the
     // invited email becomes verified.
     await this.store.setEmail(db, org, id, email);
     // A stranger may have signed up with this email, or a leaver may have had it.
     await this.store.endCredentials(db, org, id);
-    await this.store.addMember(db, org, id, isGuest ? [this.guest] : this.roles.slice(-1));
+    const roles = isGuest ? [this.guest] : this.roles.slice(-1);
+    if (isJoining) await this.store.addMember(db, org, id, roles);
     return { login: id, refusal: null };
   }
 
@@ -120,6 +150,12 @@ export class LoginRules<C> {
     const given = this.roles.filter((role) => person.roles?.includes(role));
     return given.length > 0 ? given : this.roles.slice(-1);
   }
+}
+
+/** Returns true if `changed` has skipped a rename, and the login still has the same email. */
+export function hasSkippedRename(account: Account, email: string | null | undefined): boolean {
+  if (!email || !account.skipped_rename) return false;
+  return account.skipped_rename === hashEmail(account.customer, email);
 }
 
 async function addLogin<C>(reader: LoginReader<C>, email: string, name: string): Promise<string> {
@@ -150,16 +186,24 @@ function mayRename(login: Login, person: Account, owns: Owns): boolean {
   return owns(login.email) && owns(person.email);
 }
 
-async function rename<C>(reader: LoginReader<C>, login: Login, person: Account): Promise<void> {
+/** Lets the email and the name follow the provider. Returns true if it has written the email. */
+async function rename<C>(reader: LoginReader<C>, login: Login, person: Account): Promise<boolean> {
   const { store, db, org } = reader;
-  const email = person.email?.toLowerCase();
-  if (email && email !== login.email) {
-    const isFree = (await reader.holders(email)).every((id) => id === login.id);
-    if (isFree) await store.setEmail(db, org, login.id, email);
-  }
+  const email = emailOf(person);
+  const writesEmail = email !== login.email && (await isFree(reader, login, email));
+  if (writesEmail) await store.setEmail(db, org, login.id, email);
   if (person.name && person.name !== login.name) {
     await store.setName?.(db, org, login.id, person.name);
   }
+  return writesEmail;
+}
+
+async function isFree<C>(reader: LoginReader<C>, login: Login, email: string): Promise<boolean> {
+  return (await reader.holders(email)).every((id) => id === login.id);
+}
+
+function emailOf(person: Account): string {
+  return person.email?.toLowerCase() ?? '';
 }
 
 function haveSameRoles(one: string[], other: string[]): boolean {

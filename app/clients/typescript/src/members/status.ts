@@ -65,10 +65,15 @@ export type MembersStatus = {
   checked?: boolean;
 };
 
-type Reading = {
+/** An entry of `waiting` or `pending`, with the directory's user. */
+export type Outsider = { user: User; entry: Waiting };
+
+export type Reading = {
   status: MembersStatus;
   /** True if the directory is live. `status.state` follows only when the webhook has arrived. */
   isDirectoryLive: boolean;
+  waiting: Outsider[];
+  pending: Outsider[];
 };
 
 type Tables = { copied: CopiedUser[]; pairs: Pair[]; queued: string[] };
@@ -90,7 +95,8 @@ export async function readStatus<C>(
     checked: false,
   };
   const customer = await engine.read(name, (store) => store.customer());
-  if (!customer.connected) return { status, isDirectoryLive: false };
+  const reading: Reading = { status, isDirectoryLive: false, waiting: [], pending: [] };
+  if (!customer.connected) return reading;
   // Read the local tables before the directory. In the other order, a person who joins between the
   // two reads would seem to be missing from the directory.
   const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
@@ -106,13 +112,15 @@ export async function readStatus<C>(
   status.checked = listing !== null;
   status.warnings = warningsOf(customer, directory, tables);
   for (const pair of tables.pairs) addMember(status, pair, directory);
-  if (!directory.live) return { status, isDirectoryLive: false };
+  if (!directory.live) return reading;
   const decided = findDecided(customer, tables);
   for (const [user, person] of findOutside(customer, directory, tables)) {
     const needsInvitation = person.removed || isDeepStrictEqual(decided.get(user.id), user);
-    (needsInvitation ? status.waiting : status.pending).push(person);
+    const list = needsInvitation ? 'waiting' : 'pending';
+    status[list].push(person);
+    reading[list].push({ user, entry: person });
   }
-  return { status, isDirectoryLive: true };
+  return { ...reading, isDirectoryLive: true };
 }
 
 async function readTables<C>(

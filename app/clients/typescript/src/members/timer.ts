@@ -10,8 +10,9 @@ import { catchUp, finishRemovals } from '../engine/catch-up.js';
 import type { Engine } from '../engine/engine.js';
 import { closeLeavers, leaversAfter } from '../engine/leavers.js';
 import { ApiError, Unavailable } from '../errors.js';
+import type { LoginRules } from '../logins/rules.js';
 import { isCopyOf } from '../provisioning/copy.js';
-import type { Customer } from '../records.js';
+import type { Account, Customer } from '../records.js';
 import { keyOf } from '../rules/binding.js';
 import type { Found, UserEvent } from '../rules/messages.js';
 import { readDomains, type Domains } from '../storage/domains.js';
@@ -25,6 +26,7 @@ import { deliverDisconnection, unacknowledgedCustomers } from './disconnection.j
 import { refreshDomains } from './domains.js';
 import { hasRunRecently, noteRun } from './last-run.js';
 import { mendGaps } from './missed.js';
+import { findDue, findSkipped, repeatRename } from './renames.js';
 import { readReport, type Reports, type StoredReport } from './report.js';
 import { serveInTurn } from './turn.js';
 
@@ -48,6 +50,8 @@ export class Timer<C> {
    * domains. These lists are refreshed at the end of the run.
    */
   readonly #domains = new Map<string, Domains>();
+  /** Maps each customer checked in this run to its members whose rename was skipped. */
+  readonly #skipped = new Map<string, Account[]>();
   readonly #asked = new Set<string>();
   #unansweredReports = 0;
   #wasRefused = false;
@@ -56,6 +60,7 @@ export class Timer<C> {
   constructor(
     readonly engine: Engine<C>,
     readonly reports: Reports<C> | null,
+    readonly rules: LoginRules<C> | null,
     readonly failed: (error: unknown, customer: string) => Promise<void>,
   ) {}
 
@@ -108,6 +113,7 @@ export class Timer<C> {
       const comparison = await Comparison.begin(this.engine, name);
       const members = await comparison.compareAll();
       this.#unlisted.set(name, comparison.findUnlisted(members));
+      this.#skipped.set(name, findSkipped(members));
       this.#uncompared.delete(name);
       this.reports?.noteMembers(name, members);
       count = members.length;
@@ -151,8 +157,19 @@ export class Timer<C> {
     // Send no report if this run could not check the customer's members. Also send none if the
     // library's sequence number is ahead of Rollcall's. The library then ignores new events as
     // outdated, so it may have missed a leaver.
-    if (!stored || newest < sequence || this.#uncompared.has(name)) return;
-    this.reports?.noteTurn({ name, stored, hasChanged: lacksEvents });
+    if (stored && newest >= sequence && !this.#uncompared.has(name)) {
+      this.reports?.noteTurn({ name, stored, hasChanged: lacksEvents });
+    }
+    await this.#repeatRenames(name);
+  }
+
+  async #repeatRenames(name: string): Promise<void> {
+    const { engine, rules } = this;
+    const skipped = this.#skipped.get(name) ?? [];
+    if (!rules || skipped.length === 0) return;
+    for (const id of await findDue(engine, rules, name, skipped)) {
+      await this.#attempt(name, () => repeatRename(engine, rules, name, id));
+    }
   }
 
   /** Returns the directory's sequence number and the stored report, usually in one request. */

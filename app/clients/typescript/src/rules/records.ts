@@ -134,6 +134,11 @@ type History = {
    */
   marked_hash?: string;
   /**
+   * If the last call of `changed` could not give the login the provider's email, a hash of the
+   * email that the login kept. Only the option `logins` uses this field.
+   */
+  skipped_rename?: string;
+  /**
    * The id that the account's user had in a directory that was deleted or lost. If a backup brings
    * the directory back, the library uses this id to link the account to that user again.
    */

@@ -124,7 +124,7 @@ function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
  * a person whom it never provisioned, and who lost access when the directory went live. The
  * application may invite that person again.
  */
-function isManaged(account: Account, own?: Found): boolean {
+export function isManaged(account: Account, own?: Found): boolean {
   if (account.open) return account.user_id !== null;
   // Count an erased account as managed, because its external ID can no longer be checked.
   if (account.erased) return true;

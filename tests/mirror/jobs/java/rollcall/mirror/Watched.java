@@ -34,6 +34,17 @@ record Watched(Callbacks inner) implements Callbacks {
     watch("changed", id, person == null ? "" : person.key(), false, call);
   }
 
+  @Override
+  public String emailOf(Scope scope, String id) throws Exception {
+    return inner.emailOf(scope, id);
+  }
+
+  @Override
+  public boolean repeatRename(Scope scope, Domains domains, String id, Person person)
+      throws Exception {
+    return inner.repeatRename(scope, domains, id, person);
+  }
+
   private static <T> T watch(String callback, String login, String key, T empty, Callable<T> call)
       throws Exception {
     String verdict = Protocol.ask(Map.of("callback", callback, "login", login, "key", key)).text();

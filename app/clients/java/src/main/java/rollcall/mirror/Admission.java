@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import rollcall.mirror.Acceptance.Refusal;
 
@@ -27,26 +28,30 @@ final class Admission {
   private final Invitation invitation;
   private final String email;
   private final Supplier<Status> catchUp;
+  private final Users users;
 
-  Admission(LoginRules rules, String org, Invitation invitation, Supplier<Status> catchUp) {
+  Admission(
+      LoginRules rules, String org, Invitation invitation, Supplier<Status> catchUp, Users users) {
     this.rules = rules;
     this.store = rules.store();
     this.org = org;
     this.invitation = invitation;
-    this.email = Emails.lower(invitation.email());
+    this.email = Emails.lower(Emails.withoutBlanks(invitation.email()));
     this.catchUp = catchUp;
+    this.users = users;
   }
 
   Acceptance call() {
     try {
       require(Instant.now().isBefore(invitation.expires()), Refusal.EXPIRED);
-      require(Emails.isSafelySpelled(invitation.email()), Refusal.SPELLING);
+      require(Emails.isSafelySpelled(Emails.withoutBlanks(invitation.email())), Refusal.SPELLING);
       Status status = tryToCatchUp().orElseThrow(() -> new Refused(Refusal.UNAVAILABLE));
       require(status.state() != Status.State.OFF, Refusal.OFF);
+      List<Person> outsiders = possibleOutsiders(status);
       String id =
           rules
               .database()
-              .limited("accept the invitation", db -> admit(new Scope(org, db), status));
+              .limited("accept the invitation", db -> admit(new Scope(org, db), status, outsiders));
       // This run links the new member to a person, or removes a leaver again.
       tryToCatchUp();
       require(isStillMember(id), Refusal.UNASSIGNED);
@@ -56,30 +61,72 @@ final class Admission {
     }
   }
 
-  private String admit(Scope scope, Status status) throws Exception {
-    require(Customer.lockIfConnected(scope), Refusal.OFF);
-    List<String> holders = store.holders(scope, email);
+  /**
+   * Returns the active people who may be no members. A rehearsal's status names none, so then it
+   * asks for everybody.
+   */
+  private List<Person> possibleOutsiders(Status status) {
     if (status.state() == Status.State.LIVE) {
-      requireAssignedOrGuest(scope, status, holders);
+      return Stream.concat(status.waiting().stream(), status.pending().stream()).toList();
     }
+    try {
+      return users.people();
+    } catch (RollcallException failure) {
+      Log.error(failure);
+      throw new Refused(Refusal.UNAVAILABLE);
+    }
+  }
+
+  /**
+   * The next run follows the login's link, whoever has read the mail. It would remove a leaver
+   * again, or give the login a removed person's roles.
+   */
+  private String admit(Scope scope, Status status, List<Person> outsiders) throws Exception {
+    require(Customer.lockIfConnected(scope), Refusal.OFF);
+    boolean isLive = status.state() == Status.State.LIVE;
+    // The run has not decided about a pending person, who may be a leaver's successor.
+    require(!isLive || invitedAmong(status.pending()).isEmpty(), Refusal.UNAVAILABLE);
+    List<Person> waiting = isLive ? invitedAmong(status.waiting()) : List.of();
+    List<String> holders = store.holders(scope, email);
     LoginRow login = rules.usableHolder(scope, holders, email).orElse(null);
+    Link link = login == null ? Link.EMPTY : Links.of(scope, login.id());
+    if (login != null && login.isMemberOf(org)) {
+      return verify(scope, login, link, waiting);
+    }
+    Person removed = outsiders.stream().filter(link::names).findFirst().orElse(null);
+    if (isLive) {
+      requireAssignedOrGuest(link, removed, waiting);
+      for (Person person : waiting) {
+        require(invitation.confirmed() || !isDoubtful(scope, person, holders), Refusal.UNCONFIRMED);
+      }
+    } else {
+      require(removed == null || removed.hasAddress(email), Refusal.CONFLICT);
+    }
     require(login != null || holders.isEmpty(), Refusal.CONFLICT);
-    require(login == null || !login.isMemberOf(org), Refusal.MEMBER);
     require(store.hasSeat(scope), Refusal.FULL);
     String id = login == null ? rules.addLogin(scope, email, "") : login.id();
     handOver(scope, id);
+    String role = invitation.guest() ? rules.roles().guest() : rules.roles().defaultRole();
+    store.addMember(scope, id, List.of(role));
     return id;
   }
 
-  private void requireAssignedOrGuest(Scope scope, Status status, List<String> holders)
-      throws SQLException {
-    // The run has not decided about a pending person, who may be a leaver's successor.
-    require(invitedAmong(status.pending()) == null, Refusal.UNAVAILABLE);
-    Person person = invitedAmong(status.waiting());
-    if (person == null) {
-      require(invitation.guest(), Refusal.UNASSIGNED);
-    } else if (isDoubtful(scope, person, holders)) {
-      require(invitation.confirmed(), Refusal.UNCONFIRMED);
+  /** An unverified member is matched to nobody, but the invitation proves the mailbox. */
+  private String verify(Scope scope, LoginRow login, Link link, List<Person> waiting)
+      throws Exception {
+    require(!waiting.isEmpty(), Refusal.MEMBER);
+    require(!link.isClaimed(), Refusal.CONFLICT);
+    require(!login.verified() && !invitation.guest(), Refusal.MEMBER);
+    require(invitation.confirmed(), Refusal.UNCONFIRMED);
+    handOver(scope, login.id());
+    return login.id();
+  }
+
+  private void requireAssignedOrGuest(Link link, @Nullable Person removed, List<Person> waiting) {
+    if (waiting.isEmpty()) {
+      require(invitation.guest() && !link.isClaimed(), Refusal.UNASSIGNED);
+    } else if (removed != null || !link.hasLeft()) {
+      require(waiting.stream().allMatch(link::names), Refusal.CONFLICT);
     }
   }
 
@@ -99,10 +146,8 @@ final class Admission {
    * the old credentials end.
    */
   private void handOver(Scope scope, String id) throws Exception {
-    String role = invitation.guest() ? rules.roles().guest() : rules.roles().defaultRole();
     store.setEmail(scope, id, email);
     store.endCredentials(scope, id);
-    store.addMember(scope, id, List.of(role));
   }
 
   private Optional<Status> tryToCatchUp() {
@@ -128,8 +173,8 @@ final class Admission {
     }
   }
 
-  private @Nullable Person invitedAmong(List<Person> people) {
-    return people.stream().filter(person -> person.email().equals(email)).findFirst().orElse(null);
+  private List<Person> invitedAmong(List<Person> people) {
+    return people.stream().filter(person -> person.hasAddress(email)).toList();
   }
 
   private static void require(boolean condition, Refusal otherwise) {

@@ -14,4 +14,10 @@ interface Callbacks {
 
   /** Writes the membership, or ends it if the person is null. */
   void changed(Scope scope, Domains domains, String id, @Nullable Person person) throws Exception;
+
+  /** Rule 19: returns the member's verified email in lower case, or "". */
+  String emailOf(Scope scope, String id) throws Exception;
+
+  /** Rule 19: writes only the person's email. Returns false if a rule forbids that. */
+  boolean repeatRename(Scope scope, Domains domains, String id, Person person) throws Exception;
 }

@@ -5,7 +5,9 @@ import static java.util.Objects.requireNonNull;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Rule 10: carries out the steps other than removals, and records those that do not commit. */
 final class Changes {
@@ -36,6 +38,31 @@ final class Changes {
         wastedNanos += System.nanoTime() - startNanos;
       }
     }
+  }
+
+  /**
+   * Rule 19: tries the skipped renames again, and returns the members who still differ. The order
+   * is random, so that declined renames cannot always use up the budget before the same member.
+   */
+  Map<String, String> repeatRenames(Map<String, String> differing) {
+    var people = new HashMap<Identity, Person>();
+    facts.people().forEach(person -> people.put(person.identity(), person));
+    var logins = new ArrayList<>(differing.keySet());
+    Collections.shuffle(logins);
+    var remaining = new HashMap<>(differing);
+    for (String login : logins) {
+      Link link = facts.linkOf(login);
+      Person person = people.get(new Identity(link.id(), link.key()));
+      if (person == null || !link.isContested() || budget.isSpent()) {
+        continue;
+      }
+      var step = new Step(Step.Action.RENAME, login, link, person);
+      if (facts.domains().doubts(facts.member(login).email(), person.email()) == 0
+          && writer.attempt(step, facts.domains()) == Writer.Outcome.COMMITTED) {
+        remaining.remove(login);
+      }
+    }
+    return Map.copyOf(remaining);
   }
 
   List<Person> declined() {

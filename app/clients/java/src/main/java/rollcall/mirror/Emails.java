@@ -33,6 +33,20 @@ final class Emails {
     return new String(letters);
   }
 
+  /** Drops only ASCII blanks around the email. Others may be part of a mailbox's name. */
+  static String withoutBlanks(String email) {
+    String blanks = " \t\n\u000b\f\r";
+    int start = 0;
+    int end = email.length();
+    while (start < end && blanks.indexOf(email.charAt(start)) >= 0) {
+      start++;
+    }
+    while (start < end && blanks.indexOf(email.charAt(end - 1)) >= 0) {
+      end--;
+    }
+    return email.substring(start, end);
+  }
+
   /** Returns true if the email names the same mailbox after it is lowered and stored as UTF-8. */
   static boolean isSafelySpelled(String email) {
     return !email.isEmpty()

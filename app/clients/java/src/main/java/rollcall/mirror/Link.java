@@ -43,6 +43,15 @@ record Link(String id, String key, String state) {
     return !key.isEmpty() && !hasLeft() && !state.equals(OUT);
   }
 
+  /** Returns true if the login belongs to a person whom the provider manages, or who has left. */
+  boolean isClaimed() {
+    return isOpen() || !key.isEmpty();
+  }
+
+  boolean names(Person person) {
+    return id.equals(person.id()) || (person.isAssigned() && key.equals(person.key()));
+  }
+
   boolean awaitsKey() {
     return key.isEmpty() && !hasLeft();
   }

@@ -21,6 +21,16 @@ final class Links {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
+  /** Returns the empty link if the login has none. */
+  static Link of(Scope scope, String login) throws SQLException {
+    String sql =
+        "SELECT login, user_id, user_key, state FROM rollcall_links"
+            + " WHERE customer = ? AND login = ?";
+    List<Map.Entry<String, Link>> found =
+        Sql.query(scope.connection(), sql, Links::entry, scope.org(), login);
+    return found.isEmpty() ? Link.EMPTY : found.get(0).getValue();
+  }
+
   static void insert(Scope scope, String login, Link link) throws SQLException {
     String sql =
         "INSERT INTO rollcall_links (user_id, user_key, state, customer, login)"

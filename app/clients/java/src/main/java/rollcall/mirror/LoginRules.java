@@ -54,8 +54,10 @@ record LoginRules(Database database, LoginStore store, Roles roles) implements C
     }
     if (login.isMemberOf(scope.org())) {
       updateRoles(scope, login, person);
-    } else if (login.staff() || !store.hasSeat(scope)) {
+    } else if (login.staff()) {
       return;
+    } else if (!store.hasSeat(scope)) {
+      throw new Database.Rollback(); // The link stays closed, so the next run tries again.
     } else {
       addMember(scope, domains, login, person);
     }
@@ -63,6 +65,25 @@ record LoginRules(Database database, LoginStore store, Roles roles) implements C
       rename(scope, login, person);
     }
     store.synced(scope, id, person);
+  }
+
+  @Override
+  public String emailOf(Scope scope, String id) throws Exception {
+    return verifiedMember(scope, id).map(login -> Emails.lower(login.emailOrEmpty())).orElse("");
+  }
+
+  /** Roles that were set by hand stay. */
+  @Override
+  public boolean repeatRename(Scope scope, Domains domains, String id, Person person)
+      throws Exception {
+    LoginRow login = verifiedMember(scope, id).orElse(null);
+    if (login == null
+        || !mayRename(scope.org(), domains, login, person)
+        || !isFree(scope, login, person.email())) {
+      return false;
+    }
+    store.setEmail(scope, id, person.email());
+    return true;
   }
 
   String addLogin(Scope scope, String email, String name) throws Exception {
@@ -134,10 +155,19 @@ record LoginRules(Database database, LoginStore store, Roles roles) implements C
     return domains.owns(login.emailOrEmpty()) && domains.owns(person.email());
   }
 
+  private Optional<LoginRow> verifiedMember(Scope scope, String id) throws Exception {
+    return store
+        .login(scope, id)
+        .filter(login -> login.verified() && login.isMemberOf(scope.org()));
+  }
+
+  private boolean isFree(Scope scope, LoginRow login, String email) throws Exception {
+    return store.holders(scope, email).stream().allMatch(login.id()::equals);
+  }
+
   private void rename(Scope scope, LoginRow login, Person person) throws Exception {
     String email = person.email();
-    if (!email.equals(login.email())
-        && store.holders(scope, email).stream().allMatch(login.id()::equals)) {
+    if (!email.equals(login.email()) && isFree(scope, login, email)) {
       store.setEmail(scope, login.id(), email);
     }
     if (!person.name().isEmpty() && !person.name().equals(login.name())) {

@@ -114,7 +114,8 @@ public final class Mirror {
    */
   public Acceptance accept(String org, Invitation invitation) {
     requireNoTransaction("accept");
-    return new Admission(rules, org, invitation, () -> catchUp(org)).call();
+    var users = new Users(new Directory(http, org));
+    return new Admission(rules, org, invitation, () -> catchUp(org), users).call();
   }
 
   /**

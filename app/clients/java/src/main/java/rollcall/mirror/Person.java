@@ -34,6 +34,10 @@ public record Person(
     return !key.isEmpty();
   }
 
+  boolean hasAddress(String address) {
+    return address.equals(email) || address.equals(userName);
+  }
+
   Link link(String state) {
     return new Link(id, key, state);
   }

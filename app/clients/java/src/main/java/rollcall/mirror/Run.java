@@ -33,6 +33,7 @@ record Run(
     }
     var changes = new Changes(facts, writer, budget);
     changes.carryOut(plan.changes());
+    Map<String, String> differing = changes.repeatRenames(plan.differing());
     updatePlaceholders(facts, plan, () -> writer.isOvertaken() || budget.isSpent());
 
     return new Status(
@@ -42,7 +43,7 @@ record Run(
         changes.pending(),
         List.copyOf(plan.unmanaged()),
         concat(remaining, changes.failing()),
-        Map.copyOf(plan.differing()),
+        differing,
         writer.isOvertaken());
   }
 

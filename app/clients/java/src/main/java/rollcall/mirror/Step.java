@@ -3,7 +3,7 @@ package rollcall.mirror;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** An action on one login, and the link to save with it. Only CHANGE and CREATE have a person. */
+/** An action on one login, and the link to save with it. REMOVE and LINK have no person. */
 record Step(Action action, String login, Link link, @Nullable Person person) {
   enum Action {
     /** Ends the membership. */
@@ -13,7 +13,9 @@ record Step(Action action, String login, Link link, @Nullable Person person) {
     /** Finds or adds a login, and writes its membership. The step's login is "". */
     CREATE,
     /** Only saves the link. */
-    LINK
+    LINK,
+    /** Only writes the email. It is never part of a plan. */
+    RENAME
   }
 
   static Step link(String login, Link link) {

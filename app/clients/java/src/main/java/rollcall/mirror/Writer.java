@@ -14,7 +14,7 @@ import java.util.Set;
 final class Writer {
   enum Outcome {
     COMMITTED,
-    /** The person gets no login without an invitation. */
+    /** The person gets no login or seat, or a rule forbids a rename. */
     DECLINED,
     /** The step is left to the next run. */
     UNFINISHED
@@ -81,15 +81,37 @@ final class Writer {
               .filter(this::isUnused)
               .orElseThrow(Database.Rollback::new);
     }
-    if (step.action() != Step.Action.LINK) {
+    if (step.action() == Step.Action.RENAME) {
+      if (!callbacks.repeatRename(scope, domains, login, requireNonNull(step.person()))) {
+        throw new Database.Rollback();
+      }
+    } else if (step.action() != Step.Action.LINK) {
       callbacks.changed(scope, domains, login, step.person());
     }
+    Link link = mayRename(step) ? linkAfterRename(scope, step, domains) : step.link();
     if (linkedLogins.contains(login)) {
-      Links.update(scope, login, step.link());
+      Links.update(scope, login, link);
     } else {
-      Links.insert(scope, login, step.link());
+      Links.insert(scope, login, link);
     }
     return login;
+  }
+
+  private boolean mayRename(Step step) {
+    return (step.action() == Step.Action.CHANGE || step.action() == Step.Action.RENAME)
+        && (step.link().isContested() || !members.contains(step.login()));
+  }
+
+  /**
+   * Rule 19: the plan cannot know whether a rename succeeds. A mark that outlasted a successful one
+   * would undo an email that the member then changes by hand.
+   */
+  private Link linkAfterRename(Scope scope, Step step, Domains domains) throws Exception {
+    Person person = requireNonNull(step.person());
+    String email = callbacks.emailOf(scope, step.login());
+    String doubts = Link.DOUBT.repeat(domains.doubts(email, person.email()));
+    boolean isSkipped = !email.isEmpty() && !person.hasAddress(email);
+    return person.link(person.version() + doubts + (isSkipped ? Link.CONTESTED : ""));
   }
 
   /** Rule 8: the login of a current or former member belongs to another person. */

@@ -1,0 +1,84 @@
+package rollcall
+
+import (
+	"context"
+	"database/sql"
+	"math/rand"
+	"strings"
+	"time"
+)
+
+// Rule 19: a renamer is an App that is made from a LoginStore, and so can repeat a rename alone.
+type renamer interface {
+	// emailOf returns the member's verified email in lower case, or "".
+	emailOf(ctx context.Context, tx Querier, org, login string) (string, error)
+	// repeatRename writes the person's email, or returns errDeclined if a rule forbids that.
+	repeatRename(ctx context.Context, tx Querier, org, login string, person Person) error
+}
+
+// repeatRenames tries the skipped renames again. One that fails or is declined stays in Differing. The order is random,
+// so that those cannot always use up the budget before the same member.
+func (r *run) repeatRenames(ctx context.Context) {
+	if !implementsRenamer(r.App) || len(r.status.Differing) == 0 {
+		return
+	}
+	steps := r.skippedRenames()
+	for _, i := range rand.New(rand.NewSource(time.Now().UnixNano())).Perm(len(steps)) {
+		revision := r.revision
+		if !r.isLate() && r.attempt(ctx, steps[i]) && r.revision != revision {
+			delete(r.status.Differing, steps[i].login)
+		}
+	}
+}
+
+func implementsRenamer(app App) bool {
+	_, renames := app.(renamer)
+	return renames
+}
+
+// skippedRenames returns a step for each differing member whose rename was skipped, and is within the verified domains.
+func (r *run) skippedRenames() []step {
+	byID := map[string]*Person{}
+	for i := range r.People {
+		byID[r.People[i].ID] = &r.People[i]
+	}
+	var steps []step
+	for login := range r.status.Differing {
+		stored := r.Links[login]
+		person := byID[stored.ID]
+		if person == nil || person.Key != stored.Key || !stored.isContested() {
+			continue
+		}
+		if r.doubts(r.Members[login].Email, *person) == 0 {
+			steps = append(steps, step{actionRename, login, stored, person})
+		}
+	}
+	return steps
+}
+
+// linkAfter returns the link to save once the step's callback has run. The plan cannot know whether a rename succeeds.
+// A mark that outlasted a successful one would undo an email that the member then changes by hand.
+func (r *run) linkAfter(ctx context.Context, tx *sql.Tx, s step) (link, error) {
+	app, renames := r.App.(renamer)
+	if !renames || !r.mayRename(s) {
+		return s.link, nil
+	}
+	email, err := app.emailOf(ctx, tx, r.org, s.login)
+	if err != nil {
+		return link{}, err
+	}
+	next := linkTo(*s.person)
+	next.State += strings.Repeat(doubt, r.doubts(email, *s.person))
+	if email != "" && !hasAddress(*s.person, email) {
+		next.State += contestedSuffix
+	}
+	return next, nil
+}
+
+func (r *run) mayRename(s step) bool {
+	return (s.action == actionChange || s.action == actionRename) && (s.link.isContested() || r.isJoining(s))
+}
+
+func hasAddress(person Person, email string) bool {
+	return person.Email == email || person.UserName == email
+}
