@@ -16,18 +16,24 @@ whose a login is from invitations and from `changed`.
    A leaver who is invited later counts from the next complete run, because no other reports.
 6. Once a run has added a member in a verified domain, the login's earlier password does not sign
    in. No run ends any other member's password.
+
+Each story ends with the lives of invited people, which tests/stories/invitees.py describes.
 """
 import itertools
 import os
 import random
+import sys
 from collections import Counter
 from contextlib import nullcontext
 
 import pytest
 
 from customer import EACH_LANGUAGE, JAVA
-from job import Refused
+from job import ROOT, Refused
 from server import failing_requests
+
+sys.path.append(str(ROOT / "tests/stories"))
+from invitees import Invitees  # noqa: E402
 
 RUNS = 10
 FAULTS = [None] * 5 + ["fail", "skip", "late", "request", "list", "overlap"]
@@ -290,6 +296,34 @@ class Story:
         self.protected.clear()
         self.run()
         assert self.c.is_confirmed(), "rule 5"
+        ShopInvitees(self).tell()
+
+
+class ShopInvitees(Invitees):
+    def __init__(self, story):
+        super().__init__(story.random, story.c.idp, story.log)
+        self.job, self.shop, self.org = story.c.jobs[0], story.c.shop, story.c.org
+
+    def sync(self):
+        self.job.call("catch_up", self.org)
+
+    def accept(self, email, guest, confirmed):
+        invitation = {"org": self.org, "email": email, "expires": "2999-01-01T00:00:00Z",
+                      "guest": guest, "confirmed": confirmed}
+        return self.job.call("accept", self.org, invitation=invitation)
+
+    def add_unverified_member(self, email):
+        self.shop.invite(self.org, self.shop.sign_up(email, verified=False), "member")
+
+    def remove(self, login):
+        self.shop.expel(self.org, login)
+
+    def members(self):
+        return {str(login) for _, login, _ in self.shop.members(self.org)}
+
+    def tables(self):
+        logins = self.shop.sql("SELECT id, email, verified, password_digest FROM logins")
+        return set(logins), set(self.shop.members(self.org))
 
 
 @pytest.mark.group("mirror/stories_in_{language}")

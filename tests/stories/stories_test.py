@@ -59,14 +59,15 @@ def test_python_survives_a_careless_application(script: Script) -> None:
 @pytest.mark.group("clients/the_express_guide_keeps_the_right_members")
 @pytest.mark.needs("clients")
 def test_the_express_guide_keeps_the_right_members(script: Script) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "plain", "upsets")
+    script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "plain", "upsets",
+           "invitations")
 
 
 @pytest.mark.group("clients/the_django_guide_keeps_the_right_members")
 @pytest.mark.needs("clients")
 def test_the_django_guide_keeps_the_right_members(script: Script) -> None:
     script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "plain", "upsets",
-           "--library", "python")
+           "invitations", "--library", "python")
 
 
 @pytest.mark.group("clients/a_rehearsal_in_{library}_keeps_the_right_members")

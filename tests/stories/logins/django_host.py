@@ -3,6 +3,7 @@ import json
 import logging
 import sys
 from dataclasses import asdict
+from datetime import UTC, datetime
 from functools import partial
 from queue import SimpleQueue
 from threading import Semaphore, Thread, current_thread
@@ -96,6 +97,9 @@ class DjangoHost(logging.Handler):
                 value = self.timer.finish()
             case "receive", body, headers:
                 value = self.members.receive(connection, body.encode(), headers)
+            case "accept", org, email, flags:
+                flags["expires"] = datetime(2999, 1, 1, tzinfo=UTC)
+                value = asdict(self.members.accept(connection, org, email, **flags))
             case "status", org:
                 value = asdict(self.members.status(connection, org))
             case name, *parameters:

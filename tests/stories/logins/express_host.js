@@ -76,6 +76,7 @@ const commands = {
     finish_timer: finishTimer,
     receive: members.receive,
     catch_up: members.catchUp,
+    accept: (org, email, flags) => members.accept(org, email, { expires: new Date('2999'), ...flags }),
     status: org => members.status(org),
     disconnect: org => members.disconnect(org),
     lose_disconnect: loseDisconnect,

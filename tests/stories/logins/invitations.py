@@ -1,0 +1,48 @@
+"""The lives of ../invitees.py, with `Members`."""
+from typing import Any
+
+from invitees import Invitees
+
+from .customer import Customer
+from .story import Story
+
+
+class InvitationStory(Story):
+    def _take_steps(self) -> None:
+        customer = self.customers[0]
+        customer.connect()
+        customer.go_live()
+        _Invitees(customer).tell()
+
+
+class _Invitees(Invitees):
+    """Calls the host directly, because the other stories' passwords never end by `accept`."""
+
+    def __init__(self, customer: Customer) -> None:
+        super().__init__(customer.rng, customer.provider, customer.story.log)
+        self.customer, self.app, self.org = customer, customer.app, customer.org
+
+    def sync(self) -> None:
+        self.app.receive(self.customer.new_events())
+        self.app("catch_up", self.org)
+
+    def accept(self, email: str, guest: bool, confirmed: bool) -> dict:
+        flags = {"guest": guest, "confirmed": confirmed}
+        answer, errors = self.app.host("accept", self.org, email, flags)
+        assert not errors, errors
+        return answer
+
+    def add_unverified_member(self, email: str) -> None:
+        (login,), = self.app.query("INSERT INTO logins (email, name, verified) "
+                                   "VALUES (%s, 'Unverified', false) RETURNING id", email)
+        self.app.query("INSERT INTO memberships (org, login, role) VALUES (%s, %s, 'member')",
+                       self.org, login)
+
+    def remove(self, login: str) -> None:
+        self.app.query("DELETE FROM memberships WHERE org = %s AND login = %s", self.org, login)
+
+    def members(self) -> set[str]:
+        return set(map(str, self.app.tables().members(self.org)))
+
+    def tables(self) -> Any:
+        return self.app.tables(), self.app.query("SELECT id, password FROM logins ORDER BY id")
