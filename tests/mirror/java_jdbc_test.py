@@ -66,8 +66,6 @@ def test_a_silent_connection_delays_a_removal_by_one_run(c: Customer, statement:
     c.begin("ann")
     c.leave("ann")
     c.jobs[0].close()  # An older connection may name a prepared statement instead of sending it.
-    if c.shop.database == "mysql" and statement == "COMMIT":
-        statement = "commit"
     with falling_silent(statement), suppress(Refused):
         c.jobs[0].call("catch_up", c.org, database_timeout=2)
     c.ends_with("owner")
