@@ -1,6 +1,7 @@
-"""Plays app/clients/logins.json with each mirror and a real node, and tests `check_logins`."""
+"""Plays logins.json and stores.json of app/clients with each mirror and a real node."""
 import json
 import re
+import sys
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -14,12 +15,15 @@ import server
 from customer import Customer
 from harness import STACK
 from job import ROOT, Job, Refused, build, raises
-from relayed_store import OLD_PASSWORD, StoreError, Tables, call, create_tables, plainly
+from relayed_store import OLD_PASSWORD, Serve, StoreError, Tables, call, create_tables, plainly
 from scim import FRONT, request, same
 from server import api, new_token, url_of
 from shop import DATABASES, Shop
 from waiting import wait_until
 from web import PATIENCE_S
+
+sys.path.append(str(ROOT / "app/clients/python/tests"))
+import sql_stores  # noqa: E402
 
 LANGUAGES = ["go", "php", "ruby", pytest.param("java", marks=pytest.mark.needs("java"))]
 pytestmark = [
@@ -30,8 +34,6 @@ pytestmark = [
 
 FILE = json.loads((ROOT / "app/clients/logins.json").read_text())
 CASES = [case for case in FILE["cases"] if case.get("only") != "members"]
-METHODS = ["members", "login", "holders", "add_login", "set_email", "end_credentials",
-           "add_member", "set_roles", "remove_member"]
 ORG = "maple"
 
 
@@ -342,74 +344,47 @@ def test_a_failed_read_after_an_acceptance_is_only_reported(player: Player) -> N
     assert any("the test makes login fail" in error for error in player.errors), player.errors
 
 
-def fail(*_: object) -> None:
-    raise StoreError("the test makes this method fail")
+def open_application(start: Start, case: dict) -> tuple[sql_stores.Application, Serve]:
+    """Returns an application of stores.json, and a function that answers its store's methods."""
+    application = sql_stores.Application(case, start("postgresql").shop.sql)
 
-
-def with_roles(row: dict | None, keep: Callable[[str, list[str]], bool]) -> dict | None:
-    return row and row | {"roles": {org: names for org, names in row["roles"].items()
-                                    if keep(org, names)}}
-
-
-def remove_once(tables: Tables, org: str, id: str) -> None:
-    if org not in tables.login(org, id)["roles"]:
-        fail()
-    tables.remove_member(org, id)
-
-
-#: Each flaw replaces the method with which its name begins.
-FLAWS: dict[str, Callable[..., Any]] = {f"{method} raises": fail for method in METHODS} | {
-    "members has all customers": lambda t, org: t.rows("org IS NOT NULL"),
-    "members calls everybody verified":
-        lambda t, org: [row | {"verified": True} for row in t.members(org)],
-    "members omits a member without roles": lambda t, org: t.rows("org = {} AND roles <> ''", org),
-    "login calls everybody verified":
-        lambda t, org, id: (row := t.login(org, id)) and row | {"verified": True},
-    "login has only one customer":
-        lambda t, org, id: with_roles(t.login(org, id), lambda one, _: one == org),
-    "login omits a membership without roles":
-        lambda t, org, id: with_roles(t.login(org, id), lambda _, names: bool(names)),
-    "login raises for an unknown id": lambda t, org, id: t.login(org, id) or fail(),
-    "login invents a row": lambda t, org, id: t.login(org, id) or t.login(org, "1"),
-    "holders skips unverified logins":
-        lambda t, org, email: [id for id in t.holders(org, email) if t.login(org, id)["verified"]],
-    "holders heeds case": lambda t, org, email: [row["id"] for row in t.rows("email = {}", email)],
-    "add_login does not verify": lambda t, org, email, name: t.insert(email, name, verified=False),
-    "set_email does not verify":
-        lambda t, org, id, email: t.sql("UPDATE logins SET email = {} WHERE id = {}", email, id),
-    "end_credentials does nothing": lambda *_: None,
-    "add_member ignores the roles": lambda t, org, id, roles: t.add_member(org, id, ["member"]),
-    "set_roles ignores the old roles": lambda t, org, id, old, new:
-        t.set_roles(org, id, t.login(org, id)["roles"][org], new),
-    "set_roles writes at all customers": lambda t, org, id, old, new:
-        [t.set_roles(one, id, old, new) for one in ("maple", "oak")],
-    "remove_member removes at all customers":
-        lambda t, org, id: t.sql("DELETE FROM memberships WHERE login_id = {}", id),
-    "remove_member raises the second time": remove_once,
-}
-
-
-def check_with(start: Start, name: str, replacement: Callable[..., Any]) -> None:
     def serve(tables: Tables, method: str, arguments: list) -> Any:
-        if method == name:
-            return replacement(tables, *arguments)
-        return plainly(tables, method, arguments)
+        if method == "clear_email":
+            return tables.sql("UPDATE users SET email = NULL WHERE id = {}", *arguments)
+        try:
+            return application.call(method, *arguments, run=tables.run)
+        except sql_stores.Refusal as refusal:
+            raise StoreError(refusal) from refusal
 
-    call(start("postgresql").jobs[0], "check", serve, url="http://127.0.0.1:0")
-
-
-def test_check_logins_passes_a_correct_store(start: Start) -> None:
-    check_with(start, "add_member", Tables.add_member)
-
-
-def test_check_logins_passes_a_store_that_needs_a_role(start: Start) -> None:
-    check_with(start, "add_member",
-               lambda t, org, id, roles: t.add_member(org, id, roles or fail()))
+    return application, serve
 
 
-@pytest.mark.parametrize("flaw", FLAWS, ids=lambda flaw: flaw.replace(" ", "_"))
-def test_check_logins_names_the_wrong_method(start: Start, flaw: str) -> None:
-    method = flaw.split()[0]
-    in_any_spelling = method.replace("_", "_?")
-    with raises(Refused, f"(?i)^[^`]*`{in_any_spelling}`"):
-        check_with(start, method, FLAWS[flaw])
+def check(start: Start, case: dict) -> None:
+    application, serve = open_application(start, case)
+    call(start("postgresql").jobs[0], "check", serve, url="http://127.0.0.1:0",
+         check=application.check, **application.options)
+
+
+@pytest.mark.parametrize("case", sql_stores.cases("right", "mirror"), ids=name_of)
+def test_check_logins_passes_a_correct_store(start: Start, case: dict) -> None:
+    check(start, case)
+
+
+@pytest.mark.parametrize("case", sql_stores.cases("wrong", "mirror"), ids=name_of)
+def test_check_logins_names_the_wrong_method(start: Start, case: dict) -> None:
+    with pytest.raises(Refused) as caught:
+        check(start, case)
+    sql_stores.require_message(case, str(caught.value))
+
+
+@pytest.mark.parametrize("life", sql_stores.FILE["lives"], ids=name_of)
+def test_a_customers_life_passes(start: Start, cleanup: ExitStack, life: dict) -> None:
+    application, serve = open_application(start, life)
+    player = Player(start("postgresql"), cleanup, without=["has_seat", "set_name", "synced"])
+    logs = player.serve
+    player.serve = lambda tables, method, arguments: (
+        logs if method == "report" else serve)(tables, method, arguments)
+    for step in "do_sql", "do_sign_up", "do_expect", "do_signed_in":
+        setattr(player, step, getattr(application, step))
+    player.play(*life["steps"])
+    same(player.errors, [])

@@ -7,7 +7,7 @@ method announces its `callback` and `arguments`, and then reads objects with one
     error    raise an error
     result   return this value
 
-The program also relays `sign_up` and `signs_in` of `check_logins`, and each error that the mirror
+The program also relays the functions that `check_logins` takes, and each error that the mirror
 logs, as `report`.
 """
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-// Code generated from app/clients/go/check.go. DO NOT EDIT.
+// Code generated from app/clients/go. DO NOT EDIT.
 // This file needs rollcall.go and rollcall_logins.go.
 
 // SPDX-License-Identifier: Apache-2.0
@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"time"
 )
@@ -20,16 +21,24 @@ import (
 type CheckOptions struct {
 	// Customers has the ids of two customers.
 	Customers [2]string
-	// SignUp runs your ordinary sign-up with a password, follows no link in a mail, and returns the login's id.
+	// SignUp runs your ordinary sign-up, and returns the login's id. With logins per tenant, it signs up at the first
+	// customer.
 	SignUp func(email string) (string, error)
-	// SignsIn reports whether that password still signs the login in.
+	// SignsIn reports whether that sign-up's password or session still signs the login in.
 	SignsIn func(id string) (bool, error)
 	// ClearEmail sets the login's email to NULL. Leave it nil if your table forbids that.
 	ClearEmail func(id string) error
+	// SignUpVerifies declares that nobody can sign up without following a mailed link. Otherwise SignUp must follow no
+	// link.
+	SignUpVerifies bool
+	// Owner is the id of a login that owns the first customer. It is optional, and the check only reads it.
+	Owner string
+	// HasAccess reports whether your application lets the login use that customer's data. It is optional.
+	HasAccess func(org, id string) (bool, error)
 }
 
 // CheckLogins exercises the nine methods of the mirror's LoginStore, and returns an error that names the first wrong
-// one. Call it in a test. It needs no server, and leaves rows in the database.
+// one. It also checks the option Roles. Call it in a test. It needs no server, and leaves rows in the database.
 //
 // Each call of a method gets a transaction of its own, which is committed. The check cannot tell whether Staff is
 // right, and tests only the credentials that SignsIn tries.
@@ -43,42 +52,42 @@ func CheckLogins(ctx context.Context, mirror LoginsMirror, options CheckOptions)
 		return errors.New("rollcall: CheckLogins: set SignUp and SignsIn")
 	}
 	c := newStoreCheck(ctx, mirror, options)
-	ann := c.signUp("Ann")
-	bob := c.signUp("bob")
-	c.checkSignUps(ann, bob)
-	c.checkMemberships(ann, bob)
-	c.checkSetRoles(ann, bob)
-	c.checkEndCredentials(ann, bob)
-	c.checkSetEmail(ann, bob)
-	c.checkRemoveMember(ann, bob)
+	c.checkRoles()
+	c.checkSignUps()
+	c.checkOwner()
+	c.checkEndCredentials()
+	c.checkMemberships()
 	c.checkAddLogin()
-	c.checkUnusualRoles(bob)
-	c.checkMissingEmail(ann)
+	c.checkGuests()
+	c.checkSetRoles()
+	c.checkSetEmail()
+	c.checkRemoveMember()
+	c.checkMissingRoles()
+	c.checkMissingEmail()
 	if c.err != nil {
 		return fmt.Errorf("rollcall: %w", c.err)
 	}
 	return nil
 }
 
-// A storeCheck is one call of CheckLogins. It keeps the first error, and then skips all calls of the application.
+// A storeCheck is one call of CheckLogins. Ann and Bob sign up, and Cy is added. Each step builds on the rows of the
+// earlier ones. After the first error, all calls of the application are skipped.
 type storeCheck struct {
-	ctx     context.Context
-	mirror  LoginsMirror
-	store   LoginStore
-	options CheckOptions
-	org     string
-	other   string   // The second customer.
-	high    []string // The highest role.
-	low     []string // Another role.
-	suffix  string   // This keeps the emails distinct from those of an earlier check.
-	err     error
+	ctx          context.Context
+	mirror       LoginsMirror
+	store        LoginStore
+	options      CheckOptions
+	org          string
+	other        string   // The second customer.
+	high         []string // The highest role.
+	low          []string // The default role.
+	suffix       string   // This keeps the emails distinct from those of an earlier check.
+	ann, bob, cy string
+	isPerTenant  bool
+	err          error
 }
 
 func newStoreCheck(ctx context.Context, mirror LoginsMirror, options CheckOptions) *storeCheck {
-	low := mirror.rules.defaultRole()
-	if len(mirror.rules.roles) == 1 {
-		low = mirror.rules.guest
-	}
 	return &storeCheck{
 		ctx:     ctx,
 		mirror:  mirror,
@@ -87,141 +96,197 @@ func newStoreCheck(ctx context.Context, mirror LoginsMirror, options CheckOption
 		org:     options.Customers[0],
 		other:   options.Customers[1],
 		high:    []string{mirror.rules.roles[0]},
-		low:     []string{low},
+		low:     []string{mirror.rules.defaultRole()},
 		suffix:  strconv.FormatInt(time.Now().UnixNano(), 36),
 	}
 }
 
-func (c *storeCheck) checkSignUps(ann, bob string) {
-	c.require(c.signsIn(ann) && c.signsIn(bob), "`SignsIn` must accept a new sign-up")
-	login := c.login(ann)
-	c.require(login.ID == ann, "`Login` must return the login with the given id")
-	c.require(!login.Verified, "`Login` must not call a mere sign-up verified")
-	c.require(!login.isMemberOf(c.org), "`Login` must not call a mere sign-up a member")
-	holders := c.holders("ann")
-	c.require(includes(holders, ann), "`Holders` must find the unverified sign-up of Ann@ for ann@")
-	c.require(!includes(holders, bob), "`Holders` must not find a login with another email")
-
-	// The database may reject an id of the wrong type, so the unknown id has the form of a known one.
-	unknown := "2147483647"
-	if _, err := strconv.ParseUint(ann, 10, 64); err != nil {
-		unknown = withOtherEnding(ann)
+func (c *storeCheck) checkRoles() {
+	rules := c.mirror.rules
+	pattern := regexp.MustCompile(`^([a-z0-9][a-z0-9_.:-]{0,62}|_[a-z0-9_.:-]{1,62})$`)
+	for _, role := range rules.roles {
+		c.require(pattern.MatchString(role), "`Roles` must have names that a role in Rollcall can have",
+			"at most 63 lower-case letters, digits and inner marks (-_.:)", strconv.Quote(role))
 	}
-	if unknown != "" {
-		c.require(c.findLogin(unknown) == nil, "`Login` must return nil and no error for an unknown id")
+	c.require(rules.publicMembers || rules.defaultRole() != rules.guest,
+		"`Roles` must not end with the guests' role, because going live keeps guests",
+		"another default role, or the option `PublicMembers`", strconv.Quote(rules.defaultRole()))
+}
+
+func (c *storeCheck) checkSignUps() {
+	c.ann = c.signUp("Ann")
+	c.bob = c.signUp("bob")
+	c.expectSignIn("`SignsIn` must accept a new sign-up", c.ann, true)
+	c.expectSignIn("`SignsIn` must accept a new sign-up", c.bob, true)
+	login := c.login(c.ann)
+	c.expect("`Login` must call a sign-up verified exactly if `SignUpVerifies` is set",
+		describeEmail(login.email(), c.options.SignUpVerifies), emailIn(login))
+	c.expectHolder("`Holders` must find the sign-up of Ann@ for ann@", "ann", c.ann, true)
+	c.expectHolder("`Holders` must not find other emails", "ann", c.bob, false)
+	if unknown := unknownIDLike(c.ann); unknown != "" {
+		c.expect("`Login` must return nil and no error for an unknown id", idIn(nil), idIn(c.findLogin(c.org, unknown)))
+	}
+	// With logins per tenant, the second customer does not know Ann, and a sign-up may be a member of the first one at
+	// once.
+	c.isPerTenant = c.findLogin(c.other, c.ann) == nil || !includes(c.holders(c.other, "ann"), c.ann)
+	if !c.isPerTenant {
+		c.expect("`Login` must not call a mere sign-up a member", rolesIn(nil, c.org), rolesIn(login, c.org))
 	}
 }
 
-// withOtherEnding returns another UUID, or "" if the id is no UUID.
-func withOtherEnding(id string) string {
+// unknownIDLike returns an unused integer or UUID, because the database may reject an id of another type. For other
+// ids it returns "".
+func unknownIDLike(id string) string {
+	if _, err := strconv.ParseUint(id, 10, 64); err == nil {
+		return "2147483647"
+	}
 	if len(id) != 36 || id[23] != '-' {
 		return ""
 	}
 	return id[:24] + "ffffffffffff"
 }
 
-func (c *storeCheck) checkMemberships(ann, bob string) {
-	c.addMember(c.org, ann, c.low)
-	c.addMember(c.org, bob, c.low)
-	c.addMember(c.other, ann, c.low)
-	login := c.login(ann)
-	c.require(haveSameItems(login.Roles[c.org], c.low), "`AddMember` must store the roles that `Login` reads")
-	c.require(haveSameItems(login.Roles[c.other], c.low), "`Login` must return the roles at all customers")
-	listed := c.members(c.org)
-	c.require(has(listed, ann) && has(listed, bob), "`Members` must return all members")
-	c.require(haveSameItems(listed[ann].Roles[c.org], c.low), "`Members` must return each member's roles")
-	c.require(listed[ann].email() == login.email(), "`Members` must return each member's email")
-	c.require(!listed[ann].Verified, "`Members` must not call a mere sign-up verified")
-	c.require(!has(c.members(c.other), bob), "`Members` must not return another customer's members")
+func (c *storeCheck) checkOwner() {
+	id := c.options.Owner
+	if id == "" {
+		return
+	}
+	const duty = " must report the owner, wherever you store the ownership"
+	expected := fmt.Sprintf("the role %q for the login %s", ownerRole, id)
+	login := c.login(id)
+	c.require(login.isOwnerOf(c.org), "`Login`"+duty, expected, rolesIn(login, c.org))
+	member := c.member(c.org, id)
+	c.require(member != nil && member.isOwnerOf(c.org), "`Members`"+duty, expected, rolesIn(member, c.org))
 }
 
-func (c *storeCheck) checkSetRoles(ann, bob string) {
-	c.setRoles(ann, c.high, c.high)
-	c.require(c.holds(ann, c.org, c.low), "`SetRoles` must write only where the roles still are oldRoles")
-	c.setRoles(ann, c.low, c.high)
-	c.require(c.holds(ann, c.org, c.high), "`SetRoles` must write the new roles")
-	c.require(c.holds(ann, c.other, c.low) && c.holds(bob, c.org, c.low), "`SetRoles` must change only one membership")
+func (c *storeCheck) checkEndCredentials() {
+	c.endCredentials(c.ann)
+	c.expectSignIn("`EndCredentials` must end the credentials", c.ann, false)
+	c.expectSignIn("`EndCredentials` must leave other logins alone", c.bob, true)
 }
 
-func (c *storeCheck) checkEndCredentials(ann, bob string) {
-	c.call("EndCredentials", func(tx Querier) error { return c.store.EndCredentials(c.ctx, tx, c.org, ann) })
-	c.require(!c.signsIn(ann), "`EndCredentials` must end the login's password")
-	c.require(c.signsIn(bob), "`EndCredentials` must leave other logins alone")
-}
-
-func (c *storeCheck) checkSetEmail(ann, bob string) {
-	c.call("SetEmail", func(tx Querier) error { return c.store.SetEmail(c.ctx, tx, c.org, ann, c.email("anna")) })
-	login := c.login(ann)
-	c.require(login.email() == c.email("anna"), "`SetEmail` must store the email that `Login` reads")
-	c.require(login.Verified, "`SetEmail` must mark the email as verified")
-	c.require(c.members(c.org)[ann].Verified, "`Members` must call a verified email verified")
-	c.require(includes(c.holders("anna"), ann), "`Holders` must find a verified email")
-	c.require(!includes(c.holders("ann"), ann), "`SetEmail` must give up the old email")
-	c.require(!c.login(bob).Verified, "`SetEmail` must change only one login")
-}
-
-func (c *storeCheck) checkRemoveMember(ann, bob string) {
-	c.removeMember(ann)
-	isGone := !c.login(ann).isMemberOf(c.org) && !has(c.members(c.org), ann)
-	c.require(isGone, "`RemoveMember` must end the membership, so that `Login` and `Members` omit it")
-	c.removeMember(ann) // The membership may already be gone.
-	c.require(c.holds(ann, c.other, c.low) && has(c.members(c.org), bob), "`RemoveMember` must end only one membership")
-	c.addMember(c.org, ann, c.low)
-	isBack := c.holds(ann, c.org, c.low) && has(c.members(c.org), ann)
-	c.require(isBack, "`AddMember` must bring a removed member back, with the new roles")
+func (c *storeCheck) checkMemberships() {
+	for _, id := range []string{c.ann, c.bob} {
+		login := c.login(id)
+		if login.isMemberOf(c.org) {
+			c.setRoles(id, login.Roles[c.org], c.low)
+			c.expectRoles("SetRoles", "write the new roles", c.org, id, c.low)
+		} else {
+			c.addMember(c.org, id, c.low)
+			c.expectRoles("AddMember", "store the roles", c.org, id, c.low)
+		}
+		c.expectEmail("AddMember", "leave the email alone", id, emailIn(login))
+	}
+	c.expectRoles("AddMember", "leave other customers alone", c.other, c.ann, nil)
+	if c.isPerTenant {
+		return
+	}
+	for _, id := range []string{c.ann, c.bob} {
+		c.addMember(c.other, id, c.low)
+		c.expectRoles("AddMember", "store the roles", c.other, id, c.low)
+	}
 }
 
 func (c *storeCheck) checkAddLogin() {
-	var id string
 	c.call("AddLogin", func(tx Querier) (err error) {
-		id, err = c.store.AddLogin(c.ctx, tx, c.org, c.email("cy"), "Cy")
+		c.cy, err = c.store.AddLogin(c.ctx, tx, c.org, c.email("cy"), "Cy")
 		return err
 	})
-	c.require(includes(c.holders("cy"), id), "`AddLogin` must add a login, and return its id")
-	login := c.login(id)
-	c.require(login.Verified, "`AddLogin` must add a verified login")
-	c.require(!login.isMemberOf(c.org), "`AddLogin` must add no membership")
-	c.addMember(c.org, id, c.high)
-	c.require(c.holds(id, c.org, c.high), "`AddMember` must store the roles that it is given")
+	c.expect("`AddLogin` must add a verified login, and return its id",
+		describeEmail(c.email("cy"), true), emailIn(c.findLogin(c.org, c.cy)))
+	c.expectHolder("`Holders` must find a verified email", "cy", c.cy, true)
+	if c.err == nil {
+		// Some libraries for passwords return an error for a login that has none.
+		signsIn, err := c.options.SignsIn(c.cy)
+		c.expect("`AddLogin` must add a login without credentials",
+			describeSignIn(false), describeSignIn(signsIn && err == nil))
+	}
+	if !c.isPerTenant {
+		c.expectRoles("AddLogin", "add no membership", c.org, c.cy, nil)
+	}
+	c.addMember(c.org, c.cy, c.high)
+	c.expectRoles("AddMember", "store the roles", c.org, c.cy, c.high)
 }
 
-// checkUnusualRoles permits a store to refuse these roles, but a store that accepts them must read them back.
-func (c *storeCheck) checkUnusualRoles(bob string) {
+// checkGuests permits an application without guests to refuse their role, unless it has named that role.
+func (c *storeCheck) checkGuests() {
 	guest := []string{c.mirror.rules.guest}
-	if c.joinsWith(bob, guest) {
-		listed := c.members(c.org)[bob].Roles[c.org]
-		c.require(haveSameItems(listed, guest), "`AddMember` must store the guests' role, and `Members` must return it")
+	c.removeMember(c.cy)
+	c.expectRoles("RemoveMember", "end the membership", c.org, c.cy, nil)
+	c.expectRoles("RemoveMember", "leave other members alone", c.org, c.ann, c.low)
+	if guest[0] != "guest" {
+		c.addMember(c.org, c.cy, guest)
+	} else if !c.tryAddMember(c.cy, guest) {
+		return
 	}
-	if c.joinsWith(bob, []string{}) {
-		login := c.login(bob)
-		c.require(login.isMemberOf(c.org), "`Login` must return a membership without roles")
-		c.setRoles(bob, login.Roles[c.org], c.high)
-		c.require(c.holds(bob, c.org, c.high), "`SetRoles` must give roles to a member who has none")
+	c.expectRoles("AddMember", "store the guests' role", c.org, c.cy, guest)
+	if c.high[0] == c.low[0] {
+		c.high = guest // A change of roles needs a second role.
 	}
 }
 
-func (c *storeCheck) joinsWith(id string, roles []string) bool {
-	c.removeMember(id)
-	if c.err != nil {
-		return false
+func (c *storeCheck) checkSetRoles() {
+	c.setRoles(c.ann, c.high, c.high)
+	c.expectRoles("SetRoles", "write only where the roles still are oldRoles", c.org, c.ann, c.low)
+	c.setRoles(c.ann, c.low, c.high)
+	c.expectRoles("SetRoles", "write the new roles", c.org, c.ann, c.high)
+	c.expectRoles("SetRoles", "leave other members alone", c.org, c.bob, c.low)
+	c.expectOtherCustomer("SetRoles", c.ann)
+}
+
+func (c *storeCheck) checkSetEmail() {
+	verified := describeEmail(c.email("anna"), true)
+	bobsEmail := emailIn(c.login(c.bob))
+	c.call("SetEmail", func(tx Querier) error { return c.store.SetEmail(c.ctx, tx, c.org, c.ann, c.email("anna")) })
+	c.expectEmail("SetEmail", "store the email as verified", c.ann, verified)
+	c.expectEmail("SetEmail", "leave other logins alone", c.bob, bobsEmail)
+	c.expectHolder("`Holders` must find a verified email", "anna", c.ann, true)
+	c.expectHolder("`SetEmail` must give up the old one", "ann", c.ann, false)
+	// An invitation ends the credentials after it has verified the email, also for a member.
+	c.endCredentials(c.ann)
+	c.expectRoles("EndCredentials", "keep the membership", c.org, c.ann, c.high)
+	c.expectEmail("EndCredentials", "keep the email", c.ann, verified)
+}
+
+// checkRemoveMember removes Bob, because his credentials still work.
+func (c *storeCheck) checkRemoveMember() {
+	c.expectAccess("`HasAccess` must admit a member", c.bob, "access")
+	for i := 0; i < 2; i++ { // The membership may already be gone.
+		c.removeMember(c.bob)
+		c.expectRoles("RemoveMember", "end the membership", c.org, c.bob, nil)
+		c.expectAccess("`RemoveMember` must end the access", c.bob, "no access")
 	}
-	if c.commit(func(tx Querier) error { return c.store.AddMember(c.ctx, tx, c.org, id, roles) }) != nil {
-		return false
+	c.expectOtherCustomer("RemoveMember", c.bob)
+	c.expectHolder("`Holders` must find a removed member", "bob", c.bob, true)
+	c.addMember(c.org, c.bob, c.high)
+	c.expectRoles("AddMember", "revive a membership with the new roles", c.org, c.bob, c.high)
+}
+
+// checkMissingRoles permits a store to refuse a member without roles. Otherwise both reads must return that member.
+func (c *storeCheck) checkMissingRoles() {
+	c.removeMember(c.bob)
+	if !c.tryAddMember(c.bob, []string{}) {
+		return
 	}
-	c.require(has(c.members(c.org), id), fmt.Sprintf("`Members` must return a member with the roles %v", roles))
-	return true
+	login := c.login(c.bob)
+	c.compare("AddMember", "keep a member without roles", describeMembership(true),
+		describeMembership(login.isMemberOf(c.org)), describeMembership(c.member(c.org, c.bob) != nil))
+	c.setRoles(c.bob, login.Roles[c.org], c.high)
+	c.expectRoles("SetRoles", "give roles to a member who has none", c.org, c.bob, c.high)
 }
 
 // checkMissingEmail permits Login to return nil, because an application may count such a login as anonymised.
-func (c *storeCheck) checkMissingEmail(ann string) {
+func (c *storeCheck) checkMissingEmail() {
 	if c.options.ClearEmail == nil {
 		return
 	}
-	c.attempt("ClearEmail", func() error { return c.options.ClearEmail(ann) })
-	listed, isListed := c.members(c.org)[ann]
-	c.require(isListed && listed.email() == "", "`Members` must return a member whose email is NULL")
-	login := c.findLogin(ann)
-	c.require(login == nil || login.email() == "", "`Login` must not return an email that is NULL")
+	c.attempt("ClearEmail", func() error { return c.options.ClearEmail(c.ann) })
+	member := c.member(c.org, c.ann)
+	c.require(member != nil && member.email() == "", "`Members` must return a member whose email is NULL",
+		"a login without an email", emailIn(member))
+	login := c.findLogin(c.org, c.ann)
+	c.require(login == nil || login.email() == "", "`Login` must not return an email that is NULL",
+		"no email", emailIn(login))
 }
 
 func (c *storeCheck) email(name string) string { return name + "." + c.suffix + "@check.example" }
@@ -234,53 +299,62 @@ func (c *storeCheck) signUp(name string) (id string) {
 	return id
 }
 
-func (c *storeCheck) signsIn(id string) (succeeds bool) {
-	c.attempt("SignsIn", func() (err error) {
-		succeeds, err = c.options.SignsIn(id)
-		return err
-	})
-	return succeeds
-}
-
-func (c *storeCheck) members(org string) map[string]LoginRow {
-	byID := map[string]LoginRow{}
+// member returns the login's row in the result of Members, or nil.
+func (c *storeCheck) member(org, id string) (member *LoginRow) {
 	c.call("Members", func(tx Querier) error {
 		logins, err := c.store.Members(c.ctx, tx, org)
-		for _, login := range logins {
-			byID[login.ID] = login
+		if err != nil {
+			return err
 		}
-		return err
+		for i, login := range logins {
+			if !login.isMemberOf(org) {
+				return fmt.Errorf("expected the key %q in the Roles of login %s, found %v", org, login.ID, login.Roles)
+			}
+			if login.ID == id {
+				member = &logins[i]
+			}
+		}
+		return nil
 	})
-	return byID
+	return member
 }
 
-func (c *storeCheck) findLogin(id string) (login *LoginRow) {
+func (c *storeCheck) findLogin(org, id string) (login *LoginRow) {
 	c.call("Login", func(tx Querier) (err error) {
-		login, err = c.store.Login(c.ctx, tx, c.org, id)
+		login, err = c.store.Login(c.ctx, tx, org, id)
 		return err
 	})
 	return login
 }
 
-func (c *storeCheck) login(id string) LoginRow {
-	login := c.findLogin(id)
-	c.require(login != nil, "`Login` must return a login that exists")
+// login never returns nil, so that a step can go on after an error.
+func (c *storeCheck) login(id string) *LoginRow {
+	login := c.findLogin(c.org, id)
+	c.expect("`Login` must return a login that exists", "the login "+id, idIn(login))
 	if login == nil {
-		return LoginRow{}
+		return &LoginRow{}
 	}
-	return *login
+	return login
 }
 
-func (c *storeCheck) holds(id, org string, roles []string) bool {
-	return haveSameItems(c.login(id).Roles[org], roles)
-}
-
-func (c *storeCheck) holders(name string) (ids []string) {
+func (c *storeCheck) holders(org, name string) (ids []string) {
 	c.call("Holders", func(tx Querier) (err error) {
-		ids, err = c.store.Holders(c.ctx, tx, c.org, c.email(name))
+		ids, err = c.store.Holders(c.ctx, tx, org, c.email(name))
 		return err
 	})
 	return ids
+}
+
+func (c *storeCheck) endCredentials(id string) {
+	c.call("EndCredentials", func(tx Querier) error { return c.store.EndCredentials(c.ctx, tx, c.org, id) })
+}
+
+// tryAddMember returns false if the store refuses the roles.
+func (c *storeCheck) tryAddMember(id string, roles []string) bool {
+	if c.err != nil {
+		return false
+	}
+	return c.commit(func(tx Querier) error { return c.store.AddMember(c.ctx, tx, c.org, id, roles) }) == nil
 }
 
 func (c *storeCheck) addMember(org, id string, roles []string) {
@@ -293,12 +367,6 @@ func (c *storeCheck) setRoles(id string, oldRoles, newRoles []string) {
 
 func (c *storeCheck) removeMember(id string) {
 	c.call("RemoveMember", func(tx Querier) error { return c.store.RemoveMember(c.ctx, tx, c.org, id) })
-}
-
-func (c *storeCheck) require(holds bool, message string) {
-	if c.err == nil && !holds {
-		c.err = errors.New(message)
-	}
 }
 
 func (c *storeCheck) attempt(name string, function func() error) {
@@ -331,4 +399,129 @@ func (c *storeCheck) commit(method func(Querier) error) (err error) {
 		return err
 	}
 	return tx.Commit()
+}
+
+func (c *storeCheck) expectSignIn(duty, id string, expected bool) {
+	var found bool
+	c.attempt("SignsIn", func() (err error) {
+		found, err = c.options.SignsIn(id)
+		return err
+	})
+	c.expect(duty, describeSignIn(expected), describeSignIn(found))
+}
+
+func (c *storeCheck) expectAccess(duty, id, expected string) {
+	if c.options.HasAccess == nil {
+		return
+	}
+	found := "no access"
+	c.attempt("HasAccess", func() error {
+		hasAccess, err := c.options.HasAccess(c.org, id)
+		if hasAccess {
+			found = "access"
+		}
+		return err
+	})
+	c.expect(duty, expected, found)
+}
+
+func (c *storeCheck) expectHolder(duty, name, id string, holds bool) {
+	expected := "ids without "
+	if holds {
+		expected = "ids with "
+	}
+	found := c.holders(c.org, name)
+	c.require(includes(found, id) == holds, duty, expected+id+" for "+c.email(name), fmt.Sprint(found))
+}
+
+// expectRoles takes nil for no membership. Login always gets the first customer, because it must return the roles at
+// the second one too.
+func (c *storeCheck) expectRoles(method, duty, org, id string, roles []string) {
+	expected := rolesIn(nil, org)
+	if roles != nil {
+		expected = describeRoles(roles, org)
+	}
+	c.compare(method, duty, expected, rolesIn(c.login(id), org), rolesIn(c.member(org, id), org))
+}
+
+func (c *storeCheck) expectOtherCustomer(method, id string) {
+	roles := c.low
+	if c.isPerTenant {
+		roles = nil
+	}
+	c.expectRoles(method, "leave other customers alone", c.other, id, roles)
+}
+
+func (c *storeCheck) expectEmail(method, duty, id, expected string) {
+	c.compare(method, duty, expected, emailIn(c.login(id)), emailIn(c.member(c.org, id)))
+}
+
+// compare requires that both reads show the effect of a write. If only one misses it, that read is wrong.
+func (c *storeCheck) compare(method, duty, expected, byLogin, byMembers string) {
+	c.require(byLogin == expected || byMembers == expected, "`"+method+"` must "+duty, expected, byLogin)
+	c.expect("`Login` must show the login at all customers after `"+method+"`", expected, byLogin)
+	c.expect("`Members` must show the customer's members after `"+method+"`", expected, byMembers)
+}
+
+func (c *storeCheck) expect(duty, expected, found string) {
+	c.require(found == expected, duty, expected, found)
+}
+
+func (c *storeCheck) require(holds bool, duty, expected, found string) {
+	if c.err == nil && !holds {
+		c.err = fmt.Errorf("%s: expected %s, found %s", duty, expected, found)
+	}
+}
+
+func idIn(login *LoginRow) string {
+	if login == nil {
+		return "no login"
+	}
+	return "the login " + login.ID
+}
+
+func emailIn(login *LoginRow) string {
+	if login == nil {
+		return "no login"
+	}
+	return describeEmail(login.email(), login.Verified)
+}
+
+func rolesIn(login *LoginRow, org string) string {
+	if login == nil || !login.isMemberOf(org) {
+		return "no membership at " + org
+	}
+	return describeRoles(login.Roles[org], org)
+}
+
+// describeRoles omits repetitions, which a join can produce, and which the mirror ignores.
+func describeRoles(roles []string, org string) string {
+	var distinct []string
+	for _, role := range roles {
+		if !includes(distinct, role) {
+			distinct = append(distinct, role)
+		}
+	}
+	return fmt.Sprintf("the roles %q at %s", distinct, org)
+}
+
+func describeEmail(email string, isVerified bool) string {
+	if isVerified {
+		return "the verified email " + email
+	}
+	return "the unverified email " + email
+}
+
+func describeSignIn(succeeds bool) string {
+	if succeeds {
+		return "a sign-in"
+	}
+	return "no sign-in"
+}
+
+func describeMembership(exists bool) string {
+	if exists {
+		return "a membership"
+	}
+	return "no membership"
 }

@@ -25,9 +25,14 @@ type request struct {
 	Timeout, Budget                        float64
 	Roles, Without                         []string
 	Domains                                *bool
-	PublicMembers                          bool `json:"public_members"`
 	Callbacks                              bool
-	Invitation                             rollcall.Invitation
+	PublicMembers                          bool `json:"public_members"`
+	Check                                  struct {
+		SignUpVerifies bool `json:"sign_up_verifies"`
+		HasAccess      bool `json:"has_access"`
+		Owner          string
+	}
+	Invitation rollcall.Invitation
 }
 
 // must does not use the standard logger, whose lines go to the test as reports.
@@ -212,14 +217,25 @@ func perform(base rollcall.Mirror, r request) (any, error) {
 		result, err := mirror.Accept(ctx, r.Org, r.Invitation)
 		return map[string]any{"login": result.Login, "refusal": result.Refusal}, err
 	case "check":
-		return nil, rollcall.CheckLogins(ctx, mirror, rollcall.CheckOptions{
-			Customers: [2]string{"maple", "oak"},
-			SignUp:    func(email string) (string, error) { return relay[string](mirror.DB, "sign_up", email) },
-			SignsIn:   func(id string) (bool, error) { return relay[bool](mirror.DB, "signs_in", id) },
-		})
+		return nil, check(ctx, mirror, r)
 	default:
 		return mirror.CatchUp(ctx, r.Org)
 	}
+}
+
+func check(ctx context.Context, mirror rollcall.LoginsMirror, r request) error {
+	options := rollcall.CheckOptions{
+		Customers:      [2]string{"maple", "oak"},
+		SignUp:         func(email string) (string, error) { return relay[string](mirror.DB, "sign_up", email) },
+		SignsIn:        func(id string) (bool, error) { return relay[bool](mirror.DB, "signs_in", id) },
+		ClearEmail:     func(id string) error { return write(mirror.DB, "clear_email", id) },
+		SignUpVerifies: r.Check.SignUpVerifies,
+		Owner:          r.Check.Owner,
+	}
+	if r.Check.HasAccess {
+		options.HasAccess = func(org, id string) (bool, error) { return relay[bool](mirror.DB, "has_access", org, id) }
+	}
+	return rollcall.CheckLogins(ctx, mirror, options)
 }
 
 // database returns what MIRROR_DATABASE names. See ../shop.py.

@@ -104,9 +104,9 @@ function newMirror(PDO $db, object $request): LoginsMirror
         token: $request->token,
         db: $db,
         logins: $store,
+        publicMembers: $request->public_members ?? false,
         onError: fn (Throwable $error): mixed => relay($db, 'report', $error->getMessage()),
         report: true,
-        publicMembers: $request->public_members ?? false,
         app: empty($request->callbacks) ? null : new LoginRules($store, ['member'], 'guest'),
     );
 }
@@ -125,6 +125,11 @@ function answer(PDO $db, object $request): mixed
             customers: ['maple', 'oak'],
             signUp: fn (?string $email): string|int => relay($db, 'sign_up', $email),
             signsIn: fn (string $id): bool => relay($db, 'signs_in', $id),
+            signUpVerifies: $request->check->sign_up_verifies ?? false,
+            owner: $request->check->owner ?? null,
+            hasAccess: empty($request->check->has_access)
+                ? null
+                : fn (string $org, string $id): bool => relay($db, 'has_access', $org, $id),
         ),
         default => call($mirror, $request),
     };

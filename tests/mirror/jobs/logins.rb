@@ -49,9 +49,10 @@ def accept(mirror, org, email:, expires:, **flags)
   mirror.accept(org, email, expires: Time.iso8601(expires), **flags).to_h
 end
 
-def check(mirror)
+def check(mirror, has_access: false, **options)
+  options[:has_access] = ->(org, id) { relay('has_access', org, id) } if has_access
   Rollcall.check_logins(mirror, customers: %w[maple oak], sign_up: ->(email) { relay('sign_up', email) },
-                                signs_in: ->(id) { relay('signs_in', id) })
+                                signs_in: ->(id) { relay('signs_in', id) }, **options)
 end
 
 def perform(request)
@@ -62,7 +63,7 @@ def perform(request)
   when 'disconnect' then mirror.disconnect(org)
   when 'catch_up' then mirror.catch_up(org).to_h.slice(:state, :differing)
   when 'accept' then accept(mirror, org, **request[:invitation])
-  when 'check' then check(mirror)
+  when 'check' then check(mirror, **request[:check])
   end
 end
 

@@ -1,99 +1,102 @@
-"""`check_logins` names the method that a wrong store has changed."""
-import json
+"""`check_logins` passes the right stores of ../../stores.json, and names the others' faults."""
+import sqlite3
 from dataclasses import replace
+from functools import partial
+from types import SimpleNamespace
 
 import pytest
-from login_store import Store, open_database
+from sql_stores import FILE, PARAMETERS, Application, cases, require_message
+from test_logins import Player
 
-from rollcall_client import Members
+from rollcall_client import LoginRow, Members
 from rollcall_client.testing import check_logins
 
-
-def check(store):
-    db = open_database()
-
-    def sign_up(email):
-        statement = "INSERT INTO logins (email, verified, password) VALUES (?, false, 'old')"
-        return db.execute(statement, [email]).lastrowid
-
-    def signs_in(id):
-        return db.execute("SELECT password FROM logins WHERE id = ?", [id]).fetchone() == ("old",)
-
-    members = Members(None, None, logins=store, roles=["admin", "member"])
-    check_logins(members, db, customers=("maple", "oak"), sign_up=sign_up, signs_in=signs_in)
+PLAIN = {"application": "plain"}
 
 
-def runs(statement):
-    """Returns a method that runs this statement instead of the right one."""
-
-    def method(db, org, id, *arguments):
-        last = arguments[-1] if arguments else None
-        value = json.dumps(last) if isinstance(last, list) else last
-        return db.execute(statement, {"org": org, "id": id, "value": value}).lastrowid
-
-    return method
+def name_of(case):
+    return case["name"]
 
 
-def reads(edit):
-    """Returns a method `login` that edits the right row."""
-    return lambda db, org, id: (row := Store().row(db, id)) and edit(row, org)
+def open_application(case, db):
+    """Returns the application, and its store."""
+    application = Application(case, lambda statement: db.execute(statement).fetchall())
+
+    def call(method, db, *arguments):
+        return application.call(method, *arguments)
+
+    def members(db, org, ids):
+        rows = application.call("members", org)
+        return [LoginRow(**row) for row in rows if ids is None or row["id"] in ids]
+
+    store = SimpleNamespace(**{method: partial(call, method) for method in PARAMETERS})
+    store.members = members
+    store.login = lambda db, org, id: (row := call("login", db, org, id)) and LoginRow(**row)
+    return application, store
 
 
-def lists(edit):
-    return lambda db, org, ids: edit(Store().members(db, org, ids), org)
+def check(case, **wrappers):
+    """Each wrapper replaces a method, and first gets the right one."""
+    db = sqlite3.connect(":memory:")
+    application, store = open_application(case, db)
+    for method, wrapper in wrappers.items():
+        setattr(store, method, partial(wrapper, getattr(store, method)))
+    arguments = dict(application.check)
+    if arguments.pop("has_access", False):
+        arguments["has_access"] = partial(application.call, "has_access")
+    check_logins(
+        Members(None, None, logins=store, **application.options),
+        db,
+        customers=("maple", "oak"),
+        sign_up=partial(application.call, "sign_up"),
+        signs_in=partial(application.call, "signs_in"),
+        **arguments,
+    )
 
 
-def only(row, keeps):
-    return replace(row, roles={org: roles for org, roles in row.roles.items() if keeps(org, roles)})
-
-
-def without_commit(db, org, id):
-    Store().remove_member(db, org, id)
-    db.rollback()
-
-
-WRONG = [
-    ("login", reads(lambda row, org: replace(row, verified=True))),
-    ("login", reads(lambda row, org: only(row, lambda one, roles: one == org))),
-    ("login", reads(lambda row, org: only(row, lambda one, roles: roles))),
-    ("login", reads(lambda row, org: replace(row, roles={org: "member"}))),
-    ("login", reads(lambda row, org: vars(row))),
-    ("members", lists(lambda rows, org: [replace(row, verified=True) for row in rows])),
-    ("members", lists(lambda rows, org: [replace(row, verified=False) for row in rows])),
-    ("members", lists(lambda rows, org: [row for row in rows if row.roles[org]])),
-    ("members", lambda db, org, ids: Store().members(db, "maple", ids)),
-    ("members", lambda db, org, ids: Store().members(db, org, ids and [])),
-    ("holders", lambda db, org, email: []),
-    ("holders", lambda db, org, email: db.execute("SELECT id FROM logins").fetchall()),
-    ("add_login", runs("INSERT INTO logins (email, verified) VALUES (:id, false)")),
-    ("add_login", lambda db, org, email, name: None),
-    ("set_email", runs("UPDATE logins SET email = :value WHERE id = :id")),
-    ("set_email", runs("UPDATE logins SET verified = true WHERE id = :id")),
-    ("set_email", runs("UPDATE logins SET further = email, email = :value, verified = true")),
-    ("end_credentials", runs("SELECT 1")),
-    ("end_credentials", runs("UPDATE logins SET password = NULL")),
-    ("add_member", runs("""INSERT INTO memberships VALUES (:org, :id, '["member"]')""")),
-    ("set_roles", runs("UPDATE memberships SET roles = :value WHERE org = :org AND login = :id")),
-    ("set_roles", runs("SELECT nothing")),
-    ("remove_member", runs("DELETE FROM memberships WHERE login = :id")),
-    ("remove_member", runs("DELETE FROM memberships WHERE org = :org")),
-    ("remove_member", without_commit),
-]
-
-
-def test_a_right_store_passes():
-    check(Store())
+@pytest.mark.parametrize("case", cases("right", "members"), ids=name_of)
+def test_a_right_store_passes(case):
+    check(case)
 
 
 def test_a_store_with_one_role_for_each_member_passes():
-    store = Store()
-    store.add_member = lambda db, org, id, roles: Store().add_member(db, org, id, [roles[0]])
-    check(store)
+    check(PLAIN, add_member=lambda right, db, org, id, roles: right(db, org, id, [roles[0]]))
 
 
-@pytest.mark.parametrize("name, method", WRONG)
-def test_a_wrong_method_is_named(name, method):
-    store = Store()
-    setattr(store, name, method)
+@pytest.mark.parametrize("case", cases("wrong", "members"), ids=name_of)
+def test_a_wrong_method_is_named(case):
+    with pytest.raises(AssertionError) as caught:
+        check(case)
+    require_message(case, str(caught.value))
+
+
+def without_commit(right, db, org, id):
+    right(db, org, id)
+    db.rollback()
+
+
+@pytest.mark.parametrize(
+    "name, wrapper",
+    [
+        ("login", lambda right, db, org, id: replace(right(db, org, id), roles={org: "member"})),
+        ("login", lambda right, db, org, id: vars(right(db, org, id))),
+        ("members", lambda right, db, org, ids: right(db, org, ids and [])),
+        ("holders", lambda right, db, org, email: [(id,) for id in right(db, org, email)]),
+        ("add_login", lambda right, db, org, email, name: None),
+        ("remove_member", without_commit),
+    ],
+)
+def test_a_mistake_that_sql_cannot_express_is_named(name, wrapper):
     with pytest.raises(AssertionError, match=f"^`{name}`"):
-        check(store)
+        check(PLAIN, **{name: wrapper})
+
+
+@pytest.mark.parametrize("life", FILE["lives"], ids=name_of)
+def test_a_customers_life_passes(life):
+    player = Player({})
+    player.db = sqlite3.connect(":memory:")
+    application, player.options["logins"] = open_application(life, player.db)
+    for step in "sql", "sign_up", "expect", "signed_in":
+        setattr(player, step, getattr(application, f"do_{step}"))
+    player.play(life["steps"])
+    assert not player.errors

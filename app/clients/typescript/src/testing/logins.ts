@@ -1,29 +1,42 @@
-// Tests that an application's `LoginStore` does what the library's rules rely on.
-import { AssertionError } from 'node:assert';
+// Tests that an application's `LoginStore` does what the library's rules rely on. The checks of all
+// six clients must pass or refuse the stores of app/clients/stores.json.
 import { randomBytes } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
-import type { Engine } from '../engine/engine.js';
-import { parseNewId, type Login, type LoginReader, type Member } from '../logins/reader.js';
+import { OWNER } from '../logins/options.js';
 import type { LoginRules } from '../logins/rules.js';
-import type { LoginStore } from '../logins/store.js';
 import { LOGINS, type Members } from '../members/members.js';
 import type { Id } from '../options.js';
+import {
+  CheckedStore,
+  compare,
+  demand,
+  describeEmail,
+  describeRoles,
+  expect,
+} from './checked-store.js';
 
 /** What `checkLogins` needs of your application. */
 export type CheckLoginsOptions = {
   /** The ids of two customers that exist in your test database. */
   customers: readonly Id[];
-  /** Runs your ordinary sign-up with a password, follows no link, and returns the login's id. */
+  /**
+   * Runs your ordinary sign-up, and returns the login's id. With logins per tenant, it signs up at
+   * the first customer.
+   */
   signUp: (email: string) => Id | PromiseLike<Id>;
-  /** Returns true if that password still signs the login in. */
+  /** Returns true if that sign-up's password or session still signs the login in. */
   signsIn: (id: string) => boolean | PromiseLike<boolean>;
+  /**
+   * Declares that nobody can sign up without following a mailed link. Otherwise `signUp` must follow
+   * no link.
+   */
+  signUpVerifies?: boolean | undefined;
+  /** The id of a login that owns the first customer. The check only reads it. */
+  owner?: Id | undefined;
+  /** Returns true if your application lets the login use that customer's data. */
+  hasAccess?: ((org: string, id: string) => boolean | PromiseLike<boolean>) | undefined;
 };
 
-type Write = 'setEmail' | 'endCredentials' | 'addMember' | 'setRoles' | 'removeMember';
-
-/** The arguments of a store's method after `db` and `org`. */
-type Arguments<Method extends Write> =
-  Parameters<LoginStore<unknown>[Method]> extends [unknown, string, ...infer Rest] ? Rest : never;
+const ROLE_NAME = /^([a-z0-9][a-z0-9_.:-]{0,62}|_[a-z0-9_.:-]{1,62})$/;
 
 /**
  * Exercises the nine methods of the option `logins`. It needs no server, and leaves rows in your
@@ -32,7 +45,7 @@ type Arguments<Method extends Write> =
  * The check cannot tell whether `staff` is right, and tests only the credentials that `signsIn`
  * tries.
  *
- * @throws {AssertionError} A method is wrong. The message names it.
+ * @throws {AssertionError} A method or `roles` is wrong. The message names it.
  */
 export async function checkLogins<C>(
   members: Members<C>,
@@ -43,203 +56,242 @@ export async function checkLogins<C>(
   if (options.customers.length !== 2 || org === other) {
     throw new TypeError('Set `customers` to the ids of two different customers.');
   }
-  const here = new Tables(engine, rules, org);
-  const there = new Tables(engine, rules, other);
+  checkRoles(rules);
   const suffix = randomBytes(4).toString('hex');
   const emailOf = (name: string): string => `${name}.${suffix}@check.example`;
-  const ann = String(await options.signUp(emailOf('Ann')));
-  const bob = String(await options.signUp(emailOf('bob')));
-  const high = rules.roles.slice(0, 1);
-  const low = rules.roles.length > 1 ? rules.roles.slice(-1) : [rules.guest];
-  const trial = { options, here, there, ann, bob, high, low, emailOf };
+  const trial: Trial<C> = {
+    options,
+    here: new CheckedStore(engine, rules, org),
+    there: new CheckedStore(engine, rules, other),
+    ann: String(await options.signUp(emailOf('Ann'))),
+    bob: String(await options.signUp(emailOf('bob'))),
+    high: rules.roles.slice(0, 1),
+    low: rules.roles.slice(-1),
+    isPerTenant: false,
+    emailOf,
+  };
 
   await checkSignUps(trial);
-  await checkMemberships(trial);
-  await checkChangesOfRoles(trial);
+  await checkOwner(trial);
   await checkCredentials(trial);
+  await checkMemberships(trial);
+  const cy = await checkNewLogins(trial);
+  await checkGuests(trial, cy, rules.guest);
+  await checkChangesOfRoles(trial);
   await checkChangesOfEmail(trial);
   await checkRemovals(trial);
-  await checkNewLogins(trial);
-  await checkUnusualRoles(trial, rules.guest);
+  await checkMissingRoles(trial);
   await checkMissingEmail(trial);
 }
 
-/** Two customers, two new sign-ups, and two different lists of roles. */
+/** Two customers and two sign-ups. Each step builds on the rows of the earlier ones. */
 type Trial<C> = {
   options: CheckLoginsOptions;
-  here: Tables<C>;
-  there: Tables<C>;
+  here: CheckedStore<C>;
+  there: CheckedStore<C>;
   ann: string;
   bob: string;
   high: string[];
   low: string[];
+  isPerTenant: boolean;
   emailOf: (name: string) => string;
 };
 
-/** Calls the store for one customer. Each call commits, so a read sees only committed writes. */
-class Tables<C> {
-  constructor(
-    readonly engine: Engine<C>,
-    readonly rules: LoginRules<C>,
-    readonly org: string,
-  ) {}
-
-  async call<T>(method: string, work: (reader: LoginReader<C>) => Promise<T>): Promise<T> {
-    try {
-      return await this.engine.transaction((sql) =>
-        work(this.rules.readerOf(sql.connection, this.org)),
-      );
-    } catch (cause) {
-      const error = new AssertionError({ message: `\`${method}\` has failed. ${cause}` });
-      error.cause = cause;
-      throw error;
-    }
-  }
-
-  async write<Method extends Write>(method: Method, ...rest: Arguments<Method>): Promise<void> {
-    await this.call(method, async ({ store, db, org }) =>
-      Reflect.apply(store[method], store, [db, org, ...rest]),
+function checkRoles<C>({ roles, guestRoles, publicMembers }: LoginRules<C>): void {
+  for (const role of roles) {
+    demand(
+      ROLE_NAME.test(role),
+      '`roles` must have names that a role in Rollcall can have',
+      'at most 63 lower-case letters, digits and inner marks (-_.:)',
+      JSON.stringify(role),
     );
   }
-
-  /** Returns false if the store refuses the write, which its data model may not allow. */
-  tryWrite<Method extends Write>(method: Method, ...rest: Arguments<Method>): Promise<boolean> {
-    return this.write(method, ...rest).then(
-      () => true,
-      () => false,
-    );
-  }
-
-  async login(id: string): Promise<Login> {
-    const login = await this.call('login', (reader) => reader.login(id));
-    expect(login?.id === id, '`login` must return the login with the given id.');
-    return login;
-  }
-
-  /** Returns the roles that `login` reports at this customer, unless it reports no membership. */
-  async roles(id: string): Promise<string[] | undefined> {
-    return (await this.login(id)).roles.get(this.org);
-  }
-
-  async hasRoles(id: string, roles: string[]): Promise<boolean> {
-    return isDeepStrictEqual(await this.roles(id), roles);
-  }
-
-  /** Returns the login's row in the result of `members`. */
-  async member(id: string, ids: string[] | null = null): Promise<Member | undefined> {
-    const members = await this.call('members', (reader) => reader.members(ids));
-    return members.find((member) => member.id === id);
-  }
-
-  async holds(id: string, email: string): Promise<boolean> {
-    return (await this.call('holders', (reader) => reader.holders(email))).includes(id);
-  }
+  const last = roles[roles.length - 1];
+  demand(
+    publicMembers || !guestRoles.includes(last),
+    "`roles` must not end with a guests' role, because going live keeps guests",
+    'another default role, or the option `publicMembers`',
+    JSON.stringify(last),
+  );
 }
 
-async function checkSignUps<C>({ options, here, ann, bob, emailOf }: Trial<C>): Promise<void> {
+async function checkSignUps<C>(trial: Trial<C>): Promise<void> {
+  const { options, here, there, ann, bob } = trial;
+  const email = trial.emailOf('ann');
   for (const id of [ann, bob]) {
-    expect(await options.signsIn(id), '`signsIn` must accept a new sign-up.');
+    expectSignIn('`signsIn` must accept a new sign-up', true, await options.signsIn(id));
   }
   const login = await here.login(ann);
-  expect(!login.verified, '`login` must not call a mere sign-up verified.');
-  expect(!login.roles.has(here.org), '`login` must not call a mere sign-up a member.');
   expect(
-    await here.holds(ann, emailOf('ann')),
-    '`holders` must find the unverified sign-up of Ann@ for ann@.',
+    '`login` must call a sign-up verified exactly if `signUpVerifies` is set',
+    describeEmail({ email: login.email, verified: options.signUpVerifies ?? false }),
+    describeEmail(login),
   );
-  expect(!(await here.holds(bob, emailOf('ann'))), '`holders` must not find other emails.');
-  const unknown = await here.call('login', (reader) => reader.login(unknownIdLike(ann)));
-  expect(!unknown, '`login` must return nothing for an unknown id.');
+  await here.expectHolder('`holders` must find the sign-up of Ann@ for ann@', email, ann, true);
+  await here.expectHolder('`holders` must not find other emails', email, bob, false);
+  const unknown = await here.find(unknownIdLike(ann));
+  demand(
+    !unknown,
+    '`login` must return nothing for an unknown id',
+    'nothing',
+    `the login ${unknown?.id}`,
+  );
+  // With logins per tenant, the second customer does not know Ann, and a sign-up may be a member of
+  // the first one at once.
+  trial.isPerTenant = !(await there.find(ann)) || !(await there.holders(email)).includes(ann);
+  if (trial.isPerTenant) return;
+  expect(
+    '`login` must not call a mere sign-up a member',
+    describeRoles(undefined, here.org),
+    describeRoles(login.roles.get(here.org), here.org),
+  );
 }
 
-async function checkMemberships<C>({ here, there, ann, bob, low }: Trial<C>): Promise<void> {
-  await here.write('addMember', ann, low);
-  await here.write('addMember', bob, low);
-  await there.write('addMember', ann, low);
-  expect(await here.hasRoles(ann, low), '`addMember` must store the roles that `login` reads.');
-  const login = await here.login(ann);
-  expect(
-    isDeepStrictEqual(login.roles.get(there.org), low),
-    '`login` must return the roles at all customers.',
-  );
-  const member = await here.member(ann);
-  expect(member && (await here.member(bob)), '`members` must return all members.');
-  expect(isDeepStrictEqual(member.held, low), "`members` must return each member's roles.");
-  expect(member.email === login.email, "`members` must return each member's email.");
-  expect(!member.verified, '`members` must not call a mere sign-up verified.');
-  expect(await here.member(ann, [ann]), '`members` must return the members with the given ids.');
-  expect(!(await there.member(bob)), "`members` must not return another customer's members.");
-}
-
-async function checkChangesOfRoles<C>(trial: Trial<C>): Promise<void> {
-  const { here, there, ann, bob, high, low } = trial;
-  await here.write('setRoles', ann, high, high);
-  expect(await here.hasRoles(ann, low), '`setRoles` must write only if the roles still are `old`.');
-  await here.write('setRoles', ann, low, high);
-  expect(await here.hasRoles(ann, high), '`setRoles` must write the new roles.');
-  expect(await there.hasRoles(ann, low), '`setRoles` must leave other customers alone.');
-  expect(await here.hasRoles(bob, low), '`setRoles` must leave other members alone.');
+async function checkOwner<C>({ options, here }: Trial<C>): Promise<void> {
+  if (options.owner === undefined) return;
+  const id = String(options.owner);
+  const reads = [
+    ['login', await here.login(id)],
+    ['members', await here.member(id)],
+    ['members', await here.member(id, [id])],
+  ] as const;
+  for (const [method, login] of reads) {
+    const roles = login?.roles.get(here.org);
+    demand(
+      roles?.includes(OWNER),
+      `\`${method}\` must report the owner, wherever you store the ownership`,
+      `the role "${OWNER}" for the login ${id}`,
+      describeRoles(roles, here.org),
+    );
+  }
 }
 
 async function checkCredentials<C>({ options, here, ann, bob }: Trial<C>): Promise<void> {
   await here.write('endCredentials', ann);
-  expect(!(await options.signsIn(ann)), "`endCredentials` must end the login's password.");
-  expect(await options.signsIn(bob), '`endCredentials` must leave other logins alone.');
+  expectSignIn('`endCredentials` must end the credentials', false, await options.signsIn(ann));
+  expectSignIn('`endCredentials` must leave other logins alone', true, await options.signsIn(bob));
 }
 
-async function checkChangesOfEmail<C>({ here, ann, bob, emailOf }: Trial<C>): Promise<void> {
-  await here.write('setEmail', ann, emailOf('anna'));
-  const login = await here.login(ann);
-  expect(login.email === emailOf('anna'), '`setEmail` must store the email.');
-  expect(login.verified, '`setEmail` must mark the email as verified.');
-  expect((await here.member(ann))?.verified, '`members` must call a verified email verified.');
-  expect(await here.holds(ann, emailOf('anna')), '`holders` must find a verified email.');
-  expect(!(await here.holds(ann, emailOf('ann'))), '`setEmail` must give up the old email.');
-  expect(!(await here.login(bob)).verified, '`setEmail` must leave other logins alone.');
-}
-
-async function checkRemovals<C>({ here, there, ann, bob, low }: Trial<C>): Promise<void> {
-  await here.write('removeMember', ann);
-  expect(
-    !(await here.roles(ann)) && !(await here.member(ann)),
-    '`removeMember` must end the membership, so that `login` and `members` omit it.',
-  );
-  await here.write('removeMember', ann); // The membership may already be gone.
-  expect(await there.roles(ann), '`removeMember` must leave other customers alone.');
-  expect(await here.roles(bob), '`removeMember` must leave other members alone.');
-  await here.write('addMember', ann, low);
-  expect(
-    (await here.hasRoles(ann, low)) && (await here.member(ann)),
-    '`addMember` must bring a removed member back, with the new roles.',
-  );
-}
-
-async function checkNewLogins<C>({ here, emailOf }: Trial<C>): Promise<void> {
-  const id = await here.call('addLogin', async ({ store, db, org }) =>
-    parseNewId(await store.addLogin(db, org, emailOf('cy'), 'Cy')),
-  );
-  expect(await here.holds(id, emailOf('cy')), '`addLogin` must add a login, and return its id.');
-  const login = await here.login(id);
-  expect(login.verified, '`addLogin` must add a verified login.');
-  expect(!login.roles.has(here.org), '`addLogin` must add no membership.');
-}
-
-/** A store may refuse these roles, but one that accepts them must read them back. */
-async function checkUnusualRoles<C>({ here, bob, high }: Trial<C>, guest: string): Promise<void> {
-  await here.write('removeMember', bob);
-  if (await here.tryWrite('addMember', bob, [guest])) {
-    expect(
-      isDeepStrictEqual((await here.member(bob))?.held, [guest]),
-      "`addMember` must store the guests' role, and `members` must return it.",
-    );
+async function checkMemberships<C>(trial: Trial<C>): Promise<void> {
+  const { here, there, ann, bob, low } = trial;
+  for (const id of [ann, bob]) {
+    const login = await here.login(id);
+    const held = login.roles.get(here.org);
+    if (held) {
+      await here.write('setRoles', id, held, low);
+      await here.expectRoles('setRoles', 'write the new roles', id, low);
+    } else {
+      await here.write('addMember', id, low);
+      await here.expectRoles('addMember', 'store the roles', id, low);
+    }
+    await here.expectEmail('addMember', 'leave the email alone', id, login);
   }
+  const member = await here.member(ann, [ann]);
+  demand(
+    member,
+    '`members` must return the members with the given ids',
+    `the login ${ann}`,
+    'nothing',
+  );
+  await here.expectRoles('addMember', 'leave other customers alone', ann, undefined, there);
+  if (trial.isPerTenant) return;
+  for (const id of [ann, bob]) {
+    await there.write('addMember', id, low);
+    await here.expectRoles('addMember', 'store the roles', id, low, there);
+  }
+}
+
+/** Returns the id of the new login, which is a member afterwards. */
+async function checkNewLogins<C>(trial: Trial<C>): Promise<string> {
+  const { options, here, high } = trial;
+  const email = trial.emailOf('cy');
+  const cy = await here.addLogin(email, 'Cy');
+  expect(
+    '`addLogin` must add a verified login, and return its id',
+    describeEmail({ email, verified: true }),
+    describeEmail(await here.find(cy)),
+  );
+  await here.expectHolder('`holders` must find a verified email', email, cy, true);
+  // Some libraries for passwords throw for a login that has none.
+  const signsIn = await Promise.resolve()
+    .then(() => options.signsIn(cy))
+    .catch(() => false);
+  expectSignIn('`addLogin` must add a login without credentials', false, signsIn);
+  if (!trial.isPerTenant) await here.expectRoles('addLogin', 'add no membership', cy, undefined);
+  await here.write('addMember', cy, high);
+  await here.expectRoles('addMember', 'store the roles', cy, high);
+  return cy;
+}
+
+/** An application without guests may refuse their role, unless it has named that role. */
+async function checkGuests<C>(trial: Trial<C>, cy: string, guest: string): Promise<void> {
+  const { here, ann, high, low } = trial;
+  await here.write('removeMember', cy);
+  await here.expectRoles('removeMember', 'end the membership', cy, undefined);
+  await here.expectRoles('removeMember', 'leave other members alone', ann, low);
+  if (guest !== 'guest') {
+    await here.write('addMember', cy, [guest]);
+  } else if (!(await here.tryWrite('addMember', cy, [guest]))) {
+    return;
+  }
+  await here.expectRoles('addMember', "store the guests' role", cy, [guest]);
+  if (high[0] === low[0]) trial.high = [guest]; // A change of roles needs a second role.
+}
+
+async function checkChangesOfRoles<C>(trial: Trial<C>): Promise<void> {
+  const { here, ann, bob, high, low } = trial;
+  await here.write('setRoles', ann, high, high);
+  await here.expectRoles('setRoles', 'write only where the roles still are `old`', ann, low);
+  await here.write('setRoles', ann, low, high);
+  await here.expectRoles('setRoles', 'write the new roles', ann, high);
+  await here.expectRoles('setRoles', 'leave other members alone', bob, low);
+  await expectOtherCustomer(trial, 'setRoles', ann);
+}
+
+async function checkChangesOfEmail<C>({ here, ann, bob, high, emailOf }: Trial<C>): Promise<void> {
+  const renamed = { email: emailOf('anna'), verified: true };
+  const unchanged = await here.login(bob);
+  await here.write('setEmail', ann, renamed.email);
+  await here.expectEmail('setEmail', 'store the email as verified', ann, renamed);
+  await here.expectEmail('setEmail', 'leave other logins alone', bob, unchanged);
+  await here.expectHolder('`holders` must find a verified email', renamed.email, ann, true);
+  await here.expectHolder('`setEmail` must give up the old one', emailOf('ann'), ann, false);
+  // An invitation ends the credentials after it has verified the email, also for a member.
+  await here.write('endCredentials', ann);
+  await here.expectRoles('endCredentials', 'keep the membership', ann, high);
+  await here.expectEmail('endCredentials', 'keep the email', ann, renamed);
+}
+
+/** Bob is removed, because his credentials still work. */
+async function checkRemovals<C>(trial: Trial<C>): Promise<void> {
+  const { options, here, bob, high, emailOf } = trial;
+  const expectAccess = async (duty: string, expected: string): Promise<void> => {
+    if (!options.hasAccess) return;
+    expect(duty, expected, (await options.hasAccess(here.org, bob)) ? 'access' : 'no access');
+  };
+  await expectAccess('`hasAccess` must admit a member', 'access');
+  await here.write('removeMember', bob);
+  await here.expectRoles('removeMember', 'end the membership', bob, undefined);
+  await expectAccess('`removeMember` must end the access', 'no access');
+  await here.write('removeMember', bob); // The membership may already be gone.
+  await here.expectRoles('removeMember', 'end the membership', bob, undefined);
+  await expectOtherCustomer(trial, 'removeMember', bob);
+  await here.expectHolder('`holders` must find a removed member', emailOf('bob'), bob, true);
+  await here.write('addMember', bob, high);
+  await here.expectRoles('addMember', 'revive a membership with the new roles', bob, high);
+}
+
+/** A store may refuse a member without roles. Otherwise both reads must return it. */
+async function checkMissingRoles<C>({ here, bob, high }: Trial<C>): Promise<void> {
   await here.write('removeMember', bob);
   if (!(await here.tryWrite('addMember', bob, []))) return;
-  const roles = await here.roles(bob);
-  expect(roles, '`login` must return a membership without roles.');
-  expect(await here.member(bob), '`members` must return a member without roles.');
-  await here.write('setRoles', bob, roles, high);
-  expect(await here.hasRoles(bob, high), '`setRoles` must give roles to a member who has none.');
+  const held = (await here.login(bob)).roles.get(here.org);
+  compare('addMember', 'keep a member without roles', 'a membership', {
+    byLogin: held ? 'a membership' : 'no membership',
+    byMembers: (await here.member(bob)) ? 'a membership' : 'no membership',
+  });
+  await here.write('setRoles', bob, held ?? [], high);
+  await here.expectRoles('setRoles', 'give roles to a member who has none', bob, high);
 }
 
 /**
@@ -248,18 +300,24 @@ async function checkUnusualRoles<C>({ here, bob, high }: Trial<C>, guest: string
  */
 async function checkMissingEmail<C>({ here, ann, emailOf }: Trial<C>): Promise<void> {
   if (!(await here.tryWrite('setEmail', ann, null as never))) return;
-  expect(await here.member(ann), '`members` must return a member without an email.');
-  await here.call('login', (reader) => reader.login(ann));
-  await here.holds(ann, emailOf('ann'));
+  const member = await here.member(ann);
+  demand(member, '`members` must return a member without an email', `the login ${ann}`, 'nothing');
+  await here.find(ann);
+  await here.holders(emailOf('ann'));
   await here.write('setEmail', ann, emailOf('anna'));
+}
+
+function expectOtherCustomer<C>(trial: Trial<C>, method: string, id: string): Promise<void> {
+  const roles = trial.isPerTenant ? undefined : trial.low;
+  return trial.here.expectRoles(method, 'leave other customers alone', id, roles, trial.there);
+}
+
+function expectSignIn(duty: string, expected: boolean, found: boolean): void {
+  expect(duty, expected ? 'a sign-in' : 'no sign-in', found ? 'a sign-in' : 'no sign-in');
 }
 
 /** Returns an unused id of the same form, because a column of integers or UUIDs refuses others. */
 function unknownIdLike(id: string): string {
   if (/^\d+$/.test(id)) return String(2 ** 31 - 1);
   return id.slice(0, -8) + '00000000';
-}
-
-function expect(holds: unknown, message: string): asserts holds {
-  if (!holds) throw new AssertionError({ message });
 }

@@ -51,11 +51,23 @@ record RelayedJob(DataSource pool) {
             "maple",
             "oak",
             email -> probe("sign_up", email).text(),
-            id -> probe("signs_in", id).flag());
+            id -> probe("signs_in", id).flag(),
+            checkOptions(request.get("check")));
         yield null;
       }
       default -> Protocol.perform(mirror, request);
     };
+  }
+
+  private CheckOptions checkOptions(Json declared) {
+    var options = new CheckOptions().signUpVerifies(declared.get("sign_up_verifies").flagOrFalse());
+    if (declared.get("owner").isText()) {
+      options.owner(declared.get("owner").text());
+    }
+    if (declared.get("has_access").flagOrFalse()) {
+      options.hasAccess((org, id) -> probe("has_access", org, id).flag());
+    }
+    return options;
   }
 
   private LoginStore store(boolean hasOptionalMethods) {
@@ -85,9 +97,9 @@ record RelayedJob(DataSource pool) {
         : Protocol.GSON.fromJson(result, method.getGenericReturnType());
   }
 
-  private Json probe(String name, String argument) throws SQLException {
+  private Json probe(String name, Object... arguments) throws SQLException {
     try (Connection db = pool.getConnection()) {
-      return relay(db, name, List.of(argument));
+      return relay(db, name, List.of(arguments));
     }
   }
 

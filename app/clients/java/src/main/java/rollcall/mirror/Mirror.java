@@ -146,20 +146,31 @@ public final class Mirror {
    *
    * @param org a customer's id
    * @param otherOrg another customer's id
-   * @param signUp runs your ordinary sign-up for an email, with a password, and returns the login's
-   *     id. It follows no link in a mail.
-   * @param signsIn tells for a login's id whether that password still signs the login in
+   * @param signUp runs your ordinary sign-up for an email, and returns the login's id. With logins
+   *     per tenant, it signs up at the first customer.
+   * @param signsIn tells for a login's id whether that sign-up's password or session still signs
+   *     the login in
    * @throws RollcallException with the name of the first method that is wrong
    * @throws IllegalStateException inside a transaction, such as that of a transactional test
    */
   public void checkLogins(
       String org, String otherOrg, Probe<String> signUp, Probe<Boolean> signsIn) {
+    checkLogins(org, otherOrg, signUp, signsIn, new CheckOptions());
+  }
+
+  /** Works like {@link #checkLogins(String, String, Probe, Probe)}, with further arguments. */
+  public void checkLogins(
+      String org,
+      String otherOrg,
+      Probe<String> signUp,
+      Probe<Boolean> signsIn,
+      CheckOptions options) {
     requireNoTransaction("checkLogins");
     if (org.isEmpty() || otherOrg.isEmpty() || org.equals(otherOrg)) {
       throw new IllegalArgumentException("Rollcall: pass the ids of two different customers");
     }
     var store = new StoreUnderTest(rules, org, signUp, signsIn);
-    new StoreCheck(store, store.at(otherOrg)).run();
+    new StoreCheck(store, store.at(otherOrg), options).run();
   }
 
   /**

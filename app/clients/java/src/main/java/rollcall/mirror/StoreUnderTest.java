@@ -3,9 +3,9 @@ package rollcall.mirror;
 import static java.util.Objects.requireNonNull;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls a store for {@link StoreCheck}, at one customer. Each call gets a transaction of the kind
@@ -40,28 +40,34 @@ record StoreUnderTest(
     return probe("signsIn", signInProbe, id);
   }
 
-  Optional<LoginRow> findMember(String id) {
-    return commit("members", LoginStore::members).stream()
-        .filter(login -> login.id().equals(id))
-        .findFirst();
+  boolean hasAccess(CheckOptions.AccessProbe accessProbe, String id) {
+    return probe("hasAccess", login -> accessProbe.test(org, login), id);
   }
 
-  LoginRow member(String id) {
-    return findMember(id)
-        .orElseThrow(() -> new RollcallException("`members` must return all members"));
+  @Nullable LoginRow findMember(String id) {
+    LoginRow found = null;
+    for (LoginRow login : commit("members", LoginStore::members)) {
+      Expectations.require(
+          login.isMemberOf(org),
+          "`members` must return only the customer's members",
+          "the key " + org + " in the roles of login " + login.id(),
+          login.roles().toString());
+      if (login.id().equals(id)) {
+        found = login;
+      }
+    }
+    return found;
   }
 
-  Optional<LoginRow> findLogin(String id) {
-    return commit("login", (store, scope) -> store.login(scope, id));
+  @Nullable LoginRow findLogin(String id) {
+    return commit("login", (store, scope) -> store.login(scope, id)).orElse(null);
   }
 
   LoginRow login(String id) {
-    return findLogin(id)
-        .orElseThrow(() -> new RollcallException("`login` must return a login that exists"));
-  }
-
-  boolean hasRoles(String id, List<String> roles) {
-    return login(id).hasExactly(org, roles);
+    LoginRow login = findLogin(id);
+    Expectations.expect(
+        "`login` must return a login that exists", "the login " + id, Expectations.idIn(login));
+    return requireNonNull(login);
   }
 
   Set<String> holders(String email) {
@@ -123,12 +129,14 @@ record StoreUnderTest(
             throw new Database.Rollback();
           });
     } catch (Database.Rollback intended) {
-      if (!affected.get().equals(before)) {
-        throw new RollcallException(
-            "`%s` must write in the mirror's transaction, but its write".formatted(method)
-                + " outlasted a rollback; with Spring or JPA, pass SpringTransactions and avoid"
-                + " REQUIRES_NEW, or else use Scope.connection()");
-      }
+      Object after = affected.get();
+      Expectations.require(
+          after.equals(before),
+          "`%s` must write in the mirror's transaction, but its write".formatted(method)
+              + " outlasted a rollback; with Spring or JPA, pass SpringTransactions and avoid"
+              + " REQUIRES_NEW, or else use Scope.connection()",
+          before.toString(),
+          after.toString());
     }
     return commit(method, call);
   }
