@@ -314,7 +314,7 @@ module Rollcall
     # @return [String] the set-up link
     def connect(org, **options)
       link = super
-      problems = with_directory(org) { |directory| Integration.new(self, org.to_s, directory).problems }
+      problems = @http.session { |http| Store.on_primary { Integration.new(self, org.to_s, http).problems } }
       problems.each { |problem| log_warning(org, problem) }
       link
     end
@@ -477,10 +477,10 @@ module Rollcall
   # Finds a store or options that do not fit Rollcall. Such a mistake causes no error, and would show only when the
   # customer goes live. The status cannot name it, because customers read the status.
   class Integration
-    def initialize(mirror, org, directory)
+    def initialize(mirror, org, http)
       @mirror = mirror
       @org = org
-      @directory = directory
+      @http = http
     end
 
     # @return [Array<String>]
@@ -510,13 +510,20 @@ module Rollcall
       mapped = @mirror.roles.reject { |role| role == @mirror.roles.last || role.start_with?('_') }
       return if mapped.empty?
 
-      shared = @directory.shared_roles
+      shared = read_shared_roles
       missing = mapped - shared
       return if missing.empty?
 
       "`roles` has #{quote(missing)}, but Rollcall's shared roles are #{quote(shared)}. " \
         'No group can give a missing role, so going live demotes the members who have it. ' \
         "Create it with `POST /roles`, or use Rollcall's name in `roles` and in your store."
+    end
+
+    def read_shared_roles
+      roles = @http.request('GET', '/roles', patience: 0.2)
+      raise Error, INCOMPLETE unless roles.is_a?(Array)
+
+      roles.map { |role| role.fetch(:name) }
     end
 
     def check_default_role
