@@ -9,7 +9,10 @@ from .story import Story
 
 class InvitationStory(Story):
     def _take_steps(self) -> None:
-        customer = self.customers[0]
+        # The plain story of this seed has used the directories of the customers `a` and `b`.
+        customer = Customer(self, "i", has_proof=True)
+        self.customers, self.orgs = [customer], [customer.org]
+        self.read_tables()
         customer.connect()
         customer.go_live()
         _Invitees(customer).tell()
