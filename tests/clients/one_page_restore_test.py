@@ -59,7 +59,7 @@ def test_a_restore_revives_no_invitation_of_a_former_member(own_cluster: None,
         same(customer.refusal(emails["late"]), "unassigned")
         assert customer.accepts(emails["invited"])
 
-        # The library still knows that this person has left, so the run removes the member again.
+        # The library still knows that this person has left, and refuses before it writes.
         same(customer.refusal(emails["deactivated"], confirmed=True), "unassigned")
         assert not leaver.gets_in()
 

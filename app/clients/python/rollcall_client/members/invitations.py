@@ -58,7 +58,9 @@ class Admission:
             return None
         if account and (refusal := self._refusal_of_former_member(account)):
             return refusal
-        return self._refusal_of_person()
+        if refusal := self._refusal_of_person():
+            return refusal
+        return "unassigned" if account and self._is_known_leaver(account) else None
 
     def _refusal_of_member(self, login: Login, account: Account | None) -> Refusal | None:
         """An unverified member is matched to nobody, but the invitation proves the mailbox."""
@@ -97,6 +99,11 @@ class Admission:
         # The library matches emails only within ASCII, so the login åsa@ would never follow Åsa@.
         addresses = [fold(one) for user in self._waiting for one in (user.email, user.user_name)]
         return None if self._email in addresses else "unassigned"
+
+    def _is_known_leaver(self, account: Account) -> bool:
+        """After a restore, a leaver may seem to be waiting. The next run would remove them."""
+        is_waiting = any(user.id == account.user_id for user in self._waiting)
+        return is_waiting and not account.open and self._is_managed(account)
 
     def _is_managed(self, account: Account) -> bool:
         copied = copied_users(self._store).get(account.user_id) if account.user_id else None

@@ -45,7 +45,10 @@ export class Admission {
     // unassigned people, and so would miss this one.
     if (this.reading.status.state === 'rehearsal' && !this.reading.isDirectoryLive) return null;
     const refusal = account ? this.#refusalOfFormerMember(account, wasAssigned) : null;
-    return refusal ?? this.#refusalOfPerson();
+    // After a restore, a leaver may seem to be waiting. The next run would remove them.
+    const isWaiting = this.#waiting.some(({ user }) => user.id === account?.user_id);
+    const isKnownLeaver = isWaiting && wasAssigned && !account?.open;
+    return refusal ?? this.#refusalOfPerson() ?? (isKnownLeaver ? 'unassigned' : null);
   }
 
   /** An unverified member is matched to nobody, but the invitation proves the mailbox. */
