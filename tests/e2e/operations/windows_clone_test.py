@@ -40,9 +40,10 @@ def test_no_file_would_lose_a_carriage_return_at_the_next_commit():
 
 @pytest.mark.parametrize("dockerfile", ["Dockerfile", "try/Dockerfile"])
 def test_an_image_restores_the_links_that_its_build_follows(index, dockerfile):
-    """The links directly in deploy/ only keep released paths, and tests/ is in no image."""
+    """Links in deploy/ and the mirror only keep released paths, and tests/ is in no image."""
+    released = Path("deploy"), Path("app/clients/mirror")
     steps = (ROOT / "deploy/container" / dockerfile).read_text()
     for path, (mode, blob, _) in index.items():
-        if mode == LINK_MODE and Path(path).parent != Path("deploy") and path[:6] != "tests/":
+        if mode == LINK_MODE and Path(path).parent not in released and path[:6] != "tests/":
             (target,) = git("cat-file", "blob", blob)
             assert f"ln -sfn {target} {path}" in steps
