@@ -22,11 +22,22 @@ COUNT = 10_000
 #: Each command reads cases.json, names the cases that differ, and prints "N of M cases agree".
 COMMANDS = {
     "go": "go test -v -run ^TestCases$",
-    "java": f"env JAVA_TARGET=target {shlex.quote(str(ROOT))}/app/clients/maven -q -f java test "
-            "-Dtest=CasesTest",
+    "java": f"env JAVA_TARGET=target {shlex.quote(str(ROOT))}/app/clients/maven -q -f ../java "
+            "test -Dtest=CasesTest",
     "php": "php -d memory_limit=1G cases_test.php",
-    "ruby": "ruby cases_test.rb",
 }
+#: Prints each case's plan with the helpers of Ruby's test, whose own run `exit!` skips.
+RUBY_PLANS = """
+require './cases_test'
+helpers = CasesTest.new('plans')
+JSON.load_file('drawn.json', symbolize_names: true).each do |one|
+  facts = helpers.send(:facts_from, **one[:facts])
+  plan = Rollcall.decide(facts)
+  puts JSON.generate([helpers.send(:shorten, plan), Rollcall.outdated(facts, plan)])
+end
+$stdout.flush
+exit!(true)
+"""
 
 
 def _run(language, folder, cases):
@@ -38,18 +49,20 @@ def _run(language, folder, cases):
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory):
-    return shutil.copytree(ROOT / MIRROR, tmp_path_factory.mktemp("agreement") / "mirror")
+    mirror = shutil.copytree(ROOT / MIRROR, tmp_path_factory.mktemp("agreement") / "mirror")
+    (mirror / "java").rename(mirror.parent / "java")  # Java's test reads ../mirror/cases.json.
+    return mirror
 
 
 @pytest.fixture(scope="module")
 def cases(folder):
-    """Ruby's test prints what it got for each case, because none has the field "expect" yet."""
     seed = int(os.environ.get("SEED", 1))
     random = Random(seed)
     drawn = [{"name": f"seed {seed}, case {number}", "facts": draw_facts(random), "outdated": []}
              for number in range(COUNT)]
-    output = _run("ruby", folder, drawn).stdout
-    results = re.findall(r"case \d+: got (.*)", output)
+    (folder / "drawn.json").write_text(json.dumps(drawn))
+    output = subprocess.check_output(["ruby", "-e", RUBY_PLANS], cwd=folder, encoding="utf-8")
+    results = output.splitlines()
     assert len(results) == COUNT, output[-2000:]
     for case, result in zip(drawn, results):
         case["expect"], case["outdated"] = json.loads(result)
