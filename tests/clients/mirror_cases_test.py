@@ -14,7 +14,8 @@ CLIENTS = Path(__file__).resolve().parents[2] / "app/clients"
 @pytest.mark.parametrize("folder, command, summary", [
     ("go", "go test -v", "{0} of {0} cases agree"),
     ("ruby", "rake", "{0} runs"),
-    ("php", "phpunit", "{0} assertions"),
+    ("php", "phpunit", "OK ("),
+    ("php", "phpunit --filter CasesTest", "{0} assertions"),
     ("mirror", "go test -v", "{0} of {0} cases agree"),
     ("mirror", "ruby cases_test.rb", "{0} runs"),
     ("mirror", "php cases_test.php", "{0} of {0} cases agree")])

@@ -63,7 +63,7 @@ def test_an_idle_run_repeats_no_announcement(c: Customer, form: str) -> None:
 
 def test_without_the_option_a_directory_with_leavers_is_refused(c: Customer) -> None:
     migrate(c.org, users_of_the_guide("with_emails", c.email))
-    with raises(Refused, "is not the directory.*[iI]mported(: true|.true.| instead)"):
+    with raises(Refused, "is not the directory.*[iI]mported(: true|.true.|`| instead)"):
         connect(c)
 
 

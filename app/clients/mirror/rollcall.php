@@ -865,8 +865,6 @@ class Mirror
      *
      * @param string $provider for example 'okta', 'entra', 'google' or 'other'
      * @param array<string, mixed> $settings further fields of a new directory, such as `default_role`
-     * @param bool $imported accepts an imported directory that has leavers and has never been live. The first run then
-     *     removes the members who have a leaver's email.
      * @return string the set-up link, whose page shows $name, $returnUrl and $contact
      */
     public function connect(
@@ -876,7 +874,38 @@ class Mirror
         ?string $returnUrl = null,
         ?string $contact = null,
         array $settings = [],
-        bool $imported = false,
+    ): string {
+        return $this->setUp($org, $provider, $name, $returnUrl, $contact, $settings, imported: false);
+    }
+
+    /**
+     * Does what `connect` does, and also accepts an imported directory that has leavers and has never been live. The
+     * first run then removes the members who have a leaver's email.
+     *
+     * This is no parameter of `connect`, because a subclass that overrides `connect` would then fail to load.
+     *
+     * @param array<string, mixed> $settings
+     */
+    public function connectImported(
+        string $org,
+        string $provider,
+        ?string $name = null,
+        ?string $returnUrl = null,
+        ?string $contact = null,
+        array $settings = [],
+    ): string {
+        return $this->setUp($org, $provider, $name, $returnUrl, $contact, $settings, imported: true);
+    }
+
+    /** @param array<string, mixed> $settings */
+    private function setUp(
+        string $org,
+        string $provider,
+        ?string $name,
+        ?string $returnUrl,
+        ?string $contact,
+        array $settings,
+        bool $imported,
     ): string {
         $directory = new Directory(clone $this->http, $org);
         $directory->create($provider, $settings + array_filter(['display_name' => $name]));
@@ -968,7 +997,7 @@ class Mirror
         $leavers = $directory->leavers();
         if ($leavers !== []) {
             if (!$imported) {
-                throw new RuntimeException(FOREIGN . '; if you have imported its users, pass `imported: true` instead');
+                throw new RuntimeException(FOREIGN . '; if you have imported its users, call `connectImported`');
             }
             $this->refuseMassRemoval($org, $directory, $leavers);
         }

@@ -89,9 +89,9 @@ function call(Mirror $mirror, object $request): mixed
 {
     $settings = ['default_role' => 'member'];
     return match ($request->call) {
-        'connect' => $mirror->connect(
+        'connect' => (($request->imported ?? false) ? $mirror->connectImported(...) : $mirror->connect(...))(
             $request->org,
-            ...array_intersect_key((array) $request, array_flip(['provider', 'imported'])),
+            ...array_intersect_key((array) $request, ['provider' => true]),
             settings: $settings,
         ),
         'disconnect' => $mirror->disconnect($request->org),
