@@ -81,7 +81,7 @@ class Admission:
         """
         was_assigned = self._is_managed(account)
         if not self._waiting:
-            return "unassigned" if was_assigned else None
+            return "unassigned" if was_assigned and self._is_guest else None
         if all(_belongs_to(account, user) for user in self._waiting):
             return None
         if was_assigned and account.open:

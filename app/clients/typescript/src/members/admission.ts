@@ -65,7 +65,7 @@ export class Admission {
    * again, or give the login a removed person's roles.
    */
   #refusalOfFormerMember(account: Account, wasAssigned: boolean): Refusal | null {
-    if (this.#waiting.length === 0) return wasAssigned ? 'unassigned' : null;
+    if (this.#waiting.length === 0) return wasAssigned && this.options.guest ? 'unassigned' : null;
     if (this.#waiting.every(({ user }) => belongsTo(account, user))) return null;
     if (wasAssigned && account.open) return 'conflict';
     const hadEmail = account.login_hash === hashEmail(account.customer, this.email);
