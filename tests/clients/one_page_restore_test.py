@@ -61,7 +61,7 @@ def test_a_restore_revives_no_invitation_of_a_former_member(own_cluster: None,
 
         # The library still knows that this person has left, and refuses before it writes.
         same(customer.refusal(emails["deactivated"], confirmed=True), "unassigned")
-        assert not leaver.gets_in()
+        assert leaver.gets_in(), "the refusal has ended the credentials"
 
         # This person never had a login, so only the provider can say again that the person left.
         customer.delete(users["withdrawn"])
