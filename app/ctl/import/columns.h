@@ -74,7 +74,7 @@ struct column {
     bool holds_t, holds_a_or_l;       /* A value is that letter, in either case. */
     bool holds_other_than_t;          /* A value is neither empty nor a capital `T`. */
     enum column_meaning meaning_of_t; /* status_settle_letters() sets it. */
-    bool holds_lists; /* It lists groups with a separator other than the comma. */
+    bool holds_lists;                 /* It lists groups with a separator other than the comma. */
     /*
      * The kind of status column that the name suggests: COLUMN_ACTIVE, COLUMN_BLOCKED or
      * COLUMN_UNKNOWN. It is 0 until status_needs_value() computes it.

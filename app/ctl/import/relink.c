@@ -251,7 +251,9 @@ struct bytes relink_manager(const struct relink *relink, const struct import_row
     struct bytes id = entity_text(entity_member(manager, "value"), &text);
     bool is_id = id.len > 0 && (find(relink, ITEM_USER, id) != NULL || ref_read(id) != 0);
     bool is_kept = !is_id || managers_use(&relink->managers, row, id) == MANAGER_KEPT;
-    return is_kept ? (struct bytes){0} : manager;
+    if (is_kept)
+        return (struct bytes){0};
+    return manager;
 }
 
 struct bytes relink_detach(const struct relink *relink, const struct import_row *row,
