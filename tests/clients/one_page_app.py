@@ -190,7 +190,9 @@ def members(org: str = "maple") -> dict[str, str]:
     """Awaits the webhooks, and returns the roles by email. No callback may have failed."""
     [endpoint] = ask(200, "GET", "/webhooks")
     wait_until(lambda: ask(200, "GET", f"/webhooks/{endpoint['id']}")["waiting"] == 0)
-    same(Path("errors").read_text(), "")
+    # Only the customer of the guide's trial is sure to have an owner.
+    no_owner = r'(?m)^Rollcall: (?!maple:)\S+: `members` returns nobody with the role "owner".*\n'
+    same(re.sub(no_owner, "", Path("errors").read_text()), "")
     return roles(org)
 
 
