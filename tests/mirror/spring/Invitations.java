@@ -1,7 +1,6 @@
 package shop;
 
 import java.time.Instant;
-import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.context.annotation.Bean;
 import org.springframework.security.config.annotation.web.configuration.WebSecurityCustomizer;
