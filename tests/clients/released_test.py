@@ -72,7 +72,8 @@ AROUND_CASTS = """
     declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
 LATER_FIELDS = """
     ticket groups profile provided previous_id removed withheld owed owed_ending
-    login_hash keep user_name_of second_logins by_user_name lost_id claimants""".split()
+    login_hash keep user_name_of second_logins by_user_name lost_id claimants
+    marked_hash skipped_rename""".split()
 
 
 def _without_unused_fields(account):
