@@ -39,10 +39,10 @@ record Watched(Callbacks inner) implements Callbacks {
     return inner.emailOf(scope, id);
   }
 
+  /** In the other languages, a watched job has only the three callbacks, and repeats no rename. */
   @Override
-  public boolean repeatRename(Scope scope, Domains domains, String id, Person person)
-      throws Exception {
-    return inner.repeatRename(scope, domains, id, person);
+  public boolean repeatRename(Scope scope, Domains domains, String id, Person person) {
+    return false;
   }
 
   private static <T> T watch(String callback, String login, String key, T empty, Callable<T> call)
