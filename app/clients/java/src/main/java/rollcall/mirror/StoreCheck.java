@@ -57,8 +57,10 @@ final class StoreCheck {
       checkOwner("login", options.owner, store.login(options.owner));
       checkOwner("members", options.owner, store.findMember(options.owner));
     }
-    checkEndCredentials(ann, bob);
+    // Outside the mirror's transaction, JPA commits an insert but silently drops a changed entity.
+    // The insert comes first, because its message names that cause.
     checkMemberships(ann, bob);
+    checkEndCredentials(ann, bob);
     String cy = checkAddLogin();
     checkGuests(ann, cy);
     checkSetRoles(ann, bob);
