@@ -235,6 +235,24 @@ def test_a_restore_of_the_application_removes_nobody(company, then):
     company.assert_going_live_removes("ann")
 
 
+def test_a_second_login_whose_announcement_was_lost_is_not_listed(company):
+    company.rehearse("liz")
+    user = company.assign("liz")
+    company.deliver()
+    company.rename(user, "beth")
+    company.invite("beth")
+    company.rename(user, "eliza")
+    with undone():
+        company.run_timer()
+    same(company.listed(), ["beth"])
+    company.deliver()
+    company.run_timer()
+    company.assert_going_live_removes()
+    company.deactivate(user)
+    company.deliver()
+    same(list(company.members()), [])
+
+
 @pytest.mark.parametrize("then", [_sync, _expire_events])
 def test_a_missed_leaver_whose_external_id_is_an_email_is_not_taken_for_withdrawn(company, then):
     company.rehearse("ann", "bob")

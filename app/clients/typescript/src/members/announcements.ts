@@ -18,6 +18,7 @@ import { ApiError } from '../errors.js';
 import { pathOf, unlessMissing, type Api } from '../http/api.js';
 import { keyOf, mayBeAnnounced } from '../rules/binding.js';
 import { fold, sameAddress } from '../rules/identity.js';
+import { secondLoginsOf } from '../rules/logins.js';
 import type { Found, User, UserEvent } from '../rules/messages.js';
 import { isVacated, newAccount, type Account } from '../rules/records.js';
 import { Items } from '../storage/items.js';
@@ -148,9 +149,12 @@ function selectOutdated(users: User[], pairs: Pair[], people: Found[]): Outdated
   const assignedIds = new Set<string | null>(assigned.map(({ id }) => id));
   const isManaged = (account: Account): boolean =>
     Boolean(account.user_key) || assignedIds.has(account.user_id);
+  // A person's second login has no user, and stays until that person leaves.
+  const seconds = secondLoginsOf(pairs.flatMap(({ row, account }) => (row && account) ?? []));
+  const isSecondLogin = (account: Account): boolean => !account.user_id && seconds.has(account.id);
   const losing = new Set<string | null>();
   for (const { row, account } of pairs) {
-    const isSafe = account && (account.guest || isManaged(account));
+    const isSafe = account && (account.guest || isManaged(account) || isSecondLogin(account));
     if (row && !row.keep && !isSafe) losing.add(fold(row.email));
   }
   const holdersByEmail = indexBy(assigned, (user) => [fold(user.email), fold(user.userName)]);
