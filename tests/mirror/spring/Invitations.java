@@ -1,6 +1,7 @@
 package shop;
 
 import java.time.Instant;
+import java.util.*;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.context.annotation.Bean;
 import org.springframework.security.config.annotation.web.configuration.WebSecurityCustomizer;
