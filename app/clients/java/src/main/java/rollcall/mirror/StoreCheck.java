@@ -127,6 +127,7 @@ final class StoreCheck {
     store.endCredentials(ann);
     expectSignIn("`endCredentials` must end the credentials", false, store.signsIn(ann));
     expectSignIn("`endCredentials` must leave other logins alone", true, store.signsIn(bob));
+    expectRoles("endCredentials", "keep the membership", store, ann, low);
   }
 
   private void checkMemberships(String ann, String bob) {
