@@ -24,3 +24,11 @@ def test_all_cases_agree(folder: str, command: str, summary: str) -> None:
     assert count > 0
     result = subprocess.run(command.split(), cwd=CLIENTS / folder, capture_output=True, text=True)
     assert result.returncode == 0 and summary.format(count) in result.stdout, result
+
+
+@pytest.mark.group("mirror/each_language_passes_the_cases")
+@pytest.mark.needs("mirror")
+@pytest.mark.parametrize("files", [["rollcall.go"], ["rollcall.go", "rollcall_logins.go"]])
+def test_the_single_files_of_go_compile_without_the_later_ones(files: list[str]) -> None:
+    """The package's files see each other, so only this finds a name from a later single file."""
+    subprocess.run(["go", "vet", *files], cwd=CLIENTS / "mirror", check=True)

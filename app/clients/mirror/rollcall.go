@@ -1375,9 +1375,9 @@ func orDefault(value, fallback time.Duration) time.Duration {
 // Rule 19: a renamer is an App that is made from a LoginStore, and so can repeat a rename alone.
 type renamer interface {
 	// emailOf returns the member's verified email in lower case, or "".
-	emailOf(ctx context.Context, tx Querier, org, login string) (string, error)
+	emailOf(ctx context.Context, tx *sql.Tx, org, login string) (string, error)
 	// repeatRename writes the person's email, or returns errDeclined if a rule forbids that.
-	repeatRename(ctx context.Context, tx Querier, org, login string, person Person) error
+	repeatRename(ctx context.Context, tx *sql.Tx, org, login string, person Person) error
 }
 
 // repeatRenames tries the skipped renames again. One that fails or is declined stays in Differing. The order is random,
