@@ -23,7 +23,8 @@ COMMANDS = [f"{program} --{{}}" for program in PROGRAMS] + [f"{one} {{}}" for on
 def _run(command, folder, text=""):
     program, *words = [word.replace("{}", VALUE) for word in command.split()]
     if program == "rollcallctl":
-        words += ["--socket", "none"] * bool(re.search("verify acme|add|export|import|doctor", command))
+        if re.search("verify acme|add|export|import|doctor", command):
+            words += ["--socket", "none"]
     done = subprocess.run([f"{os.environ['ROLLCALL_BIN']}/{program}", *words], cwd=folder,
                           input=text.encode(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           timeout=60)
