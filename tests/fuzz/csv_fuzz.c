@@ -4,7 +4,7 @@
  * what is written again.
  */
 #include "app/ctl/import/refused.h"
-#include "app/ctl/import/source.h"
+#include "app/shared/reader/source.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 #include "app/ctl/import/creation.h"
 
-#include "app/ctl/import/entity.h"
+#include "app/ctl/import/scim_row.h"
+#include "app/shared/reader/entity.h"
 #include "app/ctl/import/profile.h"
 #include "raft/directory/store/person.h"
 #include "raft/sys/log.h"
@@ -36,7 +37,7 @@ static void add_entity(const struct relink *relink, struct import_row *row, stru
     struct writer whole = writer_of(store[0], sizeof(store[0]));
     struct writer detached = writer_of(store[1], sizeof(store[1]));
     command->kind = USERS_SCIM;
-    if (!entity_compile(row, &whole, &command->scim))
+    if (!scim_row_compile(row, &whole, &command->scim))
         memcpy(line->why, row->why, sizeof(line->why));
     else if (relink_is_orphan(relink, row))
         (void)WHY(line->why, CREATION_ORPHAN);

@@ -7,7 +7,7 @@
 #define ROLLCALL_CTL_IMPORT_EMAILS_H
 
 #include "app/ctl/caller.h"
-#include "app/ctl/import/why.h"
+#include "app/shared/reader/why.h"
 
 /* A zeroed set is empty. */
 struct emails {

@@ -3,7 +3,7 @@
 
 #include "raft/base/siphash.h"
 #include "app/ctl/import/refused.h"
-#include "app/ctl/import/status.h"
+#include "app/shared/reader/status.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/directory/state.h"

@@ -23,7 +23,7 @@
 #include "app/ctl/import/emails.h"
 #include "app/ctl/import/journal.h"
 #include "app/ctl/import/pipeline.h"
-#include "app/ctl/import/source.h"
+#include "app/shared/reader/source.h"
 
 #define PATH_BYTES 4096u
 

@@ -2,7 +2,8 @@
 
 #include "app/shared/scim/attributes.h"
 #include "app/ctl/caller.h"
-#include "app/ctl/import/entity.h"
+#include "app/ctl/import/scim_row.h"
+#include "app/shared/reader/entity.h"
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
 #include "raft/sys/log.h"
@@ -115,7 +116,7 @@ static void send_manager(struct linker *linker, struct row_links *links,
     const struct managers *managers = &linker->relink->managers;
     struct import_row *row = &file->lines->row;
     struct users_scim create;
-    if (row->kind != ROW_USER || !entity_compile(row, &texts, &create))
+    if (row->kind != ROW_USER || !scim_row_compile(row, &texts, &create))
         return;
     struct bytes manager = managers_object(create.change);
     struct bytes id = entity_text(entity_link(manager), &texts);

@@ -1,6 +1,7 @@
 #include "app/ctl/import/managers.h"
 
-#include "app/ctl/import/entity.h"
+#include "app/ctl/import/scim_row.h"
+#include "app/shared/reader/entity.h"
 #include "app/shared/scim/attributes.h"
 #include "raft/directory/store/person.h"
 #include "raft/sys/log.h"
@@ -119,7 +120,7 @@ bool managers_add_row(struct managers *managers, struct import_row *row, struct 
         return add_user(managers, id, number_of(row->fields.at[COLUMN_EXTERNAL_ID].text));
 
     /* Providers spell a manager in many ways, and the compiled document has only one. */
-    struct bytes document = entity_compile(row, &out, &create) ? create.change : row->resource;
+    struct bytes document = scim_row_compile(row, &out, &create) ? create.change : row->resource;
     return add_user(managers, id, number_of_json(entity_member(document, "externalId"))) &&
            add_manager(managers, row, entity_link(managers_object(document)));
 }

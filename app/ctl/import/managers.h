@@ -22,7 +22,7 @@
 #define ROLLCALL_CTL_IMPORT_MANAGERS_H
 
 #include "app/ctl/caller.h"
-#include "app/ctl/import/row.h"
+#include "app/shared/reader/row.h"
 
 struct manager_numbers {
     uint64_t *at;

@@ -2,7 +2,7 @@
 
 #include "app/shared/scim/attributes.h"
 #include "raft/base/siphash.h"
-#include "app/ctl/import/entity.h"
+#include "app/shared/reader/entity.h"
 #include "raft/directory/protocol/fold.h"
 
 #include <search.h>

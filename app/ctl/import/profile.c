@@ -12,7 +12,7 @@
 #include "app/ctl/import/profile.h"
 
 #include "app/shared/scim/attributes.h"
-#include "app/ctl/import/status.h"
+#include "app/shared/reader/status.h"
 #include "raft/directory/store/person.h"
 
 /*

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_PROFILE_H
 #define ROLLCALL_CTL_IMPORT_PROFILE_H
 
-#include "app/ctl/import/row.h"
+#include "app/shared/reader/row.h"
 
 struct profile {
     struct bytes document; /* for SCIM_CREATE_SIMPLE; empty if name and email suffice */

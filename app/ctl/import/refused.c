@@ -1,7 +1,7 @@
 #include "app/ctl/import/refused.h"
 
-#include "app/ctl/import/marks.h"
-#include "app/ctl/import/source.h"
+#include "app/shared/reader/marks.h"
+#include "app/shared/reader/source.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_REFUSED_H
 #define ROLLCALL_CTL_IMPORT_REFUSED_H
 
-#include "app/ctl/import/lines.h"
+#include "app/shared/reader/lines.h"
 
 /* Writes the header, if the format has one. `marked` adds a byte order mark. */
 void refused_put_head(FILE *out, const struct lines *lines, bool marked);

@@ -20,7 +20,7 @@
 
 #include "app/shared/scim/attributes.h"
 #include "raft/base/siphash.h"
-#include "app/ctl/import/entity.h"
+#include "app/shared/reader/entity.h"
 
 #include <stdlib.h>
 #include <string.h>

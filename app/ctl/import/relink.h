@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_RELINK_H
 #define ROLLCALL_CTL_IMPORT_RELINK_H
 
-#include "app/ctl/import/lines.h"
+#include "app/shared/reader/lines.h"
 #include "app/ctl/import/managers.h"
 #include "raft/directory/protocol/command.h"
 

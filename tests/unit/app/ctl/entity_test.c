@@ -1,7 +1,8 @@
 /* The attributes that import takes from columns, and the SCIM resources and links that it finds. */
 #include "app/shared/scim/attributes.h"
 #include "app/ctl/import/creation.h"
-#include "app/ctl/import/entity.h"
+#include "app/ctl/import/scim_row.h"
+#include "app/shared/reader/entity.h"
 #include "app/ctl/import/memberships.h"
 #include "app/ctl/import/profile.h"
 
@@ -140,7 +141,7 @@ static bool admits(const char *file, const char *columns, bool exact)
         return false;
     if (line.kind == ROW_FLAT)
         return !profile_of(&lines.row, texts, &out).inactive;
-    return entity_compile(&lines.row, &out, &create) &&
+    return scim_row_compile(&lines.row, &out, &create) &&
            strstr(shown(create.change), "'active':false") == NULL;
 }
 
@@ -253,7 +254,7 @@ static char *compile_next(uint8_t verb)
     struct writer out = writer_of(store, sizeof(store));
     struct users_scim create;
     cr_assert(lines_next(&lines, &line, &texts));
-    if (!entity_compile(&lines.row, &out, &create))
+    if (!scim_row_compile(&lines.row, &out, &create))
         return lines.row.why;
     cr_expect(eq(u8, create.verb, verb));
     return shown(create.change);

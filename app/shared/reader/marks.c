@@ -9,7 +9,7 @@
  * removes these inner apostrophes only from flagged rows. The flag is unreliable once another
  * program has saved the file, because that may change the quotes.
  */
-#include "app/ctl/import/marks.h"
+#include "app/shared/reader/marks.h"
 
 #include <ctype.h>
 #include <string.h>

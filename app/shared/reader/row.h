@@ -1,8 +1,8 @@
 /* A row of a CSV or JSON file as a list of cells, and the conversion of those cells to a user. */
-#ifndef ROLLCALL_CTL_IMPORT_ROW_H
-#define ROLLCALL_CTL_IMPORT_ROW_H
+#ifndef ROLLCALL_SHARED_READER_ROW_H
+#define ROLLCALL_SHARED_READER_ROW_H
 
-#include "app/ctl/import/columns.h"
+#include "app/shared/reader/columns.h"
 
 struct cell {
     struct column *column;

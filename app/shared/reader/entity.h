@@ -1,9 +1,9 @@
-/* A row that is a SCIM user or group: how it is recognized, and the command that creates it. */
-#ifndef ROLLCALL_CTL_IMPORT_ENTITY_H
-#define ROLLCALL_CTL_IMPORT_ENTITY_H
+/* Recognizes a row that is a SCIM user or group, and reads its fields. */
+#ifndef ROLLCALL_SHARED_READER_ENTITY_H
+#define ROLLCALL_SHARED_READER_ENTITY_H
 
-#include "app/ctl/import/row.h"
-#include "raft/directory/protocol/command.h"
+#include "app/shared/reader/row.h"
+#include "raft/base/json.h"
 
 /* Returns the value of a field of a valid JSON object, ignoring ASCII case, or nothing. */
 struct bytes entity_member(struct bytes object, const char *name);
@@ -32,13 +32,14 @@ struct entity_list {
 };
 struct entity_list entity_list_of(struct bytes json);
 bool entity_next(struct entity_list *list, struct bytes *ret_element);
-/*
- * Builds the command that creates the row's SCIM resource, without group members. The command's
- * document is written to `out`. A failure sets `row->why`.
- */
-NODISCARD bool entity_compile(struct import_row *row, struct writer *out,
-                              struct users_scim *ret_create);
 
+/* Returns true if a JSON value is this string, ignoring ASCII case. */
+bool entity_is_string(struct bytes json, const char *text);
+bool entity_is_workos_group(struct bytes object);
+/* Maps a field of a resource as if it were a column. */
+struct column entity_describe_field(struct json_member member);
+/* Returns the index of this field in `row->status_field`, or the number of those fields. */
+uint32_t entity_find_status_field(const struct import_row *row, const struct column *column);
 /* Notes the letters in fields such as `status`, if the row is a SCIM user without `active`. */
 void entity_survey_letters(struct import_row *row);
 

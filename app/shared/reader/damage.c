@@ -4,7 +4,7 @@
  * 15 significant digits, so a key of 20 or more digits with only zeros after the 15th is refused
  * too. The key of a SCIM resource is not checked.
  */
-#include "app/ctl/import/damage.h"
+#include "app/shared/reader/damage.h"
 
 #include <regex.h>
 #include <string.h>

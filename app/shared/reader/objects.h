@@ -4,10 +4,10 @@
  * is refused. If malformed JSON spans several lines, the whole file is refused, because its rows
  * cannot be told apart.
  */
-#ifndef ROLLCALL_CTL_IMPORT_OBJECTS_H
-#define ROLLCALL_CTL_IMPORT_OBJECTS_H
+#ifndef ROLLCALL_SHARED_READER_OBJECTS_H
+#define ROLLCALL_SHARED_READER_OBJECTS_H
 
-#include "app/ctl/import/row.h"
+#include "app/shared/reader/row.h"
 
 /* The paging information in the object around an array of rows. */
 struct objects_page {

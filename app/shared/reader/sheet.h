@@ -1,8 +1,8 @@
 /* Reads a CSV file: finds its header and separator, and skips titles and blank lines. */
-#ifndef ROLLCALL_CTL_IMPORT_SHEET_H
-#define ROLLCALL_CTL_IMPORT_SHEET_H
+#ifndef ROLLCALL_SHARED_READER_SHEET_H
+#define ROLLCALL_SHARED_READER_SHEET_H
 
-#include "app/ctl/import/row.h"
+#include "app/shared/reader/row.h"
 
 /*
  * If import adds an apostrophe before each formula of a row in FILE.refused (marks.h), it appends

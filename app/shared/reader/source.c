@@ -1,4 +1,4 @@
-#include "app/ctl/import/source.h"
+#include "app/shared/reader/source.h"
 
 #include "raft/base/csv.h"
 #include "raft/base/json.h"

@@ -1,6 +1,6 @@
-#include "app/ctl/import/row.h"
+#include "app/shared/reader/row.h"
 
-#include "app/ctl/import/damage.h"
+#include "app/shared/reader/damage.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
-#include "app/ctl/import/sheet.h"
+#include "app/shared/reader/sheet.h"
 
-#include "app/ctl/import/marks.h"
-#include "app/ctl/import/source.h"
+#include "app/shared/reader/marks.h"
+#include "app/shared/reader/source.h"
 #include "raft/directory/protocol/user_csv.h"
 
 #include <string.h>

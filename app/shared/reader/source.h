@@ -1,8 +1,8 @@
 /* The file to import: its bytes, and their conversion to UTF-8 text. */
-#ifndef ROLLCALL_CTL_IMPORT_SOURCE_H
-#define ROLLCALL_CTL_IMPORT_SOURCE_H
+#ifndef ROLLCALL_SHARED_READER_SOURCE_H
+#define ROLLCALL_SHARED_READER_SOURCE_H
 
-#include "app/ctl/import/why.h"
+#include "app/shared/reader/why.h"
 
 #define SOURCE_MARK "\xef\xbb\xbf"
 /* Reading stops at a line of this length, so that a wrong file cannot fill the memory. */

@@ -6,10 +6,10 @@
  * or line end, even with blanks or quotes in between. Import guards each such formula in its file
  * of refused rows (FILE.refused): `a;=1` becomes `a;'=1`.
  */
-#ifndef ROLLCALL_CTL_IMPORT_MARKS_H
-#define ROLLCALL_CTL_IMPORT_MARKS_H
+#ifndef ROLLCALL_SHARED_READER_MARKS_H
+#define ROLLCALL_SHARED_READER_MARKS_H
 
-#include "app/ctl/import/columns.h"
+#include "app/shared/reader/columns.h"
 
 /*
  * Returns the offset of the sign (such as `=`) that begins the next formula, or the text's length.

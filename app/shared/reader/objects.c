@@ -1,9 +1,10 @@
-#include "app/ctl/import/objects.h"
+#include "app/shared/reader/objects.h"
 
-#include "app/ctl/import/entity.h"
-#include "app/ctl/import/pairs.h"
-#include "app/ctl/import/source.h"
-#include "app/ctl/import/status.h"
+#include "app/shared/reader/entity.h"
+#include "app/shared/reader/pairs.h"
+#include "app/shared/reader/source.h"
+#include "app/shared/reader/status.h"
+#include "raft/directory/protocol/resource.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* The users that import finds in files, and what it writes for the rows that it refuses. */
 #include "app/ctl/import/refused.h"
-#include "app/ctl/import/source.h"
+#include "app/shared/reader/source.h"
 #include "raft/directory/protocol/user_csv.h"
 
 #include <criterion/criterion.h>

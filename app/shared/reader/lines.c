@@ -30,11 +30,11 @@
  *    accepts these rows.
  *  - Its `kind`, `objectClass` or `members` shows a group that is neither SCIM's nor WorkOS's.
  */
-#include "app/ctl/import/lines.h"
+#include "app/shared/reader/lines.h"
 
-#include "app/ctl/import/entity.h"
-#include "app/ctl/import/source.h"
-#include "app/ctl/import/status.h"
+#include "app/shared/reader/entity.h"
+#include "app/shared/reader/source.h"
+#include "app/shared/reader/status.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -2,11 +2,11 @@
  * The users in a UTF-8 text, one after the other. lines_open() reads the whole text once to find
  * out what it is, so that an ambiguous file is refused before the first write.
  */
-#ifndef ROLLCALL_CTL_IMPORT_LINES_H
-#define ROLLCALL_CTL_IMPORT_LINES_H
+#ifndef ROLLCALL_SHARED_READER_LINES_H
+#define ROLLCALL_SHARED_READER_LINES_H
 
-#include "app/ctl/import/objects.h"
-#include "app/ctl/import/sheet.h"
+#include "app/shared/reader/objects.h"
+#include "app/shared/reader/sheet.h"
 
 /* What separates the groups in a cell. A column that has none of these takes commas. */
 #define LINES_GROUP_SEPARATORS "|;\r\n"

@@ -1,6 +1,6 @@
 /* The reason why a file or one of its rows is refused, as a text for people. */
-#ifndef ROLLCALL_CTL_IMPORT_WHY_H
-#define ROLLCALL_CTL_IMPORT_WHY_H
+#ifndef ROLLCALL_SHARED_READER_WHY_H
+#define ROLLCALL_SHARED_READER_WHY_H
 
 #include "raft/base/bytes.h"
 

@@ -1,6 +1,6 @@
 /* Detects a key (`externalId`) that a spreadsheet has reformatted as a number. */
-#ifndef ROLLCALL_CTL_IMPORT_DAMAGE_H
-#define ROLLCALL_CTL_IMPORT_DAMAGE_H
+#ifndef ROLLCALL_SHARED_READER_DAMAGE_H
+#define ROLLCALL_SHARED_READER_DAMAGE_H
 
 #include "raft/base/bytes.h"
 

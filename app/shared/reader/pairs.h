@@ -1,6 +1,6 @@
 /* Lists of names and values, such as [{"Name":"email","Value":"ann@example.org"}]. */
-#ifndef ROLLCALL_CTL_IMPORT_PAIRS_H
-#define ROLLCALL_CTL_IMPORT_PAIRS_H
+#ifndef ROLLCALL_SHARED_READER_PAIRS_H
+#define ROLLCALL_SHARED_READER_PAIRS_H
 
 #include "raft/base/json.h"
 

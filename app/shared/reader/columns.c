@@ -1,4 +1,4 @@
-#include "app/ctl/import/columns.h"
+#include "app/shared/reader/columns.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
-#include "app/ctl/import/pairs.h"
+#include "app/shared/reader/pairs.h"
 
-#include "app/ctl/import/columns.h"
+#include "app/shared/reader/columns.h"
 
 /* Returns the name and the value as JSON. Each is empty if the element lacks it. */
 static struct json_member pair_of(struct bytes element)

@@ -2,11 +2,11 @@
  * The columns of a CSV file, or the fields of JSON objects, and the fields of a user that they
  * fill. Names are compared without case, blanks, hyphens, underscores, dots and `[remarks]`.
  */
-#ifndef ROLLCALL_CTL_IMPORT_COLUMNS_H
-#define ROLLCALL_CTL_IMPORT_COLUMNS_H
+#ifndef ROLLCALL_SHARED_READER_COLUMNS_H
+#define ROLLCALL_SHARED_READER_COLUMNS_H
 
 #include "raft/base/csv.h"
-#include "app/ctl/import/why.h"
+#include "app/shared/reader/why.h"
 #include "raft/directory/protocol/user.h"
 
 #define COLUMN_NAME_BYTES 96u

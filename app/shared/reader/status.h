@@ -1,8 +1,8 @@
 /* Reads from a row's cells whether its user is disabled, and detects unmapped status columns. */
-#ifndef ROLLCALL_CTL_IMPORT_STATUS_H
-#define ROLLCALL_CTL_IMPORT_STATUS_H
+#ifndef ROLLCALL_SHARED_READER_STATUS_H
+#define ROLLCALL_SHARED_READER_STATUS_H
 
-#include "app/ctl/import/row.h"
+#include "app/shared/reader/row.h"
 
 /*
  * The account status that a cell gives. STATUS_SILENT means no information, and STATUS_MISSING an
