@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* The known column names, in the form that columns_put_key() writes. */
-static const struct {
+static const struct known_names {
     enum column_field field;
     uint8_t rank;
     const char *keys;
@@ -56,6 +56,31 @@ static const struct {
     {COLUMN_NOTE, 0, " line reason "},
 };
 
+/* In a roster, these names come first. */
+static const struct known_names known_in_rosters[] = {
+    {COLUMN_EXTERNAL_ID, 1, " employeeid associateid workerid personid staffid mitarbeiterid "},
+    {COLUMN_EXTERNAL_ID, 2,
+     " employeenumber employeeno employee# personalnummer staffnumber payrollnumber userid "},
+    {COLUMN_EXTERNAL_ID, 3, " id "},
+    {COLUMN_EMAIL, 0,
+     " workemail email(work) businessemail workcontactworkemail primaryworkemail "},
+    {COLUMN_EMAIL, 1, " email emailaddress mail "},
+    {COLUMN_GIVEN, 1, " legalfirstname payrollfirstname "},
+    {COLUMN_FAMILY, 1, " legallastname payrolllastname "},
+    {COLUMN_TITLE, 0, " jobtitledescription "},
+    {COLUMN_DEPARTMENT, 0, " homedepartment homedepartmentdescription "},
+    {COLUMN_START, 0,
+     " hiredate rehiredate startdate dateofhire employmentstartdate eintrittsdatum "},
+    {COLUMN_END, 0,
+     " terminationdate termdate enddate lastday lastworkingday lastdayofwork leavingdate exitdate"
+     " employmentenddate separationdate contractenddate austrittsdatum "},
+    {COLUMN_MANAGER, 0,
+     " managerid manageremployeeid supervisorid supervisoreid reportstoassociateid "},
+    {COLUMN_MANAGER, 1, " manageremail manager'semail supervisoremail "},
+    {COLUMN_ACTIVE, 0,
+     " positionstatus employmentstatus employeestatus workerstatus lifecyclestatus activestatus "},
+};
+
 /* TYPES lists columns that hold a row's type. OF_GROUPS lists columns that only groups have. */
 #define TYPES                                                                              \
     " object type kind class objectclass objecttype objectcategory resourcetype"           \
@@ -71,9 +96,15 @@ static const char *const suffixes[] = {"(required)", "(optional)"};
 
 /* The fields that --columns can name. */
 static const char *const field_names[COLUMN_IGNORED + 1] = {
-    "name",   "email",      "given",   "family", "login",      "principal",
-    "title",  "department", "phone",   "mobile", "externalId", "employeeNumber",
-    "groups", "active",     "blocked", "id",     "ignore"};
+    "name",       "email",          "given",      "family", "login",
+    "principal",  "title",          "department", "phone",  "mobile",
+    "externalId", "employeeNumber", "start",      "end",    "manager",
+    "groups",     "active",         "blocked",    "id",     "ignore"};
+
+const char *columns_field_name(enum column_field field)
+{
+    return field_names[field];
+}
 
 const struct columns columns_usual = {.chosen = ""};
 
@@ -183,7 +214,10 @@ bool columns_init(struct columns *columns, const char *chosen, char why[static W
 {
     columns->chosen = chosen != NULL ? chosen : "";
     columns->count = 0;
-    return !columns_is_chosen(columns, COLUMN_UNKNOWN) ||
+    bool is_foreign = false;
+    for (enum column_field field = COLUMN_START; field <= COLUMN_MANAGER; field++)
+        is_foreign |= !columns->is_roster && columns_is_chosen(columns, field);
+    return (!columns_is_chosen(columns, COLUMN_UNKNOWN) && !is_foreign) ||
            WHY(why, "--columns takes FIELD=COLUMN,... with the fields name, given, family, login, "
                     "principal, email, title, department, phone, mobile, externalId, "
                     "employeeNumber, groups, active, blocked, id and ignore");
@@ -204,10 +238,12 @@ static void look_up(struct bytes name, struct column *column)
         if (suffix != NULL)
             memcpy(suffix, " ", 2);
     }
-    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
-        if (strstr(known[i].keys, key) != NULL) {
-            column->field = known[i].field;
-            column->rank = known[i].rank;
+    size_t first = column->of_roster ? ARRAY_LEN(known_in_rosters) : 0;
+    for (size_t i = 0; i < first + ARRAY_LEN(known); i++) {
+        const struct known_names *names = i < first ? &known_in_rosters[i] : &known[i - first];
+        if (strstr(names->keys, key) != NULL) {
+            column->field = names->field;
+            column->rank = names->rank;
             return;
         }
     }
@@ -215,7 +251,8 @@ static void look_up(struct bytes name, struct column *column)
 
 struct column columns_describe(const struct columns *columns, struct bytes name)
 {
-    struct column column = {.field = COLUMN_UNKNOWN};
+    struct column column = {
+        .field = COLUMN_UNKNOWN, .of_roster = columns->is_roster, .statuses = columns->statuses};
     struct bytes wanted;
     name = csv_trim(name);
     size_t len = name.len < COLUMN_NAME_BYTES ? name.len : COLUMN_NAME_BYTES - 1;

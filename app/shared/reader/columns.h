@@ -25,6 +25,9 @@ enum column_field {
     COLUMN_MOBILE,
     COLUMN_EXTERNAL_ID,
     COLUMN_EMPLOYEE_NUMBER,
+    COLUMN_START, /* Only a roster has these three. */
+    COLUMN_END,
+    COLUMN_MANAGER,
     COLUMN_GROUPS,
     COLUMN_ACTIVE,
     COLUMN_BLOCKED,
@@ -54,8 +57,10 @@ struct column {
     unsigned also; /* a bit for each further enum column_field that the column fills */
     /* If several columns fill one field, the nonempty one with the lowest rank is used. */
     uint8_t rank;
-    bool is_type;      /* The column holds the row's type, such as `user` or `group`. */
-    bool is_of_groups; /* Only groups have a value in this column, as in `memberCount`. */
+    bool of_roster;
+    const char *statuses; /* as in struct columns */
+    bool is_type;         /* The column holds the row's type, such as `user` or `group`. */
+    bool is_of_groups;    /* Only groups have a value in this column, as in `memberCount`. */
     bool is_secondary; /* --columns has `active=` or `blocked=`, but does not name this column. */
     bool is_unclear;   /* `is_secondary` is set, and a value that may be a status was ignored. */
     bool holds_addresses;
@@ -88,7 +93,9 @@ static inline bool column_fills(const struct column *column, unsigned field)
 }
 
 struct columns {
-    const char *chosen; /* the value of --columns, or "" without that option */
+    const char *chosen;   /* the value of --columns, or "" without that option */
+    bool is_roster;       /* The caller sets it for a file that is a source (app/connector/file). */
+    const char *statuses; /* NULL, or a roster's own statuses: "L=active,X=inactive" */
     uint32_t count;
     struct column at[CSV_FIELDS_MAX];
 };
@@ -98,6 +105,8 @@ extern const struct columns columns_usual; /* the mapping that applies without -
 /* Initialises an empty mapping, and validates `chosen` (--columns), which is not copied. */
 NODISCARD bool columns_init(struct columns *columns, const char *chosen,
                             char why[static WHY_BYTES]);
+/* Returns the name by which --columns calls a field, up to COLUMN_IGNORED. */
+const char *columns_field_name(enum column_field field);
 /* Maps a column name to a user field. The returned column is not added to `columns`. */
 struct column columns_describe(const struct columns *columns, struct bytes name);
 /* Normalises a name for comparison, with a blank at each end: `E-Mail` becomes " email ". */

@@ -259,7 +259,7 @@ bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *r
         check_members(&lines->columns, row);
     if (row->kind == ROW_FLAT && !lines->exact)
         check_escapes(lines, row);
-    if (row->kind == ROW_FLAT && row->why[0] == '\0')
+    if (row->kind == ROW_FLAT && row->why[0] == '\0' && !lines->columns.is_roster)
         check_status(&lines->columns, row);
     advance(lines, (size_t)(row->raw.at - lines->text.at));
     lines->rank += lines->key >= KEY_ROW;

@@ -219,7 +219,9 @@ static bool is_header(const struct sheet *sheet, const struct columns *columns,
     for (uint32_t i = 0; i < record->fields && same; i++)
         same =
             columns_same_name(marks_unwrap(record->field[i]), bytes_of_text(columns->at[i].name));
-    row->fatal = !same && record->fields > 1 && count_fields(record, columns) > 1;
+    /* A roster names all its columns, and that long text would be parsed again for each cell. */
+    row->fatal = !same && record->fields > 1 &&
+                 count_fields(record, columns->is_roster ? &columns_usual : columns) > 1;
     if (row->fatal)
         (void)WHY(row->why, "a second header names other columns: import the two lists apart");
     return same;
