@@ -13,11 +13,14 @@ def shift_programs(programs: Path, parent: Path, ahead: timedelta) -> Path:
     folder = parent / f"bin-{seconds}"
     folder.mkdir()
     (folder / "rollcallctl").symlink_to(programs / "rollcallctl")
-    (folder / "rollcall-connector").symlink_to(programs / "rollcall-connector")
-    for name in SHIFTED:
+    # The connector for Google keeps the real clock, because the mock checks the times it signs.
+    conditions = dict.fromkeys(SHIFTED, "true") | {"rollcall-connector": '[ "$1" = file ]'}
+    for name, condition in conditions.items():
         (folder / name).write_text(f"""#!/bin/bash
-export ASAN_OPTIONS+=:verify_asan_link_order=0 LD_PRELOAD={library}
-export FAKETIME=+{seconds} FAKETIME_DONT_FAKE_MONOTONIC=1
+if {condition}; then
+    export ASAN_OPTIONS+=:verify_asan_link_order=0 LD_PRELOAD={library}
+    export FAKETIME=+{seconds} FAKETIME_DONT_FAKE_MONOTONIC=1
+fi
 exec {shlex.quote(str(programs / name))} "$@"
 """)
         (folder / name).chmod(0o755)
