@@ -1,10 +1,11 @@
-"""The fixtures of the LDAP tests. A file may bring its own `server`, `world` or customer."""
+"""The fixtures of the sources' tests. A file may bring its own `server`, `world` or customer."""
 import os
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from file_customer import FileCustomer
 from ldap_customer import Customer
 from ldap_servers import Server, Slapd
 from world import World
@@ -31,3 +32,9 @@ def c(world: World, server: Slapd) -> Customer:
 def s(c: Customer) -> Server:
     """The LDAP server, whose new entries go into the customer's unit."""
     return c.server
+
+
+@pytest.fixture
+def fir(cluster: Path) -> FileCustomer:
+    """A new customer who sends files."""
+    return FileCustomer()

@@ -1,6 +1,7 @@
 """A customer who sends files to a directory of its own, and what that directory then holds."""
 import itertools
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
@@ -117,6 +118,13 @@ class FileCustomer:
     def changes(self) -> list[Object]:
         """Returns all events of users and groups so far."""
         return [one for one in events(self.root)[0] if not one["type"].startswith("directory.")]
+
+    @contextmanager
+    def unchanged(self) -> Iterator[None]:
+        """No user or group may change during the block."""
+        before = self.changes()
+        yield
+        assert self.changes()[len(before):] == []
 
     def source(self) -> Object:
         return ask(200, "GET", self.root + "/source")
