@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LONG_MEMO "memo: it must be " SOURCE_MEMO_DEMAND
+
 /* --- answers ---------------------------------------------------------------------------------- */
 
 /* Responds as of the entry that `answer` is of. */
@@ -78,46 +80,66 @@ static void answer_reuse(struct exchange *x, const struct users_answer *answer)
                               "request needs its own");
 }
 
+/* clang-format off */
+static const struct { enum problem problem; const char *detail; } source_refusals[] = {
+    [SOURCE_ACCEPTED] = {PROBLEM_CONFLICT, "the source refuses this request"},
+    [SOURCE_MISSING] = {PROBLEM_NOT_FOUND, NO_SUCH_SOURCE},
+    [SOURCE_NO_KEY] = {PROBLEM_CONFLICT,
+        "Google Workspace is not switched on; the operator must set ROLLCALL_GOOGLE_KEY_FILE"},
+    [SOURCE_WRONG_MATCH] = {PROBLEM_CONFLICT,
+        "a source needs a directory with \"match\":\"externalId\"; the vendor must set that"},
+    [SOURCE_WRONG_TYPE] = {PROBLEM_CONFLICT,
+        "this directory is connected to Google Workspace; disconnect that first"},
+    [SOURCE_PAUSED] = {PROBLEM_CONFLICT,
+        "the source is paused after a restore; the vendor resumes it with POST …/source/run"},
+    [SOURCE_TOO_OFTEN] = {PROBLEM_TOO_MANY_REQUESTS,
+        "too many runs: after 20 in a row, a source gets one every 2 seconds"},
+    [SOURCE_OTHER_HOLD] = {PROBLEM_CONFLICT,
+        "approve: these are not the removals that are held now; review them again"},
+    [SOURCE_OTHER_RUN] = {PROBLEM_PRECONDITION_FAILED,
+        "this run has ended, or a later one has begun; begin a new one"},
+    [SOURCE_OTHER_TOKEN] = {PROBLEM_FORBIDDEN, "only a Google run itself can pin a Workspace"},
+    [SOURCE_NOT_PINNED] = {PROBLEM_PRECONDITION_FAILED,
+        "nothing is copied until the ownership of the Workspace is proved"},
+    [SOURCE_PROOF_EXPIRED] = {PROBLEM_CONFLICT,
+        "the proof has expired; save the source again to get a new one"},
+    [SOURCE_WORKSPACE_TAKEN] = {PROBLEM_CONFLICT,
+        "another directory is connected to this Workspace; disconnect that first"},
+    [SOURCE_OTHER_WORKSPACE] = {PROBLEM_CONFLICT,
+        "the administrator belongs to another Workspace than the one that was proved"},
+    [SOURCE_NEEDS_CHOICE] = {PROBLEM_CONFLICT,
+        "source: this directory has a connected source, whose next run would restore the "
+        "released externalIds; send {\"source\":\"disconnect\"} to disconnect it, or "
+        "{\"source\":\"keep\"} to keep it"},
+    [SOURCE_LONG_MEMO] = {PROBLEM_INVALID_BODY, LONG_MEMO},
+    [SOURCE_NOT_A_FILE] = {PROBLEM_CONFLICT,
+        "this directory is connected to Google Workspace or LDAP; disconnect that first"},
+    [SOURCE_ONLY_FILES] = {PROBLEM_CONFLICT,
+        "this directory gets its people from files; disconnect that source first"},
+    [SOURCE_NO_APPROVAL] = {PROBLEM_CONFLICT,
+        "approve: the file is not kept, so its held changes cannot be approved; preview the file "
+        "again, and confirm it"},
+};
+/* clang-format on */
+_Static_assert(ARRAY_LEN(source_refusals) == SOURCE_REFUSALS, "every refusal has a text");
+
+/* A newer node may give a refusal that this worker does not know. */
+static unsigned known_refusal(unsigned refusal)
+{
+    return refusal < SOURCE_REFUSALS ? refusal : SOURCE_ACCEPTED;
+}
+
+const char *writes_source_detail(unsigned refusal)
+{
+    return source_refusals[known_refusal(refusal)].detail;
+}
+
 static void answer_source_fault(struct exchange *x, const struct users_answer *answer)
 {
-    /* clang-format off */
-    static const struct { enum problem problem; const char *detail; } refusals[] = {
-        [SOURCE_ACCEPTED] = {PROBLEM_CONFLICT, "the source refuses this request"},
-        [SOURCE_MISSING] = {PROBLEM_NOT_FOUND, NO_SUCH_SOURCE},
-        [SOURCE_NO_KEY] = {PROBLEM_CONFLICT,
-            "Google Workspace is not switched on; the operator must set ROLLCALL_GOOGLE_KEY_FILE"},
-        [SOURCE_WRONG_MATCH] = {PROBLEM_CONFLICT,
-            "a source needs a directory with \"match\":\"externalId\"; the vendor must set that"},
-        [SOURCE_WRONG_TYPE] = {PROBLEM_CONFLICT,
-            "this directory is connected to Google Workspace; disconnect that first"},
-        [SOURCE_PAUSED] = {PROBLEM_CONFLICT,
-            "the source is paused after a restore; the vendor resumes it with POST …/source/run"},
-        [SOURCE_TOO_OFTEN] = {PROBLEM_TOO_MANY_REQUESTS,
-            "too many runs: after 20 in a row, a source gets one every 2 seconds"},
-        [SOURCE_OTHER_HOLD] = {PROBLEM_CONFLICT,
-            "approve: these are not the removals that are held now; review them again"},
-        [SOURCE_OTHER_RUN] = {PROBLEM_PRECONDITION_FAILED,
-            "this run has ended, or a later one has begun; begin a new one"},
-        [SOURCE_OTHER_TOKEN] = {PROBLEM_FORBIDDEN, "only a Google run itself can pin a Workspace"},
-        [SOURCE_NOT_PINNED] = {PROBLEM_PRECONDITION_FAILED,
-            "nothing is copied until the ownership of the Workspace is proved"},
-        [SOURCE_PROOF_EXPIRED] = {PROBLEM_CONFLICT,
-            "the proof has expired; save the source again to get a new one"},
-        [SOURCE_WORKSPACE_TAKEN] = {PROBLEM_CONFLICT,
-            "another directory is connected to this Workspace; disconnect that first"},
-        [SOURCE_OTHER_WORKSPACE] = {PROBLEM_CONFLICT,
-            "the administrator belongs to another Workspace than the one that was proved"},
-        [SOURCE_NEEDS_CHOICE] = {PROBLEM_CONFLICT,
-            "source: this directory has a connected source, whose next run would restore the "
-            "released externalIds; send {\"source\":\"disconnect\"} to disconnect it, or "
-            "{\"source\":\"keep\"} to keep it"},
-    };
-    /* clang-format on */
-    _Static_assert(ARRAY_LEN(refusals) == SOURCE_REFUSALS, "every refusal has a text");
-    unsigned refusal = answer->source_fault.refusal;
-    refusal = refusal < SOURCE_REFUSALS ? refusal : SOURCE_ACCEPTED;
+    unsigned refusal = known_refusal(answer->source_fault.refusal);
     x->noted.is_routine = true; /* It is no mistake of the provider that its run was ended. */
-    writes_answer_problem(x, answer, refusals[refusal].problem, refusals[refusal].detail);
+    writes_answer_problem(x, answer, source_refusals[refusal].problem,
+                          source_refusals[refusal].detail);
 }
 
 static void answer_write(struct exchange *x, const struct users_command *command,
@@ -282,6 +304,12 @@ static void on_user_read(struct exchange *x, const struct call_users *users)
  * user back as it was read, so the write goes on without `active` if the user has that value. */
 static void take_refusal(struct exchange *x, struct node_refusal refusal)
 {
+    /* A node that has not been upgraded yet cannot decode a command of a newer format. */
+    if (refusal.reason == CALL_INVALID && x->staged == NULL) {
+        struct users_command command = writes_command(x);
+        if (users_command_valid(&command) && users_traits_of(&command).format >= FORMAT_FILES)
+            refusal = node_refusal_of(CALL_FORMAT);
+    }
     if (refusal.reason == CALL_FORMAT && x->staged == NULL) {
         struct users_command command = writes_command(x);
         if ((users_patch_of(&command).sets & USERS_SETS_STATE) != 0) {
@@ -289,6 +317,12 @@ static void take_refusal(struct exchange *x, struct node_refusal refusal)
             x->call.ask = (struct call){
                 CALL_LIST, .list = {.consistency = CALL_LINEARIZABLE, .scope = x->target}};
             item_ask(x, NULL, on_user_read);
+            return;
+        }
+        /* Before FORMAT_FILES no source is a file, so a long memo is the sender's mistake. */
+        if (command.kind == USERS_ADMIN && command.admin.verb == ADMIN_END_RUN &&
+            command.admin.wanted.source.memo.len > SOURCE_MEMO_BYTES_MAX) {
+            respond_problem(x, PROBLEM_INVALID_BODY, LONG_MEMO);
             return;
         }
     }

@@ -35,6 +35,9 @@ void writes_answer_json(struct exchange *x, const struct users_answer *answer, s
 void writes_answer_problem(struct exchange *x, const struct users_answer *answer,
                            enum problem problem, const char *detail);
 
+/* Returns the words for an enum source_refusal. */
+const char *writes_source_detail(unsigned refusal);
+
 /* Returns the submitted command, which borrows from the exchange. */
 struct users_command writes_command(const struct exchange *x);
 

@@ -390,6 +390,8 @@ struct users_traits users_traits_of(const struct users_command *command)
         format = FORMAT_EVIDENCE;
     if (command->admin.verb == ADMIN_RENEW_RUN)
         format = FORMAT_EVIDENCE;
+    if (command->admin.verb == ADMIN_ADMIT_FILE)
+        format = FORMAT_FILES;
     if (names_warning(wanted, WARNING_SIGN_INS))
         format = FORMAT_REPORTS;
     if (names_warning(wanted, WARNING_CUT_OFF))

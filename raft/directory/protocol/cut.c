@@ -9,7 +9,8 @@ size_t cut_command_bytes(const struct users_command *command)
     bool is_source = command->kind == USERS_ADMIN && wanted->type == ADMIN_SOURCE;
     bool is_rules = command->kind == USERS_ADMIN && wanted->type == ADMIN_RULE;
     return USERS_COMMAND_BYTES_MAX + (command->kind == USERS_ADMIN ? ADMIN_BYTES_MAX : 0) +
-           (is_source ? wanted->source.items.len : 0) + (is_rules ? wanted->rule.list.len : 0) +
+           (is_source ? wanted->source.items.len + wanted->source.memo.len : 0) +
+           (is_rules ? wanted->rule.list.len : 0) +
            (is_scim ? command->scim.change.len + command->scim.members.len : 0);
 }
 

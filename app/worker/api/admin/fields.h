@@ -13,7 +13,7 @@ struct fields_request {
     struct bytes values[ADMIN_TAGS]; /* the raw JSON of the body's fields, by tag */
     const char *fault;               /* NULL, or the error message for the first invalid field */
     struct body_fault detail;
-    uint8_t texts[ADMIN_BYTES_MAX];
+    uint8_t texts[ADMIN_BYTES_MAX + SOURCE_FILE_MEMO_BYTES_MAX];
 };
 
 /* Returns an object in which only the key (the name or id in the request's path) is set. If the
