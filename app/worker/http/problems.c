@@ -106,6 +106,9 @@ _Static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MA
       "requests, streams or long lists under way, or is frozen.", \
       "Wait as long as <code>Retry-After</code> says, then repeat the request, and send " \
       "fewer per second.") \
+    W(PROBLEM_NOT_CONFIGURED, NOTHING, \
+      "The operator of this server has not switched this feature on.", \
+      "Ask the operator for the settings that <code>detail</code> names.") \
     W(PROBLEM_UNAVAILABLE, NOTHING, \
       "The request could not be executed just now: too many requests are under way, the " \
       "cluster has no leader, the node cannot be reached or is overloaded, or its disk is " \

@@ -122,7 +122,7 @@ void response_put(struct writer *out, const struct response *r)
     if (r->replayed)
         put_text_header(out, "Idempotency-Replayed", "true");
     if (r->retry_after)
-        put_text_header(out, "Retry-After", "1");
+        put_number_header(out, "Retry-After", "", r->retry_after_s > 1 ? r->retry_after_s : 1, "");
     if (r->unbuffered)
         put_text_header(out, "X-Accel-Buffering", "no");
     put_text(out, "\r\n");

@@ -37,6 +37,7 @@
     P(PROBLEM_ID_REUSED,           422, "request-id-reused",       "Request id reused") \
     P(PROBLEM_KEY_REUSED,          422, "idempotency-key-reused",  "Idempotency key reused") \
     P(PROBLEM_TOO_MANY_REQUESTS,   429, "too-many-requests",       "Too Many Requests") \
+    P(PROBLEM_NOT_CONFIGURED,      501, "not-configured",          "Not configured") \
     P(PROBLEM_UNAVAILABLE,         503, "unavailable",             "Service Unavailable") \
     P(PROBLEM_OUTCOME_UNKNOWN,     504, "outcome-unknown",         "Gateway Timeout") \
     P(PROBLEM_OVER_QUOTA,          507, "over-quota",              "Over quota")
@@ -97,8 +98,9 @@ struct response {
     uint64_t raft_node;
     const char *token; /* Rollcall-Token: whose request it was. Only for nginx' access log */
     bool retry_after;
-    bool unbuffered; /* X-Accel-Buffering: no */
-    bool omit_body;  /* answers HEAD: the body is not sent, its length is */
+    unsigned retry_after_s; /* With `retry_after`, the wait if it is longer than one second. */
+    bool unbuffered;        /* X-Accel-Buffering: no */
+    bool omit_body;         /* answers HEAD: the body is not sent, its length is */
     struct bytes body;
     const char *detail;    /* of an error; it is sent as a part of the body */
     const char *scim_type; /* of a SCIM error; also Rollcall-Scim-Type, for the access logs */

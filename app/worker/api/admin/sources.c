@@ -4,6 +4,7 @@
 
 #include "app/shared/event_json.h"
 #include "app/worker/api/reading.h"
+#include "app/worker/api/uploads/upload_child.h"
 #include "app/worker/api/writes.h"
 #include "raft/sys/clock.h"
 
@@ -12,19 +13,30 @@
 
 #define TAG(name)  ADMIN_BIT(ADMIN_SOURCE_##name)
 #define HELD(name) ADMIN_BIT(ADMIN_HELD_##name)
+/* JSON needs up to six bytes for a byte of the memo. */
+#define SOURCE_JSON_BYTES_MAX (2 * ADMIN_BYTES_MAX + 6 * SOURCE_FILE_MEMO_BYTES_MAX)
 #define HELD_BYTES_MAX \
     (ADMIN_BYTES_MAX + (size_t)SOURCE_ITEMS_MAX * (3 * SOURCE_NAME_BYTES_SHOWN + 128))
 
 /* --- reads ------------------------------------------------------------------------------------ */
 
+/* The node sends `frozen` only from FORMAT_FILES on, and no file is accepted before that. */
+static void add_accepts_files(struct writer *out, const struct admin_object *object)
+{
+    if (admin_has(object, ADMIN_SOURCE_frozen))
+        json_add_bool(out, "accepts_files", upload_child_is_configured());
+}
+
 static void answer_missing(struct exchange *x, uint64_t index, const struct admin_object *object)
 {
-    uint8_t store[128];
+    uint8_t store[256];
     struct writer out = writer_of(store, sizeof(store));
     struct response response = response_of_problem(PROBLEM_NOT_FOUND, NO_SUCH_SOURCE);
     json_begin(&out, NULL, '{');
     json_add_bool(&out, "google", object->source.client_id.len > 0);
-    fields_add(&out, x, object, TAG(memo) | TAG(match) | TAG(leavers_lose_groups));
+    fields_add(&out, x, object,
+               TAG(memo) | TAG(match) | TAG(leavers_lose_groups) | TAG(frozen) | TAG(manager_by));
+    add_accepts_files(&out, object);
     json_end(&out, '}');
     response_extend_problem(&response, writer_bytes(&out));
     response.at_index = true;
@@ -48,8 +60,6 @@ static struct response response_at(const struct exchange *x, uint64_t index)
 
 static void answer_source(struct exchange *x, const struct call_users *chunk)
 {
-    uint8_t body[2 * ADMIN_BYTES_MAX + 6 * SOURCE_MEMO_BYTES_MAX];
-    struct writer out = writer_of(body, sizeof(body));
     struct reader in = reader_of(chunk->users);
     struct admin_object object = get_admin_object(&in);
     enum token_role role = x->scope.role; /* TOKEN_NONE if the request needed no token */
@@ -58,6 +68,12 @@ static void answer_source(struct exchange *x, const struct call_users *chunk)
         answer_missing(x, chunk->index, &object);
         return;
     }
+    uint8_t *text = malloc(SOURCE_JSON_BYTES_MAX);
+    if (text == NULL) {
+        respond_refused(x, "the worker has no memory");
+        return;
+    }
+    struct writer out = writer_of(text, SOURCE_JSON_BYTES_MAX);
     if (is_run ? object.source.workspace.len > 0
                : role != TOKEN_ADMIN && role != TOKEN_SETUP && role != TOKEN_NONE)
         object.source.proof.len = 0;
@@ -69,15 +85,17 @@ static void answer_source(struct exchange *x, const struct call_users *chunk)
     json_begin(&out, "counts", '{');
     fields_add(&out, x, &object, TAG(read_users) | TAG(read_groups) | TAG(written) | TAG(refused));
     json_end(&out, '}');
+    add_accepts_files(&out, &object);
     json_end(&out, '}');
     struct response response = response_at(x, chunk->index);
-    response.body = writer_bytes(&out);
-    respond(x, &response);
+    page_respond(x, &response, writer_bytes(&out), text);
 }
 
 static void select_source(struct exchange *x)
 {
-    objects_select(x, (struct admin_object){ADMIN_SOURCE, .source.run_ms = clock_wall_ms()});
+    /* These two fields ask for the parts of the answer that older workers lack (source.h). */
+    struct admin_source like = {.run_ms = clock_wall_ms(), .match = MATCH_EXTERNAL_ID};
+    objects_select(x, (struct admin_object){ADMIN_SOURCE, .source = like});
 }
 
 void sources_get_one(struct exchange *x)
