@@ -160,13 +160,16 @@ find_bin() {
     bin=${found%/*}
 }
 
-# Into `connector` the program that reads Google; false without a key, and for releases before 0.6.0. Debian's package
-# rollcall has it in libexec, because the one in bin belongs to the package rollcall-connector.
-find_connector() {
+# Into `connector` the program that reads Google and files; false for releases before 0.6.0. Debian's package rollcall
+# has it in libexec, because the one in bin belongs to the package rollcall-connector.
+locate_connector() {
     connector=${bin%/*}/libexec/rollcall/rollcall-connector
     [ -x "$connector" ] || connector=$bin/rollcall-connector
-    [ -n "${ROLLCALL_GOOGLE_KEY_FILE-}" ] && [ -x "$connector" ]
+    [ -x "$connector" ]
 }
+
+# The same, but also false without a key for Google.
+find_connector() { locate_connector && [ -n "${ROLLCALL_GOOGLE_KEY_FILE-}" ]; }
 
 # Becomes a program without our descriptors, in a session of its own, so that a Ctrl-C does not break
 # off what daemonizes itself.
@@ -251,7 +254,8 @@ check_network() { # setting, value
 # Writes them for this folder and address. A tls.conf that stands in the folder switches TLS on; names are
 # the address's own, the public URL's and ROLLCALL_NAMES, beside this machine ROLLCALL_WATCHERS may ask how it is, and
 # ROLLCALL_FRONTS are believed about requests. Each file is replaced whole: nginx may still be reading it for
-# the last reload. The container sets DEPLOY_ANY_NAME, which admits every host name.
+# the last reload. The container sets DEPLOY_ANY_NAME, which admits every host name, and DEPLOY_MEMORY, a folder in
+# memory where nginx buffers customers' files.
 write_edge() { # address:port, further sed script, another template than nginx.conf
     local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new workers proxy_edits log_edits
     count_nginx_workers
@@ -283,7 +287,8 @@ write_edge() { # address:port, further sed script, another template than nginx.c
     done
     new=$(mktemp -d "$dir/tmp/conf.XXXXXX") && cp -- "${3:-$here/../nginx.conf}" "$new/nginx.conf" &&
         cp -- "$here"/nginx/{listen,workers,fastcgi,retries,errors,problems,headers,log,guard,watchers,console,large}.conf "$new" &&
-        sed -i "s|/var/lib/rollcall|$dir|g; s|127\.0\.0\.1:8080|$1|; $tls
+        sed -i "${DEPLOY_MEMORY:+s|/var/lib/rollcall/tmp/files|$DEPLOY_MEMORY|}
+                s|/var/lib/rollcall|$dir|g; s|127\.0\.0\.1:8080|$1|; $tls
                 $limits
                 s|^worker_processes auto|worker_processes $workers|
                 ${DEPLOY_ANY_NAME:+/^map .host .foreign_host /,/default/s|default 1|default 0|}
@@ -293,7 +298,7 @@ write_edge() { # address:port, further sed script, another template than nginx.c
                 $url_edits
                 $proxy_edits
                 $log_edits
-                ${2-}" "$new"/{nginx,listen,workers,guard,watchers}.conf &&
+                ${2-}" "$new"/{nginx,listen,workers,guard,watchers,large}.conf &&
         point_to_console "$new/console.conf" &&
         mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new" || { rm -rf -- "$new"; return 1; }
 }

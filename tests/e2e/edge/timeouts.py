@@ -64,5 +64,7 @@ for edge in (NODE, LOCAL, PACKAGED):
 for front in (LOCAL, PACKAGED):
     rising(2 * setting("ELECTION_MS"), timeout(front, PLAIN), deadline)
 rising(timeout(NODE, "/.large"), timeout(PACKAGED, "/.large"))
+for where in ("/.file", "@file_again"):
+    rising(timeout(NODE, where), timeout(PACKAGED, where))
 rising(timeout(NODE, PLAIN) + timeout(NODE, "@again", "next_upstream") + timeout(NODE, "@again"),
        timeout(PACKAGED, "@again"))
