@@ -64,8 +64,15 @@ skipUpgradeCheck: false
 # How long the nodes get to learn a replaced pod's address. It must exceed the time for which the cluster's DNS caches.
 settleSeconds: 35
 
-# A node holds all users in memory: see docs/reference/performance.md. A limit covers the node, Redis and the workers together,
-# and Kubernetes ends the whole container at it. A scheduled backup is checked as a stream, and needs no second copy.
+# Customers' CSV files. A pod may need 512 MiB for each reader, and the buffer, beyond the memory of its node.
+files:
+  # How many files a pod reads at a time. Empty: one for each worker, which makes 2.
+  readers: ''
+  # The memory in which nginx holds files, of up to 16 MiB each, until they are answered.
+  buffer: 256Mi
+
+# A node holds all users in memory: see docs/reference/performance.md. A limit covers the node, Redis, the workers and `files`
+# together, and Kubernetes ends the whole container at it. A scheduled backup is checked as a stream, and needs no second copy.
 resources:
   requests: {cpu: 100m, memory: 256Mi}
 

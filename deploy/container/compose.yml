@@ -12,6 +12,8 @@ x-container: &container
 x-node: &node
   <<: *container
   restart: unless-stopped
+  # nginx buffers customers' files in /dev/shm, which is memory.
+  shm_size: 256m
   # While a node is stopped, Docker would ask the host's resolver for its name, and the others could call another machine.
   dns_search: .
   dns_opt: ['ndots:1']

@@ -114,6 +114,9 @@ three_nodes() {
     step 'their pods are admitted, and pass their probes' serve_pods rollcall-{1,2,3}
     step 'the generated token adds a directory, and SCIM writes to it' writes_ann
     step 'they speak only TLS' within 30 speaks_only_tls
+    step 'a customer sends files' sends_files rollcall-2 http://127.0.0.1:8082
+    step 'which stay in memory' keeps_files_in_memory rollcall-2 256
+    step 'no variable is set that the image of 0.13.0 refuses' eval '! podman exec rollcall-1 printenv ROLLCALL_FILE_READERS'
     step "a node cannot read the authority's key" \
         eval 'podman exec rollcall-1 find -L /etc/rollcall /data -name "*.key" -type f -printf %f | grep -x node.key'
     step 'the budget lets one pod go' within 60 field_is pdb/rollcall .status.disruptionsAllowed 1
@@ -124,7 +127,7 @@ three_nodes() {
     echo 'settings: {ROLLCALL_BRAND: A $(B) $$ C, ROLLCALL_SNAPSHOT_ENTRIES: 1000000, ROLLCALL_MOVED: no,
         ROLLCALL_ATTRIBUTES: "manager,badge=Badge number"}' >more.yaml
     step "the operator makes a Secret with a bucket's key" make_bucket_secret
-    step 'an upgrade adds settings, backups and an Ingress' upgrade -f more.yaml --set existingSecrets.settings=bucket \
+    step 'an upgrade adds settings, backups and an Ingress' upgrade -f more.yaml --set existingSecrets.settings=bucket,files.readers=1 \
         --set backup.existingClaim=shared,ingress.host=scim.example.org,ingress.tlsSecret=https
     step 'it keeps the secrets' secrets_are "$before"
     for id in 3 2 1; do
@@ -132,6 +135,7 @@ three_nodes() {
     done
     step 'the rollout is complete' is_rolled_out
     step 'the brand has arrived' eval 'podman exec rollcall-1 printenv ROLLCALL_BRAND | grep -Ff - more.yaml'
+    step 'so has the number of readers' eval 'podman exec rollcall-1 printenv ROLLCALL_FILE_READERS | grep -x 1'
     step 'the declared attributes are served' within 60 has_declared 'Badge number'
     step 'the Service keeps a browser at one pod' field_is service/rollcall .spec.sessionAffinity ClientIP
     step 'the Ingress leads to the Service' field_is ingress/rollcall ..service.name rollcall

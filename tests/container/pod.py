@@ -47,6 +47,10 @@ def mount(pod):
         claim = volume.get("persistentVolumeClaim", {}).get("claimName")
         folder = Path("volumes", claim or f"{pod['metadata']['uid']}-{volume['name']}").absolute()
         folder.mkdir(parents=True, exist_ok=True)
+        memory = volume.get("emptyDir", {})
+        if memory.get("medium") == "Memory" and not folder.is_mount():
+            size = memory.get("sizeLimit", "1Gi").removesuffix("i")
+            run("mount", "-t", "tmpfs", "-o", f"size={size}", "memory", folder)
         os.chown(folder, 0, pod["spec"]["securityContext"]["fsGroup"])
         folder.chmod(0o2775)
         if "secret" in volume:

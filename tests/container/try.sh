@@ -201,6 +201,13 @@ application_gets_ann() {
 
 has_bob() { curl -fsS localhost:8080/users | grep '"name":"Bob"'; }
 
+sends_files_from_host() {
+    local customer
+    post /directories '{"name":"yew","match":"externalId"}' &&
+        customer=$(post /tokens '{"name":"hr","role":"write","directory":"yew"}' | jq -er .token) &&
+        "$root/tests/installed/send_files.sh" http://localhost:8080/directories/yew "$customer"
+}
+
 cluster() {
     local port
     step 'one command starts the cluster' start_run
@@ -215,6 +222,8 @@ cluster() {
     step 'port 9000 is then free in the container' within 10 port_is_free 9000
     step 'the tutorial prints what it says' follows_tutorial
     step 'its set-up link opens on the host' opens_link "$(<"$work/said")"
+    step 'a customer sends files' sends_files_from_host
+    step 'which stay in memory' keeps_files_in_memory rollcall-run 256 build/state
     step 'provisioning.md works on the host' provisions_from_host
     step 'the container says that no application listens' \
         within 60 grep 'no application at 127.0.0.1:3000' "$work/terminal"

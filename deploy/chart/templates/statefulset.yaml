@@ -1,9 +1,14 @@
 {{- $name := include "rollcall.name" . }}
 {{- $several := gt (int .Values.nodes) 1 }}
-{{- /* After --reuse-values, the values that 0.5.0 lacks have no defaults. */}}
+{{- /* After --reuse-values, the values that an earlier release lacks have no defaults. */}}
 {{- $settle := ternary .Values.settleSeconds 35 (hasKey .Values "settleSeconds") | int }}
 {{- if or .Values.maintenance (not $several) }}{{ $settle = 0 }}{{ end }}
+{{- $files := .Values.files | default dict }}
 {{- $variables := include "rollcall.variables" . | fromYaml }}
+{{- /* The image of 0.13.0 refuses this variable, so it is set only on request. */}}
+{{- with $files.readers }}
+{{- $_ := include "rollcall.text" . | set $variables "ROLLCALL_FILE_READERS" }}
+{{- end }}
 {{- range $key, $value := .Values.settings }}
 {{- if or (hasKey $variables $key) (has $key (list "ROLLCALL_ID" "ROLLCALL_ADMIN_TOKEN" "ROLLCALL_TOKENS" "ROLLCALL_HTTP" "ROLLCALL_HTTPS")) }}
 {{- fail (print "remove settings." $key ": the chart sets it") }}
@@ -101,6 +106,7 @@ spec:
           {{- end }}
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: file-buffer, mountPath: /dev/shm}
             - {name: token, mountPath: /etc/rollcall/admin, readOnly: true}
             {{- if $several }}
             - {name: peer, mountPath: /etc/rollcall/peer, readOnly: true}
@@ -115,6 +121,8 @@ spec:
             - {name: backups, mountPath: /backups}
             {{- end }}
       volumes:
+        - name: file-buffer
+          emptyDir: {medium: Memory, sizeLimit: {{ $files.buffer | default "256Mi" | quote }}}
         - name: token
           secret: {secretName: {{ include "rollcall.tokenSecret" . | quote }}, defaultMode: 0440}
         {{- if $several }}

@@ -21,6 +21,8 @@ services:
       # Caddy may get any private address. Publish no port of this service, or others could claim to be any client.
       ROLLCALL_PROXIES: 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 fc00::/7
     volumes: ['data:/data']
+    # nginx buffers customers' files in /dev/shm, which is memory.
+    shm_size: 256m
   caddy:
     <<: *container
     image: docker.io/library/caddy:2

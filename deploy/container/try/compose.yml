@@ -16,6 +16,8 @@ x-trial: &trial
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   stop_grace_period: 1m
+  # nginx buffers customers' files in /dev/shm, which is memory.
+  shm_size: 256m
 
 # Webhooks to these ports of 127.0.0.1 go to your computer.
 x-webhooks: &webhooks

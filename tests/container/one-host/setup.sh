@@ -54,6 +54,8 @@ serve_customers() {
     step 'a customer is connected' connect_customer
     start_receiver users
     step "a joiner's webhook arrives" eval 'ann_joins && within 60 receiver_has_active 1'
+    step 'another customer sends files through Caddy' sends_files "$container" "https://$domain" --cacert "$work/root.crt"
+    step 'which stay in memory' keeps_files_in_memory "$container" 256
     step 'no request fails while the certificate is renewed' serves_through_renewal
     step 'a client opens as many streams as it may' open_streams $greedy
     step 'and gets no more' feed_gives 503 $greedy
