@@ -693,7 +693,7 @@ const (
 
 // Options holds the customer's details for the method Connect. Only Provider is required.
 type Options struct {
-	Provider  string         // For example "okta", "entra", "google" or "other".
+	Provider  string         // For example "okta", "entra", "google", "file" or "other".
 	Name      string         // The customer's name, for a new directory.
 	ReturnURL string         // The URL to which the set-up page links back.
 	Contact   string         // Where the set-up page sends people for help.

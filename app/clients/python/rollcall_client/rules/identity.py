@@ -21,6 +21,7 @@ CLAIMS = {
     "google": "sub",
     "active-directory": None,
     "openldap": None,
+    "file": None,
     "other": None,
 }
 

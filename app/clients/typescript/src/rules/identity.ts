@@ -16,6 +16,7 @@ export const CLAIMS = {
   google: 'sub',
   'active-directory': null,
   openldap: null,
+  file: null,
   other: null,
 };
 

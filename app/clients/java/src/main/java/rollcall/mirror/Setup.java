@@ -21,7 +21,7 @@ public final class Setup {
     this.imported = imported;
   }
 
-  /** Begins with the identity provider, such as "okta", "entra", "google" or "other". */
+  /** Begins with the identity provider, such as "okta", "entra", "google", "file" or "other". */
   public static Setup provider(String provider) {
     return new Setup(
         provider, Map.of("leavers_lose_groups", provider.equals("okta")), Map.of(), false);
