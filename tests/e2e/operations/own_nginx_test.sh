@@ -158,5 +158,8 @@ await_nodes
 kill_during_writes
 await_nodes
 type_once 'Require a token' 's|^for .*|&; await 200 status localhost:8080/readyz|'
+type_once "Accept customers' files" 's|^for .*|&; await 200 status localhost:8080/readyz|'
+"$ROOT/tests/installed/send_files.sh" http://localhost:8080/directories/fir "$token"
+setpriv --reuid nobody --regid nogroup --clear-groups test ! -w /run/users/edge.sock
 prints "$shop" ask_shop
 prints kept redis-cli get shop:cart
