@@ -1,13 +1,11 @@
 #include "app/shared/reader/columns.h"
 
+#include "raft/base/siphash.h"
+
 #include <string.h>
 
 /* The known column names, in the form that columns_put_key() writes. */
-static const struct known_names {
-    enum column_field field;
-    uint8_t rank;
-    const char *keys;
-} known[] = {
+static const struct columns_known known[] = {
     {COLUMN_NAME, 0, " fullname displayname formatted anzeigename nomcomplet "},
     {COLUMN_NAME, 1, " name "},
     {COLUMN_NAME, 2, " realname contactname employeename commonname cn "},
@@ -56,31 +54,6 @@ static const struct known_names {
     {COLUMN_NOTE, 0, " line reason "},
 };
 
-/* In a roster, these names come first. */
-static const struct known_names known_in_rosters[] = {
-    {COLUMN_EXTERNAL_ID, 1, " employeeid associateid workerid personid staffid mitarbeiterid "},
-    {COLUMN_EXTERNAL_ID, 2,
-     " employeenumber employeeno employee# personalnummer staffnumber payrollnumber userid "},
-    {COLUMN_EXTERNAL_ID, 3, " id "},
-    {COLUMN_EMAIL, 0,
-     " workemail email(work) businessemail workcontactworkemail primaryworkemail "},
-    {COLUMN_EMAIL, 1, " email emailaddress mail "},
-    {COLUMN_GIVEN, 1, " legalfirstname payrollfirstname "},
-    {COLUMN_FAMILY, 1, " legallastname payrolllastname "},
-    {COLUMN_TITLE, 0, " jobtitledescription "},
-    {COLUMN_DEPARTMENT, 0, " homedepartment homedepartmentdescription "},
-    {COLUMN_START, 0,
-     " hiredate rehiredate startdate dateofhire employmentstartdate eintrittsdatum "},
-    {COLUMN_END, 0,
-     " terminationdate termdate enddate lastday lastworkingday lastdayofwork leavingdate exitdate"
-     " employmentenddate separationdate contractenddate austrittsdatum "},
-    {COLUMN_MANAGER, 0,
-     " managerid manageremployeeid supervisorid supervisoreid reportstoassociateid "},
-    {COLUMN_MANAGER, 1, " manageremail manager'semail supervisoremail "},
-    {COLUMN_ACTIVE, 0,
-     " positionstatus employmentstatus employeestatus workerstatus lifecyclestatus activestatus "},
-};
-
 /* TYPES lists columns that hold a row's type. OF_GROUPS lists columns that only groups have. */
 #define TYPES                                                                              \
     " object type kind class objectclass objecttype objectcategory resourcetype"           \
@@ -101,12 +74,15 @@ static const char *const field_names[COLUMN_IGNORED + 1] = {
     "externalId", "employeeNumber", "start",      "end",    "manager",
     "groups",     "active",         "blocked",    "id",     "ignore"};
 
-const char *columns_field_name(enum column_field field)
-{
-    return field_names[field];
-}
+#define ROSTER_FIELDS (1u << COLUMN_START | 1u << COLUMN_END | 1u << COLUMN_MANAGER)
 
 const struct columns columns_usual = {.chosen = ""};
+
+const char *columns_field_name(enum column_field field)
+{
+    assert(field <= COLUMN_IGNORED);
+    return field_names[field];
+}
 
 void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES])
 {
@@ -197,12 +173,7 @@ bool columns_index(const struct columns *columns, struct bytes path)
 
 static bool columns_is_chosen(const struct columns *columns, enum column_field field)
 {
-    struct bytes name;
-    for (const char *at = columns->chosen; *at != '\0';) {
-        if (take_choice(&at, &name) == field)
-            return true;
-    }
-    return false;
+    return (columns->chosen_fields >> field & 1) != 0;
 }
 
 bool columns_choose_status(const struct columns *columns)
@@ -210,14 +181,33 @@ bool columns_choose_status(const struct columns *columns)
     return columns_is_chosen(columns, COLUMN_ACTIVE) || columns_is_chosen(columns, COLUMN_BLOCKED);
 }
 
+static uint64_t hash_name(struct bytes name)
+{
+    char key[COLUMN_NAME_BYTES];
+    columns_put_key(name, key);
+    return siphash((struct siphash_key){0}, bytes_of_text(key));
+}
+
 bool columns_init(struct columns *columns, const char *chosen, char why[static WHY_BYTES])
 {
     columns->chosen = chosen != NULL ? chosen : "";
-    columns->count = 0;
-    bool is_foreign = false;
-    for (enum column_field field = COLUMN_START; field <= COLUMN_MANAGER; field++)
-        is_foreign |= !columns->is_roster && columns_is_chosen(columns, field);
-    return (!columns_is_chosen(columns, COLUMN_UNKNOWN) && !is_foreign) ||
+    columns->count = columns->choices = columns->chosen_fields = 0;
+    struct bytes name;
+    for (const char *at = columns->chosen; *at != '\0';) {
+        enum column_field field = take_choice(&at, &name);
+        columns->chosen_fields |= 1u << field;
+        if (name.len == 0 || field == COLUMN_UNKNOWN)
+            continue;
+        if (columns->choices == COLUMNS_CHOICES_MAX)
+            return WHY(why, "over %u columns are chosen", COLUMNS_CHOICES_MAX);
+        columns->choice[columns->choices++] = (struct columns_choice){hash_name(name), field};
+    }
+    if (columns->roster != NULL)
+        return !columns_is_chosen(columns, COLUMN_UNKNOWN) ||
+               WHY(why, "`columns` takes FIELD=COLUMN,... with the fields externalId, email, name, "
+                        "given, family, login, title, department, employeeNumber, manager, groups, "
+                        "active, blocked, start, end and ignore");
+    return (columns->chosen_fields & (1u << COLUMN_UNKNOWN | ROSTER_FIELDS)) == 0 ||
            WHY(why, "--columns takes FIELD=COLUMN,... with the fields name, given, family, login, "
                     "principal, email, title, department, phone, mobile, externalId, "
                     "employeeNumber, groups, active, blocked, id and ignore");
@@ -225,7 +215,17 @@ bool columns_init(struct columns *columns, const char *chosen, char why[static W
 
 /* --- the mapping ------------------------------------------------------------------------------ */
 
-static void look_up(struct bytes name, struct column *column)
+static const struct columns_known *find_known(const struct columns_known *table, size_t count,
+                                              const char *key)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strstr(table[i].keys, key) != NULL)
+            return &table[i];
+    }
+    return NULL;
+}
+
+static void look_up(const struct columns_roster *roster, struct bytes name, struct column *column)
 {
     char key[COLUMN_NAME_BYTES];
     for (size_t i = 0; i < ARRAY_LEN(prefixes); i++) {
@@ -238,31 +238,55 @@ static void look_up(struct bytes name, struct column *column)
         if (suffix != NULL)
             memcpy(suffix, " ", 2);
     }
-    size_t first = column->of_roster ? ARRAY_LEN(known_in_rosters) : 0;
-    for (size_t i = 0; i < first + ARRAY_LEN(known); i++) {
-        const struct known_names *names = i < first ? &known_in_rosters[i] : &known[i - first];
-        if (strstr(names->keys, key) != NULL) {
-            column->field = names->field;
-            column->rank = names->rank;
-            return;
-        }
+    const struct columns_known *found =
+        roster != NULL ? find_known(roster->known, roster->known_count, key) : NULL;
+    if (found == NULL)
+        found = find_known(known, ARRAY_LEN(known), key);
+    if (found != NULL) {
+        column->field = found->field;
+        column->rank = found->rank;
     }
+}
+
+/*
+ * A column that a roster's confirmed settings do not name is unused, even if its name is known.
+ * If it is named like a status or an end date, status_survey() must still read it as one.
+ */
+static void leave_unused(struct column *column)
+{
+    if (column->field == COLUMN_END)
+        column->likeness = COLUMN_BLOCKED;
+    else if (column_is_status(column->field) && column->rank == 0)
+        column->likeness = column->field;
+    column->field = COLUMN_UNKNOWN;
+}
+
+/* Stores a column's name, and returns the text by which --columns calls the column. */
+static struct bytes set_name(const struct columns *columns, struct bytes name,
+                             struct column *column)
+{
+    size_t len = name.len < COLUMN_NAME_BYTES ? name.len : COLUMN_NAME_BYTES - 1;
+    while (len < name.len && len > 0 && (name.at[len] & 0xc0) == 0x80)
+        len--;
+    if (len > 0)
+        memcpy(column->name, name.at, len);
+    if (columns->roster == NULL)
+        return name;
+    /* A roster's choices are made from the stored names, and commas separate those choices. */
+    for (char *comma = column->name; (comma = strchr(comma, ',')) != NULL;)
+        *comma = ' ';
+    return bytes_of_text(column->name);
 }
 
 struct column columns_describe(const struct columns *columns, struct bytes name)
 {
-    struct column column = {
-        .field = COLUMN_UNKNOWN, .of_roster = columns->is_roster, .statuses = columns->statuses};
-    struct bytes wanted;
-    name = csv_trim(name);
-    size_t len = name.len < COLUMN_NAME_BYTES ? name.len : COLUMN_NAME_BYTES - 1;
-    while (len < name.len && len > 0 && (name.at[len] & 0xc0) == 0x80)
-        len--;
-    snprintf(column.name, sizeof(column.name), "%.*s", (int)len, (const char *)name.at);
-    for (const char *at = columns->chosen; *at != '\0';) {
-        enum column_field field = take_choice(&at, &wanted);
-        if (wanted.len > 0 && columns_same_name(name, wanted))
-            column.also |= 1u << field;
+    const struct columns_roster *roster = columns->roster;
+    struct column column = {.field = COLUMN_UNKNOWN};
+    name = set_name(columns, csv_trim(name), &column);
+    uint64_t hash = columns->choices > 0 ? hash_name(name) : 0;
+    for (uint32_t i = 0; i < columns->choices; i++) {
+        if (columns->choice[i].name == hash)
+            column.also |= 1u << columns->choice[i].field;
     }
     /*
      * --columns may map one column to several fields, as in `externalId=Key,id=Key`. The field with
@@ -276,9 +300,11 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
         return column;
     }
     column.is_secondary = columns_choose_status(columns);
-    column.is_type = columns_is_among(name, TYPES);
-    column.is_of_groups = columns_is_among(name, OF_GROUPS);
-    look_up(name, &column);
+    column.is_type = roster == NULL && columns_is_among(name, TYPES);
+    column.is_of_groups = roster == NULL && columns_is_among(name, OF_GROUPS);
+    look_up(roster, name, &column);
+    if (roster != NULL && (roster->is_fixed || column.field == COLUMN_NOTE))
+        leave_unused(&column);
     /*
      * --columns overrides the recognition by name: with `email=Contact`, a column called `Mail` is
      * not used. Status columns stay in use, so that no disabled user is imported as active.
@@ -305,12 +331,19 @@ static bool check_choices(const struct columns *columns, char why[static WHY_BYT
     struct bytes name;
     for (const char *at = columns->chosen; *at != '\0';) {
         enum column_field field = take_choice(&at, &name);
-        bool found = !column_is_status(field) && columns_find(columns, field) != NULL;
+        bool found = columns->roster == NULL && !column_is_status(field) &&
+                     columns_find(columns, field) != NULL;
         for (uint32_t i = 0; i < columns->count; i++)
             found |= columns_same_name(name, bytes_of_text(columns->at[i].name));
-        if (name.len > 0 && !found && field < COLUMN_IGNORED)
-            return WHY(why, "--columns: the file has no column `%.*s` for %s", (int)name.len,
-                       (const char *)name.at, field_names[field]);
+        if (name.len == 0 || found || field >= COLUMN_IGNORED)
+            continue;
+        if (columns->roster != NULL)
+            return WHY(why,
+                       "it has no column `%.*s`: export that column too, or choose the "
+                       "columns again",
+                       (int)name.len, (const char *)name.at);
+        return WHY(why, "--columns: the file has no column `%.*s` for %s", (int)name.len,
+                   (const char *)name.at, field_names[field]);
     }
     return true;
 }
@@ -323,7 +356,13 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
     if (columns_is_chosen(columns, COLUMN_NAME) || columns_is_chosen(columns, COLUMN_GIVEN) ||
         columns_is_chosen(columns, COLUMN_FAMILY))
         return true;
-    if (csv && name != NULL && name->rank == 1 && given != NULL && family == NULL)
+    bool may_be_family = csv && name != NULL && name->rank == 1 && given != NULL && family == NULL;
+    if (may_be_family && columns->roster != NULL)
+        return WHY(why,
+                   "beside `%s`, the column `%s` may be the full name or the last name: "
+                   "choose its field",
+                   given->name, name->name);
+    if (may_be_family)
         return WHY(why,
                    "beside `%s`, the column `%s` may be the full name or the family name: add "
                    "--columns 'name=%s' or --columns 'family=%s'",
@@ -346,6 +385,9 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
     }
     if (!has_names && has_email)
         return true;
+    if (columns->roster != NULL)
+        return WHY(why, "no column is known to hold the whole name: choose the column of the full "
+                        "name, or those of the first and the last name");
     return WHY(why, "no column is known to hold the whole name: call one `name`, or add --columns "
                     "'name=COLUMN' or --columns 'given=COLUMN,family=COLUMN'; "
                     "--columns 'name=' imports no names");
@@ -375,6 +417,11 @@ static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
         if (column->holds_addresses)
             snprintf(names + len, sizeof(names) - len, "%s`%s`", len > 0 ? ", " : "", column->name);
     }
+    if (names[0] != '\0' && columns->roster != NULL)
+        return WHY(why,
+                   "no column is known to be the email, but there are addresses in %s: choose "
+                   "the column of the email, or choose to ignore these",
+                   names);
     return names[0] == '\0' ||
            WHY(why,
                "no column is known to be the email, but there are addresses in %s: add --columns "

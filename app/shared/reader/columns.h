@@ -1,6 +1,9 @@
 /*
  * The columns of a CSV file, or the fields of JSON objects, and the fields of a user that they
  * fill. Names are compared without case, blanks, hyphens, underscores, dots and `[remarks]`.
+ *
+ * The reader serves import and rosters. A roster is a customer's upload (app/connector/file). Its
+ * columns are chosen on a page, so its messages name no option of a command.
  */
 #ifndef ROLLCALL_SHARED_READER_COLUMNS_H
 #define ROLLCALL_SHARED_READER_COLUMNS_H
@@ -25,7 +28,7 @@ enum column_field {
     COLUMN_MOBILE,
     COLUMN_EXTERNAL_ID,
     COLUMN_EMPLOYEE_NUMBER,
-    COLUMN_START, /* Only a roster has these three. */
+    COLUMN_START, /* Only a roster has these three fields. */
     COLUMN_END,
     COLUMN_MANAGER,
     COLUMN_GROUPS,
@@ -57,10 +60,8 @@ struct column {
     unsigned also; /* a bit for each further enum column_field that the column fills */
     /* If several columns fill one field, the nonempty one with the lowest rank is used. */
     uint8_t rank;
-    bool of_roster;
-    const char *statuses; /* as in struct columns */
-    bool is_type;         /* The column holds the row's type, such as `user` or `group`. */
-    bool is_of_groups;    /* Only groups have a value in this column, as in `memberCount`. */
+    bool is_type;      /* The column holds the row's type, such as `user` or `group`. */
+    bool is_of_groups; /* Only groups have a value in this column, as in `memberCount`. */
     bool is_secondary; /* --columns has `active=` or `blocked=`, but does not name this column. */
     bool is_unclear;   /* `is_secondary` is set, and a value that may be a status was ignored. */
     bool holds_addresses;
@@ -92,10 +93,36 @@ static inline bool column_fills(const struct column *column, unsigned field)
     return column->field == field || (column->also >> field & 1) != 0;
 }
 
+/* Column names that mean one field. `keys` is a list in the form for columns_is_among(). */
+struct columns_known {
+    enum column_field field;
+    uint8_t rank;
+    const char *keys;
+};
+
+struct columns_roster {
+    /* These names are looked up before the usual ones. */
+    const struct columns_known *known;
+    size_t known_count;
+    /* Only the chosen columns are used. The name of another one only sets its `likeness`. */
+    bool is_fixed;
+    /* lines_open() fails as soon as the file exceeds one of these limits. */
+    uint32_t rows_max, cells_max;
+};
+
+/* No more choices that name a column fit into 4,000 bytes. */
+#define COLUMNS_CHOICES_MAX 800u
+
 struct columns {
-    const char *chosen;   /* the value of --columns, or "" without that option */
-    bool is_roster;       /* The caller sets it for a file that is a source (app/connector/file). */
-    const char *statuses; /* NULL, or a roster's own statuses: "L=active,X=inactive" */
+    const struct columns_roster *roster; /* NULL for import; set it before columns_init() */
+    const char *chosen;                  /* the value of --columns, or "" without that option */
+    /* `chosen` is parsed once into these fields, because any cell may be compared with it. */
+    unsigned chosen_fields; /* a bit for each enum column_field */
+    uint32_t choices;
+    struct columns_choice {
+        uint64_t name; /* the hash of the column's key */
+        enum column_field field;
+    } choice[COLUMNS_CHOICES_MAX];
     uint32_t count;
     struct column at[CSV_FIELDS_MAX];
 };

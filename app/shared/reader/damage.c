@@ -33,6 +33,9 @@ const char *damage_of_key(struct bytes key)
         return NULL;
     memcpy(text, key.at, key.len);
     text[key.len] = '\0';
+    /* Most keys begin with a letter or are short numbers, and the patterns are slow. */
+    if (key.at[0] > '9' || (key.len < 20 && strspn(text, "0123456789") == key.len))
+        return NULL;
     for (; ready < ARRAY_LEN(damages); ready++) {
         int result = regcomp(&compiled[ready], damages[ready].pattern, REG_EXTENDED | REG_NOSUB);
         assert(result == 0);

@@ -47,6 +47,8 @@ static bool next_row(struct lines *lines)
     if (!(lines->csv ? sheet_next(&lines->sheet, &lines->columns, row)
                      : objects_next(&lines->objects, &lines->columns, row)))
         return false;
+    if (row->of_roster)
+        return true;
     for (const struct cell *cell = row->cell;
          cell < row->cell + row->cells && row->kind == ROW_FLAT; cell++) {
         row->kind =
@@ -72,6 +74,7 @@ struct survey {
     bool unprefixed;     /* a name or an email does not */
     size_t page;         /* the end of the list of the last row */
     bool of_groups;      /* That list begins with a group. */
+    uint64_t cells;      /* of a roster's rows so far */
 };
 
 /* `written` is the cell with its marks. */
@@ -117,12 +120,27 @@ static void settle_letters(struct lines *lines)
     lines_rewind(lines);
 }
 
+/* Counts the current row against a roster's limits. */
+static bool fits_limits(struct survey *survey, const struct lines *lines,
+                        char why[static WHY_BYTES])
+{
+    const struct columns_roster *roster = lines->columns.roster;
+    survey->cells += lines->sheet.record.fields;
+    if (lines->rows >= roster->rows_max)
+        return WHY(why, "it has over %" PRIu32 " rows: leave out people who left long ago",
+                   roster->rows_max);
+    return survey->cells <= roster->cells_max ||
+           WHY(why, "it has over %" PRIu32 " cells: leave out unused columns", roster->cells_max);
+}
+
 static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
 {
     struct survey survey = {0};
     struct import_row *row = &lines->row;
     lines->first = lines->sheet.at;
     for (lines->rows = lines->entities = 0; next_row(lines); lines->rows++) {
+        if (row->of_roster && !fits_limits(&survey, lines, why))
+            return false;
         lines->entities += row->kind != ROW_FLAT;
         lines->has_groups |= row->kind == ROW_GROUP;
         survey_page(&survey, lines);
@@ -142,6 +160,7 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
                        source_line_at(lines->text, (size_t)(row->raw.at - lines->text.at)),
                        row->why);
     }
+    lines->sheet.is_surveyed = true;
     lines_rewind(lines);
     settle_letters(lines);
     lines->sheet.prefixed = survey.prefixed_email && !survey.unprefixed && !lines->sheet.verbatim;
@@ -153,6 +172,8 @@ static bool open_sheet(struct lines *lines, bool exact, char why[static WHY_BYTE
 {
     if (sheet_open(&lines->sheet, lines->text, exact, &lines->columns, why))
         return true;
+    if (lines->row.of_roster)
+        return false;
     struct bytes rest = csv_trim(lines->text), first = source_first_line(rest);
     while (rest.len > 0 && !objects_recognize(rest))
         rest = csv_trim(bytes_from(rest, source_first_line(rest).len));
@@ -173,12 +194,16 @@ bool lines_open(struct lines *lines, struct bytes text, const char *chosen, bool
     lines->exact = exact;
     lines->has_groups = false;
     lines->row.status_fields = 0;
+    lines->row.of_roster = lines->columns.roster != NULL;
     lines->paged[0] = lines->paged[1] = lines->total[0] = lines->total[1] = 0;
     lines->csv = !objects_recognize(text);
     lines->objects = (struct objects){.text = text};
+    if (!columns_init(&lines->columns, chosen, why))
+        return false;
+    if (lines->row.of_roster && !lines->csv)
+        return WHY(why, "it is JSON: export the people as CSV");
     /* Among SCIM resources, a stray object costs only its own line. */
-    return columns_init(&lines->columns, chosen, why) &&
-           (!lines->csv || open_sheet(lines, exact, why)) && survey_rows(lines, why) &&
+    return (!lines->csv || open_sheet(lines, exact, why)) && survey_rows(lines, why) &&
            (columns_settle(&lines->columns, lines->csv, why) || lines->entities > 0) &&
            status_settle(&lines->columns, why);
 }
@@ -259,7 +284,7 @@ bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *r
         check_members(&lines->columns, row);
     if (row->kind == ROW_FLAT && !lines->exact)
         check_escapes(lines, row);
-    if (row->kind == ROW_FLAT && row->why[0] == '\0' && !lines->columns.is_roster)
+    if (row->kind == ROW_FLAT && row->why[0] == '\0' && !row->of_roster)
         check_status(&lines->columns, row);
     advance(lines, (size_t)(row->raw.at - lines->text.at));
     lines->rank += lines->key >= KEY_ROW;

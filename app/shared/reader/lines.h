@@ -46,7 +46,10 @@ struct lines {
     uint64_t number, key, rank; /* the lowest values that the next row can have */
 };
 
-/* `text` and `chosen`, the value of --columns or NULL, are borrowed. */
+/*
+ * `text` and `chosen`, the value of --columns or NULL, are borrowed. For a roster, set
+ * `lines->columns.roster` first. Its caller reads the statuses, and surveys the unused columns.
+ */
 NODISCARD bool lines_open(struct lines *lines, struct bytes text, const char *chosen, bool exact,
                           char why[static WHY_BYTES]);
 void lines_rewind(struct lines *lines);

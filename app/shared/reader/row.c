@@ -10,7 +10,7 @@ void row_init(struct import_row *row, struct bytes raw, bool csv)
     row->raw = row->resource = raw;
     row->csv = csv;
     row->why[0] = '\0';
-    row->fatal = row->torn = row->is_short = false;
+    row->fatal = row->torn = row->is_short = row->is_misaligned = row->is_footer = false;
     row->cells = 0;
 }
 
@@ -50,8 +50,8 @@ static bool choose(struct import_row *row, struct cell cell, unsigned field, str
     row->fatal = true;
     return WHY(row->why,
                "two columns, `%s` and `%s`, could be the same field, and they differ: remove one, "
-               "or choose one with --columns",
-               best->column->name, column->name);
+               "or choose one%s",
+               best->column->name, column->name, row->of_roster ? "" : " with --columns");
 }
 
 /*
@@ -119,8 +119,9 @@ static bool check_key(struct import_row *row, struct bytes key)
     return damage == NULL ||
            WHY(row->why,
                "externalId: a spreadsheet seems to have damaged `%.*s`, which %s: export the file "
-               "again with this column as text, or leave the keys out with --columns 'externalId='",
-               (int)key.len, (const char *)key.at, damage);
+               "again with this column as text%s",
+               (int)key.len, (const char *)key.at, damage,
+               row->of_roster ? "" : ", or leave the keys out with --columns 'externalId='");
 }
 
 /*

@@ -28,8 +28,11 @@ struct import_row {
     char why[WHY_BYTES];   /* why the row is refused, or "" if it is accepted */
     bool fatal;            /* The error in `why` refuses the whole file. */
     bool csv;
-    bool torn;     /* CSV: the record is malformed, so each of its lines may be a row */
-    bool is_short; /* CSV: it has fewer fields than the header */
+    bool torn;          /* CSV: the record is malformed, so each of its lines may be a row */
+    bool is_short;      /* CSV: it has fewer fields than the header */
+    bool is_misaligned; /* CSV: it is refused, because its cells do not fit the header */
+    bool is_footer;     /* a roster: it looks like a comment or a total */
+    bool of_roster;     /* It outlasts row_init(). */
     uint32_t cells;
     struct cell cell[CSV_FIELDS_MAX];
     struct row_fields fields;                /* row_user() fills these in. */

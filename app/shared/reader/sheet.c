@@ -99,14 +99,26 @@ struct header_candidate {
     bool is_wrapped; /* The header is within one quoted cell. */
 };
 
+static uint32_t count_names(const struct csv_record *record)
+{
+    uint32_t names = 0;
+    for (uint32_t i = 0; i < record->fields && record->wrong == NULL; i++)
+        names += csv_trim(record->field[i]).len > 0;
+    return names;
+}
+
+/* Updates `best`, and `widest`, whose `columns` counts the cells that are not empty. */
 static void try_header(struct sheet *sheet, const struct columns *columns, const char *separators,
-                       struct header_candidate *best)
+                       struct header_candidate *best, struct header_candidate *widest)
 {
     struct bytes rest = bytes_from(sheet->text, sheet->at);
     rest.len = rest.len <= CSV_RECORD_BYTES_MAX ? rest.len : CSV_RECORD_BYTES_MAX + 1;
     for (; *separators != '\0'; separators++) {
         read_header(sheet, columns, rest, *separators);
         unsigned fields = count_fields(&sheet->record, columns);
+        uint32_t names = count_names(&sheet->record);
+        if (names > widest->columns)
+            *widest = (struct header_candidate){sheet->at, *separators, 0, names, false};
         bool wider = best->at == sheet->at && sheet->record.fields > best->columns;
         if (fields > best->fields || (fields > 0 && fields == best->fields && wider))
             *best = (struct header_candidate){sheet->at, *separators, fields, sheet->record.fields,
@@ -126,10 +138,13 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
  * user fields, such as name and email. A line that names only one is used if no better line
  * follows, because it may be a title such as `Name,Staff list`. The search ends at a line with an
  * email address, so that no user is skipped as a title.
+ *
+ * A roster's columns may all have unknown names. Its widest line is then the header, because the
+ * administrator needs the columns in order to choose their fields.
  */
 static struct header_candidate find_header(struct sheet *sheet, const struct columns *columns)
 {
-    struct header_candidate best = {0};
+    struct header_candidate best = {0}, widest = {0};
     char declared[2] = "";
     for (unsigned lines = 0;
          lines < TITLE_LINES_MAX && sheet->at < sheet->text.len && best.fields < 2;) {
@@ -145,16 +160,21 @@ static struct header_candidate find_header(struct sheet *sheet, const struct col
         if (declared_separator(line) != '\0')
             declared[0] = declared_separator(line);
         else if (line.len > 0)
-            try_header(sheet, columns, declared[0] != '\0' ? declared : SEPARATORS, &best);
+            try_header(sheet, columns, declared[0] != '\0' ? declared : SEPARATORS, &best, &widest);
         lines += line.len > 0;
         sheet->at += line.len + 1;
     }
-    return best;
+    bool is_unknown = best.fields == 0 && !best.is_wrapped;
+    return is_unknown && columns->roster != NULL && widest.columns > 1 ? widest : best;
 }
 
-static bool refuse_header(struct sheet *sheet, char why[static WHY_BYTES])
+static bool refuse_header(struct sheet *sheet, const struct columns *columns,
+                          char why[static WHY_BYTES])
 {
     static uint8_t store[CSV_RECORD_BYTES_MAX];
+    if (columns->roster != NULL)
+        return WHY(why, "no header was found above the people: add a line that names the columns, "
+                        "such as `Employee ID,Name,Email`");
     struct bytes first = source_first_line(csv_trim(sheet->text));
     csv_read(first, ',', store, &sheet->record);
     const char *wrong = sheet->record.wrong;
@@ -173,8 +193,8 @@ bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct colum
     struct header_candidate header = find_header(sheet, columns);
     if (header.is_wrapped)
         return WHY(why, "each line is in quotes, so it is a single cell: " UNWRAP);
-    if (header.fields == 0)
-        return refuse_header(sheet, why);
+    if (header.columns == 0)
+        return refuse_header(sheet, columns, why);
     read_header(sheet, columns, bytes_from(text, header.at), header.separator);
     for (uint32_t i = 0; i < sheet->record.fields; i++)
         columns->at[i] = columns_describe(columns, sheet->record.field[i]);
@@ -208,6 +228,13 @@ static bool is_blank(const struct csv_record *record)
     return true;
 }
 
+/* A roster's fixed columns hide the usual names, which a second header may have. */
+static bool names_fields(const struct csv_record *record, const struct columns *columns)
+{
+    return count_fields(record, columns) > 1 ||
+           (columns->roster != NULL && count_fields(record, &columns_usual) > 1);
+}
+
 /* Returns true if the record repeats the header. If it is another header, sets `row->fatal`. */
 static bool is_header(const struct sheet *sheet, const struct columns *columns,
                       struct import_row *row)
@@ -219,11 +246,11 @@ static bool is_header(const struct sheet *sheet, const struct columns *columns,
     for (uint32_t i = 0; i < record->fields && same; i++)
         same =
             columns_same_name(marks_unwrap(record->field[i]), bytes_of_text(columns->at[i].name));
-    /* A roster names all its columns, and that long text would be parsed again for each cell. */
-    row->fatal = !same && record->fields > 1 &&
-                 count_fields(record, columns->is_roster ? &columns_usual : columns) > 1;
+    row->fatal =
+        !same && !sheet->is_surveyed && record->fields > 1 && names_fields(record, columns);
     if (row->fatal)
-        (void)WHY(row->why, "a second header names other columns: import the two lists apart");
+        (void)WHY(row->why, "a second header names other columns: %s",
+                  row->of_roster ? "export everybody in one list" : "import the two lists apart");
     return same;
 }
 
@@ -267,6 +294,7 @@ static void take_cells(const struct sheet *sheet, struct columns *columns, struc
     if (fields > columns->count) {
         (void)WHY(row->why, "it has %u fields, but the header has %u", sheet->record.fields,
                   columns->count);
+        row->is_misaligned = true;
         return;
     }
     row->is_short = fields < columns->count;
@@ -293,13 +321,13 @@ bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row 
         csv_read(rest, sheet->separator, row->store, &sheet->record);
         sheet->at += record->len;
         row_init(row, without_end(bytes_of(rest.at, record->len)), true);
-        row->torn = record->wrong != NULL;
+        row->is_misaligned = row->torn = record->wrong != NULL;
         if (row->torn)
             return !WHY(row->why, "%s", record->wrong);
         if (is_blank(record) || declared_separator(row->raw) != '\0' ||
             is_header(sheet, columns, row))
             continue;
-        if (columns->count > 1 && count_wrapped_fields(record, columns) > 1)
+        if (!row->of_roster && columns->count > 1 && count_wrapped_fields(record, columns) > 1)
             return !WHY(row->why, "it is a header whose whole line is in quotes: " UNWRAP);
         if (sheet_has_guard_note(sheet, record))
             unguard_record(sheet, sheet->separator);
@@ -345,6 +373,18 @@ static bool holds_any(struct bytes text, const char *bytes, char except)
     return false;
 }
 
+/* A roster's first column is usually the id, so its footer is not found in the column of names. */
+static bool is_footer_of_roster(const struct import_row *row)
+{
+    uint32_t filled = 0;
+    for (uint32_t i = 0; i < row->cells; i++)
+        filled += row->cell[i].text.len > 0;
+    if (filled == 0 || memchr(row->raw.at, '@', row->raw.len) != NULL)
+        return false;
+    return (filled <= 2 && is_total(row->cell[0].text)) ||
+           (filled == 1 && is_remark(row->cell[0].text));
+}
+
 void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
                       const struct user_texts *texts, struct import_row *row)
 {
@@ -358,14 +398,22 @@ void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
     bool foreign = row->cells == 1 && (holds_any(row->cell[0].text, SEPARATORS, sheet->separator) ||
                                        row_holds_address(row->cell[0].text, ROW_WORD_DELIMITERS));
     bool bare = plausible && texts->email.len == 0;
+    bool lacks_separators =
+        row->is_short && (foreign || (bare && row_holds_address(name, ROW_WORD_DELIMITERS)));
+    row->is_misaligned |= lacks_separators || joined;
+    row->is_footer = row->of_roster && !row->is_misaligned && is_footer_of_roster(row);
     if (row->is_short && foreign && joined && sheet->record.quoted[0])
         (void)WHY(row->why, "it has 1 field, because the whole line is in quotes: " UNWRAP);
-    else if (row->is_short && (foreign || (bare && row_holds_address(name, ROW_WORD_DELIMITERS))))
+    else if (lacks_separators)
         (void)WHY(row->why, "it has %u field%s, but the header has %u: check its separators",
                   row->cells, row->cells == 1 ? "" : "s", columns->count);
     else if (joined)
-        (void)WHY(row->why, "name: it holds a separator and an address: check the row's "
-                            "separators and quotes, or add --exact");
+        (void)WHY(row->why,
+                  "name: it holds a separator and an address: check the row's "
+                  "separators and quotes%s",
+                  row->of_roster ? "" : ", or add --exact");
+    else if (row->of_roster)
+        return;
     else if (bare && row->is_short && is_remark(name))
         (void)WHY(row->why, "it has fewer fields than the header, and looks like a comment");
     else if (bare && columns->count > 1 && is_total(name))

@@ -25,6 +25,7 @@ struct sheet {
      */
     bool is_export;
     bool has_reasons; /* The file is a FILE.refused: its first columns are `line` and `reason`. */
+    bool is_surveyed; /* All rows were read once, so none of them is a second header. */
     struct csv_record record;
     uint8_t unguarded[CSV_RECORD_BYTES_MAX]; /* holds fields after marks_unguard() */
 };

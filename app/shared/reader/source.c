@@ -127,11 +127,13 @@ static bool is_ascii(struct bytes text)
 static bool convert(struct source *source, const char *encoding, char why[static WHY_BYTES])
 {
     /* Refuse iconv's suffixes //IGNORE and //TRANSLIT, which would lose characters silently. */
+    const char *setting = source->is_roster ? "encoding" : "--encoding";
     if (strchr(encoding, '/') != NULL)
-        return WHY(why, "--encoding takes a name without `/`");
+        return WHY(why, "%s takes a name without `/`", setting);
     iconv_t converter = iconv_open("UTF-8", encoding);
     if ((intptr_t)converter == -1)
-        return WHY(why, "the encoding %s is unknown: `iconv -l` lists the names", encoding);
+        return WHY(why, "the encoding %s is unknown: %s", encoding,
+                   source->is_roster ? "choose another one" : "`iconv -l` lists the names");
     /* Allocate for the worst case, four UTF-8 bytes per input byte. Unused pages cost nothing. */
     size_t left = source->text.len, capacity = 4 * left + 1, room = capacity;
     uint8_t *memory = malloc(capacity);
@@ -142,13 +144,15 @@ static bool convert(struct source *source, const char *encoding, char why[static
     if (memory == NULL)
         return WHY(why, "%s: split the file", strerror(ENOMEM));
     free(source->memory);
-    *source = (struct source){memory, bytes_of(memory, capacity - room), encoding, true};
-    return good || WHY(why, "line %" PRIu64 " is not %s: name another --encoding, or " SAVE_AS,
-                       source_line_at(source->text, source->text.len), encoding);
+    *source = (struct source){memory, bytes_of(memory, capacity - room), encoding, true,
+                              source->is_roster};
+    return good || WHY(why, "line %" PRIu64 " is not %s: name another %s, or " SAVE_AS,
+                       source_line_at(source->text, source->text.len), encoding, setting);
 }
 
-static bool check_utf8(struct bytes text, char why[static WHY_BYTES])
+static bool check_utf8(const struct source *source, char why[static WHY_BYTES])
 {
+    struct bytes text = source->text;
     if (json_utf8_valid(text))
         return true;
     size_t at = 0;
@@ -156,8 +160,8 @@ static bool check_utf8(struct bytes text, char why[static WHY_BYTES])
         at += line.len + 1;
     return WHY(why,
                "line %" PRIu64 " is not UTF-8: " SAVE_AS
-               ", or name the file's encoding, such as --encoding windows-1252",
-               source_line_at(text, at));
+               ", or name the file's encoding, such as %swindows-1252",
+               source_line_at(text, at), source->is_roster ? "" : "--encoding ");
 }
 
 bool source_decode(struct source *source, const char *encoding, char why[static WHY_BYTES])
@@ -176,5 +180,5 @@ bool source_decode(struct source *source, const char *encoding, char why[static 
     }
     if (is_ldif(source->text))
         return WHY(why, "it is LDIF: export the users from the LDAP server as CSV");
-    return is_text(source->text, why) && check_utf8(source->text, why);
+    return is_text(source->text, why) && check_utf8(source, why);
 }

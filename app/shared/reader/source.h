@@ -13,6 +13,7 @@ struct source {
     struct bytes text;    /* after source_decode: valid UTF-8, without a byte order mark */
     const char *encoding; /* the name of the file's original encoding */
     bool marked;          /* the file had a byte order mark, or another encoding than UTF-8 */
+    bool is_roster;       /* The caller sets it, so that messages name no option (columns.h). */
 };
 
 /* Reads to the end of `fd`, into a zeroed source. Call source_done() after a failure, too. */

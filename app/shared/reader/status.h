@@ -22,8 +22,8 @@ enum import_status {
  * is not a status column, or if the value is unknown and `column->is_secondary` is set.
  */
 enum import_status status_read(const struct column *column, struct bytes text);
-/* Returns true if a roster's `statuses` has the form WORD=active,WORD=inactive. */
-bool status_list_valid(const char *list);
+/* Returns true for a word such as `inactive`, which disables a user in any status column. */
+bool status_is_disabling_word(struct bytes text);
 /* Merges a cell's status into the row's `*status`. If the result is unknown, `why` says so. */
 void status_add(enum import_status *status, const struct column *column, struct bytes text,
                 char why[static WHY_BYTES]);
