@@ -48,11 +48,14 @@ static int send_patiently(struct scim_target *target, const struct http_call *ca
     for (uint64_t backoff_ms = 100;; backoff_ms *= backoff_ms < 1000 ? 2 : 1) {
         int r = http_send(&target->http, call, ret_answer, ret_error);
         uint32_t status = r == 0 ? ret_answer->status : 0;
+        target->last_status = status;
         if (r != -EAGAIN && status != 429 && (status < 502 || status > 504))
             return r;
         uint64_t wait_ms = r == 0 ? (uint64_t)ret_answer->retry_after_s * 1000 : 0;
         wait_ms = wait_ms > backoff_ms ? wait_ms : backoff_ms;
-        uint64_t patience_ms = r == 0 || target->run != 0 ? PATIENCE_MS : FIRST_PATIENCE_MS;
+        uint64_t patience_ms = target->patience_ms != 0 ? target->patience_ms : PATIENCE_MS;
+        if (r != 0 && target->run == 0)
+            patience_ms = FIRST_PATIENCE_MS;
         if (clock_ms() - began_ms + wait_ms > patience_ms)
             return r;
         poll(NULL, 0, (int)wait_ms);
@@ -79,6 +82,8 @@ int target_send(struct scim_target *target, const char *method, const char *path
         snprintf(run, sizeof run, "Rollcall-Run: %" PRIu64, target->run);
         call.header[0] = key;
         call.header[1] = bytes_begin(bytes_of_text(path), "/scim/") ? run : NULL;
+    } else if (target->is_preview) {
+        call.header[0] = "User-Agent: rollcall-connector/" ROLLCALL_VERSION " (preview)";
     }
     struct error_text cause;
     struct json_error syntax;

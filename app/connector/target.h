@@ -9,7 +9,11 @@ struct scim_target {
     struct http_client http;
     const char *url; /* ends with /scim/v2 */
     const char *token;
-    uint64_t run; /* the number of the current run, or 0 */
+    uint64_t run;         /* the number of the current run, or 0 */
+    bool is_preview;      /* The requests tell the server that they are not those of a provider. */
+    uint32_t patience_ms; /* how long a request is retried; 0 means a minute */
+
+    uint32_t last_status; /* target_send stores the last HTTP status, or 0 without a response */
 };
 
 /* Returns why the URL cannot be used, or NULL. */

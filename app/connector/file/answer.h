@@ -1,0 +1,19 @@
+/* Writes the answer to an upload: three digits of an HTTP status, and then a JSON object. */
+#ifndef ROLLCALL_APP_CONNECTOR_FILE_ANSWER_H
+#define ROLLCALL_APP_CONNECTOR_FILE_ANSWER_H
+
+#include "app/connector/file/upload.h"
+
+/* The lists take up to 2,880 KiB, the columns 850 KiB, and everything else under 300 KiB. */
+#define ANSWER_BYTES_MAX (4030u << 10)
+
+struct file_answer {
+    unsigned status;
+    const char *word;   /* the `state` of a success, or the `reason` of an error */
+    const char *detail; /* It may be empty. */
+};
+
+/* For a preview, this reads the roster's first rows again. */
+void answer_put(struct writer *out, struct file_upload *upload, struct file_answer answer);
+
+#endif
