@@ -51,6 +51,16 @@ class TestSamePerson:
         with fir.unchanged():
             assert listed(fir.send(swapped)) == {"questions": keys(1, 2)}
 
+    def test_a_new_email_that_another_row_has_too_is_a_question(self, fir):
+        rows = fir.begin(5)
+        with fir.unchanged():
+            assert listed(fir.send(rows.edit(1, 2, email=NEW_EMAIL))) == {"questions": keys(1, 2)}
+
+    def test_a_lost_email_is_a_question(self, fir):
+        rows = fir.begin(3)
+        with fir.unchanged():
+            assert listed(fir.send(rows.edit(2, email=""))) == {"questions": ["2"]}
+
     def test_the_email_of_an_active_placeholder_is_a_question(self, fir):
         rows = fir.begin(3)
         account(fir.d, NEW_EMAIL)

@@ -1,8 +1,14 @@
 """What a file may do when nobody has looked at it, and what waits for a confirmation."""
+import os
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from file_customer import FileCustomer, keys, listed
+from file_judge import children
 from file_rows import HEADERS, csv_of, day, person, staff
+from harness import STACK
 from scim import events
 from vendor import ask, bearer
 from waiting import wait_until
@@ -85,10 +91,24 @@ class TestManyMissing:
         fir.send(rows)
         holds(fir, rows.without(1, 2, 3), 1, 2, 3, doubts=["many_missing"])
 
+    def test_the_groups_of_a_filtered_file_are_held_too(self, fir):
+        fir.confirm(rows := staff(9, groups="Shop").edit(1, 2, 3, groups="Office"))
+        holds(fir, rows.without(1, 2, 3), 1, 2, 3, doubts=["many_missing"])
+
     def test_a_hold_is_not_diluted_by_newcomers(self, fir):
         file = fir.begin(12).without(1, 2, 3).plus(*map(person, range(100, 140)))
         assert listed(fir.send(file))["held"] == keys(1, 2, 3)
         holds(fir, file, 1, 2, 3)
+
+    def test_a_hold_is_not_diluted_by_an_interrupted_run(self, fir):
+        file = fir.begin(12).without(1, 2, 3).plus(*map(person, range(100, 3000)))
+        with ThreadPoolExecutor(1) as pool:
+            upload = pool.submit(fir.upload, "file", file)
+            wait_until(lambda: upload.done() or fir.d.read("/Users?count=0")["totalResults"] > 50)
+            for child in children(STACK, fir.name):
+                os.kill(child, signal.SIGKILL)
+        fir.send(file[:9 + fir.d.read("/Users?count=0")["totalResults"]])
+        assert set(fir.active()) >= {"1", "2", "3"}
 
     def test_a_mass_removal_of_memberships_is_held(self, fir):
         rows = fir.begin(12, groups="Shop|Admins")
@@ -162,8 +182,12 @@ class TestMissingUsers:
 
     def test_a_user_in_a_row_with_slipped_cells_is_not_deactivated(self, fir):
         file = csv_of(fir.begin(20)).replace(b"\n2,", b"\n9,9,2,")
-        fir.send(file)
-        assert fir.active() == keys(*range(1, 21))
+        with fir.unchanged():
+            assert fir.send(file)["state"] == "partial"
+
+    def test_a_user_whose_id_is_in_a_row_with_slipped_cells_is_held(self, fir):
+        file = csv_of(fir.begin(20).edit(2, name="Nia Quist", email="nia@fir.example"))
+        holds(fir, file.replace(b"\n2,", b"\nA,B,2,"), 2)
 
 
 def newest_first(customer, count):
@@ -179,7 +203,7 @@ class TestCutFiles:
 
     def test_an_open_quote_holds_removals(self, fir):
         rows = newest_first(fir, 20)
-        holds(fir, csv_of(rows[:-1])[:-1] + b'"2020\n', 1, 2, doubts=["cut"])
+        holds(fir, csv_of(rows[:-1])[:-1] + b'"2020\n', 1, doubts=["cut"])
 
     def test_a_lost_line_end_holds_removals(self, fir):
         holds(fir, csv_of(newest_first(fir, 20)[:-1])[:-1], 1, 2, doubts=["cut"])
@@ -306,6 +330,13 @@ class TestWarnings:
         for answer in fir.send(file := rows.edit(2, **fault)), fir.confirm(file):
             assert answer["state"] == "partial" and fir.warnings() == {"skipped": 1}
         assert fir.send(rows)["state"] == "done" and fir.warnings() == {}
+
+    def test_a_row_is_corrected_while_a_question_waits(self, fir, rows):
+        rows = rows.edit(2, name="Nia Quist")
+        fir.send(rows.edit(3, id=""))
+        assert fir.warnings() == {"source": "held", "skipped": 1}
+        fir.send(rows)
+        assert fir.warnings() == {"source": "held"}
 
     def test_both_warnings_are_announced_and_ended(self, fir, rows):
         def await_kinds(event_type):

@@ -1,0 +1,196 @@
+"""A random company, and the right and damaged files that its HR system sends."""
+import itertools
+import random
+from dataclasses import dataclass, field
+from datetime import date, timedelta
+
+from file_model import ACTIVE, INACTIVE, plain
+from file_rows import HEADERS, LONG_AGO, Row, csv_of
+
+GIVEN_NAMES = ["Ines", "Jörg", "Kei", "Léa", "Omar", "Zoë"]
+TEAMS = ["Shop", "Office", "Stock", "Büro", "Admins"]
+TITLES = ["", "Baker", "Buyer", "Clerk"]
+DAY = timedelta(1)
+
+
+@dataclass(eq=False)
+class Employee:
+    jobs: list[Row] = field(default_factory=list)  # The last one is the present or next job.
+    starts: list[date] = field(default_factory=list)  # of all jobs, also of dropped ones
+    has_left: bool = False
+    is_forgotten: bool = False  # The HR system has given the number to somebody else.
+
+    def change(self, **fields: str) -> None:
+        self.jobs = [job.but(**fields) for job in self.jobs]
+
+
+class Company:
+    """No two of its people ever have one name, so a name tells whose user it is."""
+
+    def __init__(self, rng: random.Random, domain: str, today: date) -> None:
+        self.rng, self.domain, self.today = rng, domain, today
+        self.serials, self.numbers = itertools.count(1), itertools.count(1)
+        self.people: list[Employee] = []
+        self.named: dict[str, Employee] = {}
+        self.exports: list[list[Row]] = []
+        self.lists_leavers, self.lists_history = rng.random() < 0.7, rng.random() < 0.5
+        self.share_with_email = rng.choice([1, 1, 0.7, 0])
+        for _ in range(rng.choice([2, 4, 7, 12, 20, 32])):
+            self.hire(LONG_AGO)
+
+    def owner_of(self, name: str) -> Employee:
+        return self.named[plain(name)]
+
+    def new_name(self, employee: Employee) -> str:
+        name = f"{self.rng.choice(GIVEN_NAMES)} Kin{next(self.serials)}"
+        self.named[plain(name)] = employee
+        return name
+
+    def new_email(self) -> str:
+        """A leaver's email is often used again."""
+        free = ({one.jobs[-1].email for one in self.people if one.has_left} -
+                {one.jobs[-1].email for one in self.people if not one.has_left})
+        if self.rng.random() >= self.share_with_email:
+            return ""
+        if free and self.rng.random() < 0.4:
+            return self.rng.choice(sorted(free))
+        return f"p{next(self.serials)}@{self.domain}"
+
+    def teams(self) -> str:
+        return "|".join(self.rng.sample(TEAMS, self.rng.choice([0, 1, 1, 2])))
+
+    def near(self, *days: int) -> date:
+        return self.today + self.rng.choice(days) * DAY
+
+    # --- What happens to people ---
+
+    def hire(self, start: date, number: str = "") -> None:
+        employee = Employee(starts=[start])
+        employee.jobs.append(Row(number or str(next(self.numbers)), self.new_name(employee),
+                                 self.new_email(), self.rng.choice(TITLES), self.teams(),
+                                 start=start))
+        self.people.append(employee)
+
+    def dismiss(self, employee: Employee) -> None:
+        """Planned jobs are dropped."""
+        employee.jobs = [job for job in employee.jobs if job.start <= self.today] or employee.jobs
+        last = employee.jobs[-1]
+        status, end = self.rng.choice(INACTIVE), max(self.near(-1, -1, 0, 2), last.start)
+        employee.jobs[-1] = last.but(**self.rng.choice([{"status": status}, {"end": end},
+                                                        {"status": status, "end": end}]))
+        employee.has_left = True
+
+    def give_next_job(self, employee: Employee) -> None:
+        """This is a transfer, or the return of a leaver."""
+        last, start = employee.jobs[-1], self.near(0, 0, 0, 1, 3)
+        if start > last.start:
+            end = start - self.rng.choice([1, 1, 3]) * DAY
+            employee.jobs[-1] = last.but(end=min(last.end or end, end))
+            job = last.but(status="Active", start=start, end="", groups=self.teams())
+            employee.jobs.append(job)
+            employee.starts.append(start)
+            employee.has_left = False
+
+    def live(self) -> None:
+        """Lets a few things happen."""
+        rng = self.rng
+        for _ in range(rng.randint(0, 4)):
+            employee = rng.choice([one for one in self.people if not one.is_forgotten])
+            if employee.has_left:
+                event = rng.choice(["next job", "next job", "reuse number"])
+            else:
+                event = rng.choice(["hire", "hire", "leave", "leave", "leave", "next job", "rename",
+                                    "email", "regroup", "status"])
+            match event:
+                case "hire":
+                    self.hire(self.near(-3, 0, 0, 2))
+                case "leave":
+                    self.dismiss(employee)
+                case "next job":
+                    self.give_next_job(employee)
+                case "reuse number":
+                    employee.is_forgotten = True
+                    self.hire(self.near(0, 0, 2), employee.jobs[-1].id)
+                case "rename":
+                    employee.change(name=self.new_name(employee),
+                                    email=rng.choice([employee.jobs[-1].email, self.new_email()]))
+                case "email":
+                    employee.change(email=self.new_email())
+                case "regroup":
+                    employee.change(groups=self.teams(), title=rng.choice(TITLES))
+                case "status":
+                    employee.jobs[-1] = employee.jobs[-1].but(status=rng.choice(ACTIVE))
+
+    # --- Files ---
+
+    def export(self) -> list[Row]:
+        rows = []
+        for one in self.people:
+            has_gone = one.has_left and (one.jobs[-1].end or date.min) < self.today
+            if not one.is_forgotten and (self.lists_leavers or not has_gone):
+                shown = 1 + sum(job.start > self.today for job in one.jobs)
+                rows += one.jobs if self.lists_history else one.jobs[-shown:]
+        self.exports.append(rows)
+        return rows
+
+    def spoil(self, rows: list[Row], damage: str) -> list[Row]:
+        rng = self.rng
+        share = rng.choice([0.1, 0.4, 0.7, 1])
+        hit = {row.id for row in rows if rng.random() < share}
+
+        def with_changes(change: dict[str, str]) -> list[Row]:
+            return [row.but(**change) if row.id in hit else row for row in rows]
+
+        match damage:
+            case "old":
+                return rng.choice(self.exports)
+            case "filtered":
+                return [row for row in rows if row.id not in hit]
+            case "renumbered":
+                step = rng.choice([1, 1, 500])
+                return [row.but(id=str(int(row.id) + step)) if row.id in hit else row
+                        for row in rows]
+            case "ids lost":
+                return with_changes({"id": ""})
+            case "groups lost":
+                return with_changes({"groups": ""})
+            case "unknown status":
+                return with_changes({"status": "Furloughed"})
+            case "accents lost":
+                return [row.but(name=plain(row.name).upper()) for row in rows]
+            case "emails shifted":
+                return [row.but(email=other.email) if row.id in hit else row
+                        for row, other in zip(rows, rows[1:] + rows[:1])]
+        return rows
+
+    def save(self, rows: list[Row], damage: str) -> bytes:
+        rng, fields = self.rng, list(HEADERS)
+        if rng.random() < 0.3:
+            rng.shuffle(fields)
+            rows = rng.sample(rows, len(rows))
+        if damage == "column lost":
+            fields.remove(rng.choice(fields))
+        if rng.random() < 0.25:  # A spreadsheet has saved it again.
+            return "\ufeff".encode() + csv_of(rows, fields, ";", "\r\n", "%d.%m.%Y")
+        return csv_of([row.but(id=row.id and row.id.zfill(4)) for row in rows], fields)
+
+    def file(self, damage: str = "") -> bytes:
+        """The damage `cut` is left to `cut`."""
+        rows = self.spoil(self.export(), damage)
+        if damage and damage != "old" and self.rng.random() < 0.2:
+            rows = self.spoil(self.rng.choice(self.exports), damage)
+        return self.save(rows, damage)
+
+    def cut(self, file: bytes, is_line_end_needed: bool) -> bytes:
+        """Nothing can tell a cut in a row's last cell unless a line end is needed."""
+        length = self.rng.randrange(len(file))
+        last_line, separator = file[:length].rpartition(b"\n")[2], b";" if b";" in file else b","
+        is_in_last_cell = last_line.count(separator) == file.partition(b"\n")[0].count(separator)
+        if is_in_last_cell and not is_line_end_needed:
+            length = file.rindex(separator, 0, length)
+        return file[:length]
+
+
+DAMAGES = ["cut", "cut", "old", "old", "old", "filtered", "filtered", "renumbered", "renumbered",
+           "ids lost", "groups lost", "unknown status", "accents lost", "emails shifted",
+           "column lost"]
