@@ -5,6 +5,7 @@ import {reportInWords, unconfirmedInWords, unremovableInWords} from './applicati
 import {arrivedOf, unclaimedOf} from './connection.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence} from './keys.js';
 import {$, count, counted, doubtInWords, fold, make, setText, update} from './page.js';
+import {capitalSenderOf, isFile, senderOf} from './providers.js';
 import {afterCorrection, ROLES_REPLACED} from './rehearsal.js';
 
 /**
@@ -21,12 +22,12 @@ function endInWords(info, {mayMap, vendor}) {
 }
 
 /** @param {Progress} progress @param {Link} link */
-function lossInWords({info, hasArrived}, {mayMap, vendor}) {
+function lossInWords({info, hasArrived, provider}, {mayMap, vendor}) {
   const accounts = counted(unclaimedOf(info), 'existing account'), names = mayMap ? '' : ` Ask ${vendor} for the names.`;
   if (unclaimedOf(info) > 0 && info.live)
-    return `Your provider has not provisioned ${accounts}. It cannot deactivate such accounts.${names}`;
+    return `${capitalSenderOf(provider)} has not provisioned ${accounts}. It cannot deactivate such accounts.${names}`;
   if (unclaimedOf(info) > 0)
-    return `Going live deactivates ${accounts} that your provider has not provisioned.${names}`;
+    return `Going live deactivates ${accounts} that ${senderOf(provider)} has not provisioned.${names}`;
   if (hasWrongKeys(info) && !asksForSignIn(info))
     return 'No account would be deactivated, but the external IDs look wrong. Follow the notice above first.';
   if (hasArrived && lacksEvidence(info))
@@ -35,31 +36,35 @@ function lossInWords({info, hasArrived}, {mayMap, vendor}) {
 }
 
 /** Announcements are withdrawn only until the directory has been live. @param {Progress} progress @param {Link} link */
-function remediesInWords({info, report}, link) {
+function remediesInWords({info, report, provider}, link) {
+  const [employee, renamed, outsider] = isFile(provider) ? ['add the person to your file', 'Listed', 'leave it out of the file']
+    : ['assign the person in your provider', 'Assigned', 'do not assign it'];
   const correction = !info.live && !info.was_live && afterCorrection(report);
   const remedy = (/** @type {string} */ who, /** @type {import('./page.js').Child[]} */ ...what) =>
     make('li', null, make('b', null, who), ' ', ...what);
   // An application that never reports never shortens the list, so that must be read without unfolding.
   return [!report?.connected && correction && make('p', {class: 'quiet'}, correction),
     fold('If one of them should stay', make('ul', null,
-      remedy('An employee:', 'assign the person in your provider, with the email that is shown here.'),
-      correction && remedy('Assigned with another email:', 'correct it in your provider or in the application.'),
-      remedy('A contractor or a shared login:', 'do not assign it. Ask ', link.contact(), ' to keep it. You must then remove it yourself.')),
+      remedy('An employee:', `${employee}, with the email that is shown here.`),
+      correction && remedy(`${renamed} with another email:`, `correct it in ${senderOf(provider)} or in the application.`),
+      remedy('A contractor or a shared login:', `${outsider}. Ask `, link.contact(), ' to keep it. You must then remove it yourself.')),
     report?.connected && correction && make('p', null, correction))];
 }
 
 /** @param {Progress} progress @param {Link} link */
 function showLoss(progress, link) {
   const {info, report} = progress, unclaimed = unclaimedOf(info);
-  setText($('loss-title'), info.live === false ? 'Who loses access' : 'Accounts outside your provider');
+  setText($('loss-title'), info.live === false ? 'Who loses access' : `Accounts outside ${senderOf(progress.provider)}`);
   setText($('loss'), lossInWords(progress, link));
   $('loss').classList.toggle('marked', unclaimed > 0);
-  update($('remedies'), [unclaimed > 0, info.live, info.was_live, report?.connected], () => unclaimed > 0 ? remediesInWords(progress, link) : []);
+  update($('remedies'), [unclaimed > 0, info.live, info.was_live, report?.connected, progress.provider?.id], () => unclaimed > 0 ? remediesInWords(progress, link) : []);
   $('unclaimed').hidden = info.live !== false && unclaimed === 0;
 }
 
 /** @param {Progress} progress @param {Details} details */
-function doubtsOf({info, hasArrived}, {choices, misses, withoutRole, attributes}) {
+function doubtsOf({info, hasArrived, choseFile}, {choices, misses, withoutRole, attributes}) {
+  if (!hasArrived && choseFile)
+    return [['Nobody has arrived from a file.', 'Follow the step “Send a file” first.']];
   if (!hasArrived)
     return [['Nobody has arrived from your provider.', 'Follow the step “Provision people” first.']];
   const missed = asksForSignIn(info) ? misses.total : 0;
@@ -77,8 +82,8 @@ export function showEnding(progress, details, link) {
   setText($('ending'), endInWords(info, link));
   showLoss(progress, link);
   $('attention').hidden = $('meaning').hidden = info.live !== false;
-  update($('unremovable'), [report?.connected, report?.unmanaged, report?.received, report?.sequence === report?.newest, unclaimedOf(info)],
-    () => [unremovableInWords(report, info, link.contact)]);
+  update($('unremovable'), [report?.connected, report?.unmanaged, report?.received, report?.sequence === report?.newest, unclaimedOf(info), progress.provider?.id],
+    () => [unremovableInWords(report, info, link.contact, progress.provider)]);
   update($('doubts'), [doubts, reportInWords(report)],
     () => [unconfirmedInWords(report), ...doubts.map(doubtInWords)]);
 }

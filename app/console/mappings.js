@@ -23,6 +23,7 @@ import {badge, button, count, counted, fill, make, named, setText, toast, update
  * @property {(answer: Answer) => string} explain says why a request failed.
  * @property {boolean} [isForCustomer]
  * @property {() => Node} [contact] names whom the customer can ask.
+ * @property {() => boolean} [sendsFiles] returns true if the people come from files.
  * @property {boolean} [isReadOnly]
  */
 
@@ -250,7 +251,8 @@ export function mappingEditor(host, onLoad) {
     setText(rule, summaryOf(choices));
     setText(gaps, choices.mapped.length + choices.rules.length > 0 ? gapsOf(choices).join() : '');
     onLoad?.(choices);
-    setText(note, found.length === 0 ? `No ${text ? 'such ' : ''}group has arrived. Groups must be assigned to the application in the provider.`
+    setText(note, found.length === 0 ? `No ${text ? 'such ' : ''}group has arrived. ${host.sendsFiles?.()
+      ? 'Groups come from the columns of your file that are used as “Groups”.' : 'Groups must be assigned to the application in the provider.'}`
       : text ? `${isAll ? '' : 'At least '}${count(found.length)} found` : searchHint(choices));
   }
 

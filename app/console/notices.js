@@ -3,7 +3,7 @@
 import {accountPages} from './accounts.js';
 import {askTitles, titleOf} from './catalogue.js';
 import {make, update} from './page.js';
-import {emphasised, PROVIDERS} from './providers.js';
+import {emphasised, isFile, PROVIDERS} from './providers.js';
 import {checksSignIns, kindOf, remedyOf, warningsOf} from './warnings.js';
 
 /**
@@ -22,7 +22,9 @@ export function stepsFor(steps, provider) {
 }
 
 /** @param {import('./warnings.js').Remedy} remedy @param {Provider} [provider] */
-export function remedyFor({steps, advice, forSource}, provider) {
+export function remedyFor({steps, advice, forSource, forFile}, provider) {
+  if (isFile(provider) && forFile)
+    return [make('p', null, forFile)];
   if (provider?.isSource)
     return [make('p', null, forSource ?? advice)];
   return [...steps ? stepsFor(steps, provider) : [], make('p', null, advice)];
@@ -48,7 +50,7 @@ function notice(host, kind) {
       update(actions, [warning.since, warning.cause, info.was_live, checksSignIns(info)], () => host.actions?.(warning) ?? []);
       const roles = warning.roles && host.mayList
         ? await (catalogue ??= askTitles(host.directory, warning.roles)) : [];
-      update(cause, warning, () => what(warning, role => titleOf(roles, role)));
+      update(cause, [warning, provider?.id], () => what(warning, role => titleOf(roles, role), isFile(provider)));
     },
   };
 }

@@ -9,6 +9,7 @@ import {ownsOf} from './logins.js';
 import {askChoices, givesRoles} from './mappings.js';
 import {count, facts, fill, make, named} from './page.js';
 import {choiceIn, isManager, shortened} from './profiles.js';
+import {isFile, senderOf} from './providers.js';
 import {rolesOf, sourcesOf} from './review.js';
 import {isFound, MANAGER_BY} from './survey.js';
 
@@ -20,12 +21,13 @@ import {isFound, MANAGER_BY} from './survey.js';
  */
 
 const GROUPS_SHOWN = 10;
-/** @type {Record<number, string>} */
-const NOT_FOUND = {
-  404: 'Nobody with this user name or email has arrived. Check the spelling, and that the person is assigned in your provider. ' +
-    'An owner or guest whom only the application knows is not listed here.',
-  409: 'Several accounts have this email. Enter the user name from your provider.',
-};
+
+/** @param {number} status @param {Progress} progress */
+const notFoundInWords = (status, {provider}) => ({
+  404: 'Nobody with this user name or email has arrived. Check the spelling, and that the person is ' +
+    `${isFile(provider) ? 'active' : 'assigned'} in ${senderOf(provider)}. An owner or guest whom only the application knows is not listed here.`,
+  409: `Several accounts have this email. Enter the user name from ${senderOf(provider)}.`,
+})[status];
 
 /** Returns a line for each role, with what gives it. @param {Access} access @param {Choices} choices */
 function rolesInWords(access, choices) {
@@ -64,13 +66,14 @@ function valueInWords(attribute, info, profile) {
 }
 
 /** @param {Access} access @param {Choices} choices @param {Progress} progress @param {Profile} [profile] */
-function verdict(access, choices, {hasArrived, delivery, domains, report, declared = []}, profile) {
+function verdict(access, choices, {hasArrived, delivery, domains, report, provider, declared = []}, profile) {
   const {user, allowed, groups, more_groups} = access, {match, live = true} = choices.info;
   const isUnclaimed = match === 'externalId' && !user.externalId, enters = allowed && !isUnclaimed;
   const delay = delivery?.oldest_waiting ? ', but the application may not know that yet' : '';
+  const verb = isFile(provider) ? 'List' : 'Assign', sender = senderOf(provider);
   const text = enters ? arrivalOf(choices.info, hasArrived)
-    : !allowed ? `is deactivated${delay}.${isUnclaimed ? ' Ask support to reactivate the account, and then assign the person in your provider.' : ''}`
-      : `has an account that your provider has not provisioned${live ? '' : ', and would be deactivated'}. Assign the person there.`;
+    : !allowed ? `is deactivated${delay}.${isUnclaimed ? ` Ask support to reactivate the account, and then ${verb.toLowerCase()} the person in ${sender}.` : ''}`
+      : `has an account that ${sender} has not provisioned${live ? '' : ', and would be deactivated'}. ${verb} the person there.`;
   const names = groups.slice(0, GROUPS_SHOWN).map(({displayName}) => `\u2068${displayName}\u2069`).join(', ');
   /** @type {[string, string][]} */
   const values = enters ? declared.map(attribute => [attribute.label, valueInWords(attribute, choices.info, profile)]) : [];
@@ -107,7 +110,7 @@ export function personCheck({directory, explain}, progress) {
     if (own !== checks)
       return;
     if ('ok' in choices || !answer.ok)
-      return void fill(result, make('p', {class: 'marked'}, 'ok' in choices ? explain(choices) : NOT_FOUND[answer.status] ?? explain(answer)));
+      return void fill(result, make('p', {class: 'marked'}, 'ok' in choices ? explain(choices) : notFoundInWords(answer.status, progress()) ?? explain(answer)));
     const next = make('div', null, ...verdict(answer.body, choices, progress(), profiles?.body.users?.[0]));
     if (!next.isEqualNode(result.firstChild))   // Otherwise a screen reader would repeat it.
       fill(result, next);

@@ -14,6 +14,7 @@ const REASONS = {
     advice: `If your provider already sends the ID, ask support which claim the application reads. ${RETRY}`,
     forSource: 'For Active Directory or LDAP, send objectGUID, entryUUID, ipaUniqueID or nsUniqueId in a SAML attribute or claim ' +
       `named externalId. Google’s SAML cannot send the ID, so ask support for OpenID Connect. ${RETRY}`,
+    forFile: `Have the sign-in send the ID of your file in a SAML attribute or claim named externalId. If it cannot, tell support. ${RETRY}`,
   },
   other_issuer: {
     cause: 'came from an issuer that the application does not have for this organisation',

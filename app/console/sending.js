@@ -2,7 +2,7 @@
 
 import {copyable, make} from './page.js';
 import {isManager} from './profiles.js';
-import {emphasised, labelledValue, remediesFor} from './providers.js';
+import {emphasised, isFile, labelledValue, remediesFor} from './providers.js';
 
 /**
  * @typedef {import('./profiles.js').Declared} Declared
@@ -31,6 +31,9 @@ function templateLines(extension, declared) {
 export function instructionsFor(attribute, declared, provider) {
   const {path, label} = attribute, extension = extensionOf(attribute);
   const steps = remediesFor(isManager(attribute) ? 'send_manager' : path.includes(':custom:') ? 'send_custom' : 'send_standard');
+  if (isFile(provider))
+    return [make('p', null, `Give your file a column with ${isManager(attribute) ? 'the manager’s ID or email' : 'it'}. ` +
+      'Under “Send a file”, choose the file, check what that column is used as, and apply it.')];
   if (provider?.isSource)
     return [make('p', null, 'This connection copies it by itself, if it is filled in and the connector may read it.')];
   const isKnown = provider && provider.id !== 'scim' && provider.id in steps;

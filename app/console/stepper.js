@@ -11,6 +11,7 @@ import {$, button, make, setText, update} from './page.js';
  * @property {boolean} [isDone] is set only for the numbered steps.
  * @property {boolean} [waits] is true if nothing is left to read or choose once the step is done.
  * @property {boolean} [isOptional] is true for a step that is never due.
+ * @property {boolean} [isRoutine] is true for a step that is repeated after the set-up, and then leads to the overview.
  * @property {string} [result] is a word or two beside a finished step.
  */
 
@@ -58,7 +59,8 @@ function showPanel(sections, current, open) {
   const steps = sections.filter(isStep), index = steps.findIndex(({id}) => id === current);
   const overview = overviewOf(sections);
   const previous = steps[index - 1];
-  const next = index >= 0 ? steps[index + 1] ?? overview : steps.find(isDue);
+  const following = steps[index]?.isRoutine && overview ? steps.slice(index + 1).find(isDue) : steps[index + 1];
+  const next = index >= 0 ? following ?? overview : steps.find(isDue);
   for (const section of $('panel').querySelectorAll(':scope > section'))
     section.toggleAttribute('hidden', section.id !== current);
   setText($('position'), index < 0 ? '' : `Step ${index + 1} of ${steps.length}`);
