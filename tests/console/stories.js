@@ -15,6 +15,7 @@ import * as declared from './declared.js';
 import * as domains from './domains.js';
 import * as ending from './ending.js';
 import * as faults from './faults.js';
+import * as files from './files.js';
 import * as guide from './guide.js';
 import * as history from './history.js';
 import * as keys from './keys.js';
@@ -36,6 +37,6 @@ import * as warnings from './warnings.js';
 import * as webhooks from './webhooks.js';
 
 await run({audit, corrections, manyDirectories, mixedReleases, rules, sources, ...administration, ...application,
-  ...connection, ...customers, ...declared, ...domains, ...ending, ...faults, ...guide,
+  ...connection, ...customers, ...declared, ...domains, ...ending, ...faults, ...files, ...guide,
   ...history, ...keys, ...knowledge, ...managers, ...outcome, ...people, ...proxy, ...rehearsal, ...removal, ...reports, ...roles,
   ...senders, ...warnings, ...webhooks}[process.argv[2]]);

@@ -1,0 +1,56 @@
+"""The set-up page's step "Send a file". tests/console/files.js has the stories."""
+import json
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from customer import application, by_the_guide
+from webhooks import ROOT
+
+pytestmark = [
+    pytest.mark.needs("browser"),
+    pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000,
+                        ROLLCALL_ATTRIBUTES="manager=Manager"),
+]
+
+NODE = ["node", Path(ROOT, "tests/console/stories.js")]
+SCREENS = {"on_a_desk": 1280, "on_a_phone": 400}
+STORIES = {
+    "are_refused_with_a_remedy": "unusableFiles",
+    "are_read_by_the_choices": "fileChoices",
+    "raise_questions_and_doubts": "fileQuestions",
+    "stay_text_and_need_no_mouse": "hostileFile",
+    "outlast_busy_servers_and_other_plans": "fileConflicts",
+    "show_a_long_run_and_its_result": "longRun",
+    "come_from_a_nightly_job": "nightlyJob",
+    "are_offered_only_where_they_work": "fileOffer",
+}
+
+
+@pytest.mark.group("console/files_{story}")
+@pytest.mark.parametrize("story", STORIES)
+def test_files(own_cluster: Path, story: str) -> None:
+    subprocess.run([*NODE, STORIES[story]], check=True)
+
+
+@pytest.mark.needs("mirror")
+@pytest.mark.group("console/files_need_only_the_main_buttons_{screen}")
+@pytest.mark.parametrize("screen", SCREENS)
+def test_a_leaver_is_out_of_the_mirror(own_cluster: Path, screen: str) -> None:
+    """For each line that the story prints, the mirror's job runs, and the story gets the members."""
+    with application(by_the_guide("go"), "postgresql") as new_customer:
+        c = new_customer()
+        for name, role in ("amara.okoye", "owner"), ("dev.raman", "member"):
+            c.shop.invite(c.org, c.shop.sign_up(f"{name}@example.com"), role)
+        link = c.jobs[0].call("connect", c.org, provider="file")
+        c.verify("example.com")
+        c.run()
+        variables = os.environ | {"CONSOLE_WIDTH": str(SCREENS[screen]), "LINK": link}
+        with subprocess.Popen([*NODE, "fileByMainButtons"], stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, text=True, env=variables) as browser:
+            for _ in browser.stdout:
+                print(json.dumps(sorted(c.run())), file=browser.stdin, flush=True)
+        assert browser.returncode == 0
+        assert c.is_confirmed()
