@@ -65,7 +65,7 @@ def test_the_day_of_the_last_change_is_the_customers(_):
     fir, rows = with_a_leaver(utc_offset=offset)
     yield IN_THREE_DAYS
     assert listed(fir.send(rows.edit(2, start=day(local)))) == {"held": ["2"]}
-    assert listed(fir.send(rows.edit(2, start=day(local + 2))))["return"] == ["2"]
+    assert listed(fir.send(rows.edit(2, start=day(local + 1))))["return"] == ["2"]
 
 
 @on_timeline

@@ -51,6 +51,16 @@ class TestSamePerson:
         with fir.unchanged():
             assert listed(fir.send(swapped)) == {"questions": keys(1, 2)}
 
+    def test_the_email_of_a_missing_user_is_a_question(self, fir):
+        file = fir.begin(5).without(1).edit(2, email="p1@fir.example")
+        assert listed(fir.send(file)) == {"questions": ["2"], "held": ["1"]}
+
+    def test_a_users_own_login_may_become_the_email(self, fir):
+        header = "Employee ID,Name,Login,Email\n"
+        fir.confirm(header + "1,Ann Ames,ann@fir.example,a@fir.example\n")
+        answer = fir.send(header + "1,Ann Ames,ann@fir.example,ann@fir.example\n")
+        assert listed(answer) == {"change": ["1"]}
+
     def test_a_new_email_that_another_row_has_too_is_a_question(self, fir):
         rows = fir.begin(5)
         with fir.unchanged():

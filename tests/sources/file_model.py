@@ -59,6 +59,7 @@ def are_many(count: int, active: int) -> bool:
 class Sheet(NamedTuple):
     rows: list[Row]  # Their ids have no leading zeros, and are empty if they were lost.
     is_cut: bool
+    has_line_end: bool  # A cut row is taken to have had one if the confirmed file had.
     skipped: int  # rows without an id, and a cut row that does not count
 
 
@@ -88,7 +89,8 @@ def read(file: bytes, needs_line_end: bool, is_attended: bool = False) -> Sheet:
     if not any(row.id for row in rows):
         raise Refusal(422, "unreadable")
     skipped = sum(not row.id for row in rows) + (has_cut_row and not counts)
-    return Sheet(rows, has_cut_row or lacks_line_end, skipped)
+    return Sheet(rows, has_cut_row or lacks_line_end,
+                 text[-1] in "\r\n" or (has_cut_row and needs_line_end), skipped)
 
 
 def starts_later(row: Row, today: date) -> bool:
@@ -149,7 +151,7 @@ class Run:
         self.before, self.today, self.answers = before, today, answers or {}
         self.is_attended = answers is not None
         self.sheet = read(file, before.needs_line_end, self.is_attended)
-        self.needs_line_end = file[-1] in b"\r\n" if self.is_attended else before.needs_line_end
+        self.needs_line_end = self.sheet.has_line_end if self.is_attended else before.needs_line_end
         rows_of = defaultdict(list)
         for row in self.sheet.rows:
             rows_of[row.id].append(row)

@@ -41,7 +41,8 @@ class LocalStory(Story):
     def get(self, path):
         def attempt():
             with suppress(*BROKEN):
-                answer = request("GET", self.customer.root + path, None, self.customer.d.bearer)
+                token = self.customer.d.bearer if path else None
+                answer = request("GET", self.customer.root + path, None, token)
                 return answer.status in (200, 404) and answer.json
 
         return wait_until(attempt, f"an answer to {path}")

@@ -157,6 +157,10 @@ class TestMissingUsers:
         answer = fir.send(header + "9,Ann Ames,ames,ann@fir.example\n" + rest)
         assert listed(answer)["held"] == ["1"] and fir.user(1).active
 
+    def test_a_user_whose_email_is_in_an_earlier_row_of_another_id_is_held(self, fir):
+        rows = fir.begin(20).without(2)
+        holds(fir, rows.plus(person(2, id="3", status="Terminated", start="")), 2)
+
     def test_a_user_whose_user_name_is_under_another_id_is_held(self, fir):
         header = "Employee ID,Name,Login,Email\n"
         rest = "2,Bo Berg,bo,bo@fir.example\n3,Cy Cole,cy,cy@fir.example\n"
@@ -213,6 +217,11 @@ class TestCutFiles:
         fir.send(rows)
         answer = fir.send(csv_of(rows.without(1))[:-1])
         assert (answer["doubts"], listed(answer)) == ([], {"leave": ["1"]})
+
+    def test_a_confirmed_cut_file_does_not_end_the_need_for_a_line_end(self, fir):
+        file = csv_of(rows := newest_first(fir, 20))
+        fir.confirm(file + b"21,Pers")
+        holds(fir, csv_of(rows[:-1])[:-1], 1, 2, doubts=["cut"])
 
     def test_a_cut_before_an_end_date_creates_no_leaver(self, fir):
         file = csv_of(fir.begin(3).plus(person(4, end=day(-9))))
