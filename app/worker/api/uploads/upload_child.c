@@ -27,7 +27,6 @@ struct upload_child {
     LIST_ENTRY(upload_child) link;
     struct service *service;
     char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* empty for `default` */
-    bool is_preview;
     struct upload_slot slot;
     struct exchange *exchange; /* NULL if nobody waits for the answer any more */
     void (*on_answer)(struct exchange *x, unsigned status, struct bytes object);
@@ -272,7 +271,6 @@ static struct upload_child *child_new(struct service *service, const struct uplo
         return NULL;
     }
     *child = (struct upload_child){.service = service,
-                                   .is_preview = order->is_preview,
                                    .slot = order->slot,
                                    .exchange = order->exchange,
                                    .on_answer = order->on_answer,
@@ -315,8 +313,6 @@ int upload_child_start(struct service *service, const struct upload_order *order
 void upload_child_abandon(struct upload_child *child)
 {
     child->exchange = NULL;
-    if (child->is_preview)
-        kill_child(child, "nobody waits for its preview");
 }
 
 void upload_child_stop_all(struct service *service, void (*on_stopped)(struct service *service))

@@ -12,8 +12,8 @@
  *     is passed on after the child has ended and its slot is free, so that the client's next upload
  *     is not refused.
  *  2. When a child ends after it has begun a run, the run is reported as failed (upload_report.h).
- *  3. The worker kills a child that prints too much, or that outlives its deadline. It also kills
- *     a preview that nobody waits for, and all children when it stops.
+ *  3. The worker kills a child that prints too much, or that outlives its deadline. It kills all
+ *     children when it stops.
  */
 #ifndef ROLLCALL_APP_UPLOAD_CHILD_H
 #define ROLLCALL_APP_UPLOAD_CHILD_H
@@ -46,7 +46,7 @@ bool upload_child_is_configured(void);
 /* `*ret_child` is valid until on_answer is called. Returns -ECANCELED if the worker is stopping. */
 NODISCARD int upload_child_start(struct service *service, const struct upload_order *order,
                                  struct upload_child **ret_child);
-/* Says that nobody waits for the answer. A run goes on, because it may have written already. */
+/* Says that nobody waits for the answer. The child goes on, because it may have written already. */
 void upload_child_abandon(struct upload_child *child);
 
 /* Kills all children, and starts no more. `on_stopped` is called when the last one has ended and
