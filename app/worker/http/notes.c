@@ -337,11 +337,22 @@ static struct bytes put_path(struct writer *out, struct bytes path, struct bytes
     return writer_bytes(out);
 }
 
+/* The preview of a file reads the directory with a write token, which the set-up page then revokes.
+ * If these reads counted as a provider's, that revocation would raise the warning `cut_off`. */
+static bool is_of_preview(const struct request *request)
+{
+    struct bytes agent = request->user_agent, mark = bytes_of_text(" (preview)");
+    return request->method == METHOD_GET && bytes_begin(agent, "rollcall-connector/") &&
+           bytes_equal(bytes_from(agent, agent.len - mark.len), mark);
+}
+
 /* Returns the directory whose provider may have sent the request, or nothing. */
 static struct bytes directory_of(const struct exchange *x)
 {
     const struct request *request = &x->request;
     if (!request->route.scim && !request->astray && !request->route.oauth)
+        return (struct bytes){0};
+    if (is_of_preview(request))
         return (struct bytes){0};
     if (x->noted.directory[0] != '\0')
         return bytes_of_text(x->noted.directory);
@@ -392,7 +403,7 @@ static void add_use(struct notes *notes, const struct exchange *x, struct note n
                     unsigned status)
 {
     bool is_provider = x->scope.role == TOKEN_WRITE && x->noted.directory[0] != '\0';
-    bool succeeded = is_provider && reaches_resources(&x->request) &&
+    bool succeeded = is_provider && !is_of_preview(&x->request) && reaches_resources(&x->request) &&
                      x->request.method != METHOD_OPTIONS && (status / 100 == 2 || status == 304);
     uint64_t hash = siphash((struct siphash_key){note.token, succeeded}, note.directory);
     uint64_t wall_ms = clock_wall_ms();
