@@ -114,7 +114,12 @@ static int release_by_patches(struct release *r, struct bytes name)
 static int report_source(void *directory, struct reader *in)
 {
     uint64_t type = get_admin_object(in).source.type;
-    if (type != SOURCE_NONE)
+    if (type == SOURCE_FILE)
+        log_event("source_connected",
+                  "type=file text=\"the next file must be confirmed, and then gives the people its "
+                  "own keys. For another provider, DELETE /directories/%s/source\"",
+                  *(const char **)directory);
+    else if (type != SOURCE_NONE)
         log_event("source_connected",
                   "type=%s text=\"the next run of this source puts its keys back. For another "
                   "provider, DELETE /directories/%s/source%s, and repeat the command\"",

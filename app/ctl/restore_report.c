@@ -157,9 +157,13 @@ static void list_sources(const struct state_view *view, struct name_list *names)
     struct map_cursor cursor;
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
         struct bytes name = row.directory.name;
-        if (sources_get(view, row.directory.number).type == SOURCE_NONE)
+        uint64_t type = sources_get(view, row.directory.number).type;
+        if (type == SOURCE_NONE)
             continue;
-        log_event("restore_source", "directory=%.*s", (int)name.len, (const char *)name.at);
+        log_event("restore_source", "directory=%.*s%s", (int)name.len, (const char *)name.at,
+                  type == SOURCE_FILE
+                      ? " text=\"after you resume it, the customer must send a current file\""
+                      : "");
         add_name(names, "%.*s", (int)name.len, (const char *)name.at);
     }
 }

@@ -119,6 +119,7 @@ static const struct { enum problem problem; const char *detail; } source_refusal
     [SOURCE_NO_APPROVAL] = {PROBLEM_CONFLICT,
         "approve: the file is not kept, so its held changes cannot be approved; preview the file "
         "again, and confirm it"},
+    [SOURCE_NO_INTERIM] = {PROBLEM_INVALID_BODY, "interim: only the run of a file may send it"},
 };
 /* clang-format on */
 _Static_assert(ARRAY_LEN(source_refusals) == SOURCE_REFUSALS, "every refusal has a text");

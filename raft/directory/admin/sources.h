@@ -33,6 +33,11 @@ struct admin_object sources_describe(const struct state_view *view,
 bool sources_has_failed(const struct state_view *view, const struct source_row *source);
 enum source_state sources_state(const struct state_view *view, const struct source_row *source);
 bool sources_is_paused(const struct state_view *view, const struct source_row *source);
+/* Returns true if a file source is overdue whatever its schedule says (rule 11 of sources.c). */
+bool sources_is_owed_file(const struct state_view *view, const struct source_row *source);
+/* Returns true if the expiry of this token does not endanger the source. The set-up page creates a
+ * short-lived token for each upload, and leaves it behind if the browser is closed. */
+bool sources_ignores_token(const struct source_row *source, const struct token_row *token);
 /* Returns when the source becomes overdue, or 0 if it has no schedule yet. */
 uint64_t sources_overdue_ms(const struct state_view *view, const struct source_row *source);
 /* Returns true if a run of this Google source is so late that a follower's host may begin it

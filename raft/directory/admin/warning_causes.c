@@ -66,7 +66,8 @@ void warnings_follow_tokens(struct state_view *view, struct bytes name, uint64_t
     if (name.len == 0 || !directory_find(view, name, &directory))
         return;
     struct token_row token = token_in_use(view, name);
-    if (sources_get(view, directory.number).type == SOURCE_GOOGLE)
+    struct source_row source = sources_get(view, directory.number);
+    if (source.type == SOURCE_GOOGLE || sources_ignores_token(&source, &token))
         token.expires_ms = 0;
     bool is_long = token.expires_ms > token.created_ms + WARNINGS_TOKEN_MS;
     struct warning_state state = {token.expires_ms - (is_long ? WARNINGS_TOKEN_MS : 0),

@@ -78,6 +78,7 @@ struct warning_traits {
      * message, # stands for `amount`, as a count of people or a date. */
     struct {
         const char *word, *message;
+        const char *file_message; /* replaces `message` if the source is a file */
     } cases[4];
 };
 const struct warning_traits *warning_traits_of_mark(enum overview_mark mark);

@@ -28,6 +28,7 @@ struct warning_values {
         uint64_t group;           /* group_replaced: the id of the first such group */
         uint64_t announced_large; /* roles_lost: 1 if its last event announced a large loss */
         uint64_t announced_cause; /* source: the `cause` that its last event announced */
+        uint64_t is_of_file;      /* source, as it is shown: 1 if the source is a file */
     };
     union {
         uint64_t detail;
@@ -37,6 +38,7 @@ struct warning_values {
         uint64_t quota_bytes;      /* quota: the limit */
         uint64_t waits;            /* delivery: DELIVERY_WAITS or 0 */
         uint64_t has_marked_users; /* roles_kept: 1 if an active user is marked (roles/kept.h) */
+        uint64_t has_file_source;  /* source, as it is stored: 1 if the source is a file */
     };
 };
 _Static_assert(sizeof(struct warning_values) == 2 * sizeof(uint64_t), "the layout is stored");

@@ -112,15 +112,24 @@ static void check_source(const struct state_view *view, const struct attention_m
 {
     struct source_row source = sources_get(view, model->number);
     bool is_new = view->counters.format >= FORMAT_EVIDENCE;
-    bool is_connected = source.type == SOURCE_LDAP || source.workspace.len > 0;
+    bool is_connected =
+        source.type == SOURCE_LDAP || source.type == SOURCE_FILE || source.workspace.len > 0;
+    bool is_owed = source.type == SOURCE_FILE &&
+                   (source.requested != 0 || source.life <= view->counters.id_base);
     bool is_awaited = is_new && source.type != SOURCE_NONE && shown->rehearses == 0 &&
                       shown->active_users > shown->unclaimed_users;
     bool has_skipped = is_new && source.refused > 0, fails = source.error.len > 0 && !has_skipped;
-    RULE(world_now,
-         (model->until_ms[WARNING_SOURCE] != 0) == (is_connected || is_awaited) &&
-             (model->from_ms[WARNING_SOURCE] > source.run_ms) ==
-                 (is_connected && !fails && source.held.len == 0),
-         "`source` is wrong");
+    if (is_owed)
+        RULE(world_now,
+             WARNING_STANDS(*shown, WARNING_SOURCE,
+                            larger(world_now->service->latest_ms, view->counters.time_ms)),
+             "an owed file has no warning");
+    else
+        RULE(world_now,
+             (model->until_ms[WARNING_SOURCE] != 0) == (is_connected || is_awaited) &&
+                 (model->from_ms[WARNING_SOURCE] > source.run_ms) ==
+                     (is_connected && !fails && source.held.len == 0),
+             "`source` is wrong");
     RULE(world_now, fails || (model->until_ms[WARNING_SKIPPED] != 0) == has_skipped,
          "`skipped` is wrong");
 }
@@ -135,8 +144,9 @@ static void check_token(const struct state_view *view, const struct attention_mo
         if (bytes_equal(row.token.directory, shown->name) && row.token.role == TOKEN_WRITE &&
             row.token.used_ms >= last.used_ms)
             last = row.token;
-    if (view->counters.format < FORMAT_EVIDENCE ||
-        sources_get(view, model->number).type == SOURCE_GOOGLE)
+    uint64_t type = sources_get(view, model->number).type;
+    bool is_of_page = type == SOURCE_FILE && last.expires_ms <= last.created_ms + 24 * 3600 * 1000;
+    if (view->counters.format < FORMAT_EVIDENCE || type == SOURCE_GOOGLE || is_of_page)
         last.expires_ms = 0;
     RULE(world_now, warning_of(shown, WARNING_TOKEN, 0).values.expires_ms == last.expires_ms,
          "`token` is wrong");

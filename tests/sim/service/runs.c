@@ -67,10 +67,15 @@ static bool step(struct runs_model *m, const struct users_command *command)
         m->is_audited = m->is_paused || (wanted->approved.len > 0 && old.approved.len == 0);
         now->approved = wanted->approved.len > 0 ? wanted->approved : now->approved;
         return old.type != SOURCE_NONE && m->by_key &&
-               (wanted->approved.len == 0 || bytes_equal(wanted->approved, old.held));
+               (wanted->approved.len == 0 ||
+                (old.type != SOURCE_FILE && bytes_equal(wanted->approved, old.held)));
+    case ADMIN_ADMIT_FILE:
+        return m->by_key && !m->is_paused && (old.type == SOURCE_NONE || old.type == SOURCE_FILE);
     case ADMIN_BEGIN_RUN:
         RULE(world_now, !world_now->service->is_trial, "a trial begins a run");
-        become(m, old.type != SOURCE_NONE ? old.type : SOURCE_LDAP);
+        become(m, old.type != SOURCE_NONE       ? old.type
+                  : wanted->type == SOURCE_FILE ? SOURCE_FILE
+                                                : SOURCE_LDAP);
         now->running = 1;
         return m->by_key && !m->is_paused && now->type == wanted->type &&
                (wanted->follows == 0 || wanted->follows == old.run + 1);
@@ -83,13 +88,19 @@ static bool step(struct runs_model *m, const struct users_command *command)
                (m->is_audited ? !is_taken(m->view, now->workspace)
                               : bytes_equal(old.workspace, now->workspace));
     case ADMIN_END_RUN:
+        if (wanted->is_interim != 0) {
+            now->held = wanted->held;
+            return may && old.type == SOURCE_FILE;
+        }
         now->running = 0;
         if (is_proved(m) && wanted->memo.len > 0)
             now->memo = wanted->memo;
         if (is_proved(m) && (wanted->error.len == 0 || wanted->held.len + wanted->refused > 0))
             now->held = wanted->held;
         now->approved.len = bytes_equal(now->held, old.held) ? old.approved.len : 0;
-        return may && (old.type == SOURCE_LDAP || m->is_of_run || command->scope.token.len == 0);
+        if (wanted->memo.len > 1024 && old.type != SOURCE_FILE)
+            return false;
+        return may && (old.type != SOURCE_GOOGLE || m->is_of_run || command->scope.token.len == 0);
     default:
         return true;
     }

@@ -16,6 +16,18 @@ static bool is_new(const struct customer *c, uint64_t nth)
     return c->view->counters.format >= FORMAT_EVIDENCE && c->view->index % nth == 0;
 }
 
+static bool knows_files(const struct customer *c)
+{
+    return c->view->counters.format >= FORMAT_FILES;
+}
+
+/* Returns a memo that only a file source may have. */
+static struct bytes long_memo(void)
+{
+    static uint8_t text[SOURCE_MEMO_BYTES_MAX + 1];
+    return bytes_of(memset(text, 'm', sizeof(text)), sizeof(text));
+}
+
 static void end_run(struct customer *c, uint64_t run, struct bytes code)
 {
     struct admin_source source = {run, .refused = c->view->index % 4 == 0,
@@ -23,6 +35,9 @@ static void end_run(struct customer *c, uint64_t run, struct bytes code)
     source.error = bytes_of_text(CHANCE(3) ? c->mark : "");
     source.held = CHANCE(2) ? code : bytes_of_text("");
     source.memo = is_new(c, 3) ? code : bytes_of_text("");
+    if (knows_files(c) && is_new(c, 7))
+        source.memo = long_memo();
+    source.is_interim = knows_files(c) && is_new(c, 11);
     ask_source(c, ADMIN_END_RUN, source);
 }
 
@@ -63,6 +78,14 @@ static void manage_source(struct customer *c, struct source_row source, struct b
         ask_source(c, CHANCE(3) ? ADMIN_DELETE : ADMIN_SYNC, (struct admin_source){0});
 }
 
+static void send_file(struct customer *c)
+{
+    if (CHANCE(3))
+        ask_source(c, ADMIN_ADMIT_FILE, (struct admin_source){.is_attended = CHANCE(2)});
+    else
+        ask_source(c, ADMIN_BEGIN_RUN, (struct admin_source){.type = SOURCE_FILE, .every = 1});
+}
+
 void customer_use_source(struct customer *c)
 {
     struct source_row source = sources_get(c->view, c->directory.number);
@@ -74,6 +97,9 @@ void customer_use_source(struct customer *c)
                                                           .by = CALL_BY_FIELDS,
                                                           .text = writer_bytes(&like),
                                                           .scope = c->scope}});
+    else if (knows_files(c) &&
+             CHANCE(source.type == SOURCE_NONE || source.type == SOURCE_FILE ? 3 : 20))
+        send_file(c);
     else if (source.type == SOURCE_NONE ? !CHANCE(4) : CHANCE(5))
         manage_source(c, source, code);
     else if ((source.running != 0) != CHANCE(8))

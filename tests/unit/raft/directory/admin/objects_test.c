@@ -138,6 +138,8 @@ Test(objects, the_largest_object_of_each_type_fits_its_answer_or_list)
             bytes += resource->fields[*tag].is_number ? 8 : 4 + resource->fields[*tag].max;
         if (type == ADMIN_SOURCE) /* Only a report has items, and an answer has three fields. */
             bytes -= SOURCE_ITEMS_BYTES_MAX;
+        if (type == ADMIN_SOURCE) /* A source with a long memo is alone in its chunk. */
+            bytes -= SOURCE_FILE_MEMO_BYTES_MAX - SOURCE_MEMO_BYTES_MAX;
         if (type == ADMIN_RULE) /* The list is alone in its chunk. */
             bytes -= RULES_BYTES_MAX;
         must(bytes <= ADMIN_BYTES_MAX);
