@@ -376,6 +376,11 @@ def refused(status):
     return status_of
 
 
+def misled(operation: Operation, _: Answer) -> int:
+    """The status for a misleading parameter without a token. A file is first asked for a token."""
+    return 401 if operation.id.startswith(("putFile", "previewFile")) else 400
+
+
 def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
     if re.search("/announcements|/mappings|/rules|/source|/roles|/report|/domains", operation.path):
@@ -475,6 +480,35 @@ def ask_as_a_connector(document: Document, seen: set[tuple[str, str]]) -> None:
                  *(("pinWorkspace" + suffix, status) for status in ("204", "409", "412"))}
 
 
+def ask_with_files(document: Document, seen: set[tuple[str, str]], front: int, token: str) -> None:
+    """Uses the second cluster, whose directory `default` has no users with other ids."""
+    def ask(name, path, body, status, headers={}):
+        operation = document.operations[name + suffix]
+        answer = send(front + 1, operation.method, f"{there}/source/{path}", bearer | headers, body)
+        expect(answer.status == status, name, path, answer.status, "not", status, answer.body)
+        seen.add((operation.id, document.judge(operation, answer)))
+        return answer.json
+
+    bearer = {"Authorization": "Bearer " + token}
+    file = "Employee ID,Name,Email,Groups\n1,Ann Lee,ann@acme.example,Staff\n"
+    for there, suffix in ("", ""), ("/directories/default", "InDirectory"):
+        send(front + 1, "PATCH", "/directories/default", bearer | JSON, '{"match":"externalId"}')
+        ask("putFile", "file?confirm=" + ask("previewFile", "preview", file, 200)["plan"], file, 200)
+        question = ask("previewFile", "preview", file.replace("Ann", "Bob").replace("ann", "bob"), 200)
+        expect(question["counts"]["questions"] == 1, question)
+        ask("putFile", "file?confirm=0", file, 409)
+        for name, path in ("previewFile", "preview"), ("putFile", "file"):
+            ask(name, path + "?page", file, 400)
+            ask(name, path, "Name\nAnn\n", 422)
+            ask(name, path, " " * ((16 << 20) + 1), 413)
+            ask(name, path, file, 415, GZIP)
+        send(front + 1, "PATCH", "/directories/default", bearer | JSON, '{"match":"userName"}')
+        ask("previewFile", "preview", file, 409)
+        # These need a slow run, or workers without the settings: see ../../sources.
+        seen |= {("putFile" + suffix, "202"), ("putFile" + suffix, "501"),
+                 ("previewFile" + suffix, "501")}
+
+
 def ask_as_an_application(document: Document, seen: set[tuple[str, str]]) -> None:
     token = document.call(NODE, "createToken", {}, {"name": "app", "role": "support"}).json["token"]
     bearer, path = {"Authorization": "Bearer " + token}, "/directories/new/announcements"
@@ -531,7 +565,7 @@ def contract():
     ask_other_methods(document)
     ask_the_edge(document, seen)
     ask_all(document, seen, {"Host": "elsewhere.example"}, lambda *_: 421)
-    ask_all(document, seen, {}, lambda *_: 400, query="?page")
+    ask_all(document, seen, {}, misled, query="?page")
     # A front is believed where it was asked; there are no tokens.
     ask_all(document, seen, {"Rollcall-Front-Address": "192.0.2.1"}, refused(403),
             unix=os.environ["N"] + "/front.sock")
@@ -543,6 +577,7 @@ def contract():
     ask_all(document, seen, {"Authorization": "Bearer rc_0"}, refused(401), front + 1)
     for role, token in tokens.items():
         ask_all(document, seen, {"Authorization": f"Bearer {token}"}, opened_by(role), front + 1)
+    ask_with_files(document, seen, front, tokens["admin"])
     # These need 10,000 mappings, which catalogue_test.c creates.
     seen |= {("putMapping", "409"), ("putMappingInDirectory", "409")}
     for operation in document.operations.values():
