@@ -104,8 +104,8 @@ static void add_rows(struct sightings *index, const struct roster *roster)
 /* Users' names and ids are needed only for the search in unread rows. */
 static void add_users(struct sightings *index, const struct records *directory, bool has_unread)
 {
-    for (const struct record_item *user = directory->at; user < directory->at + directory->users;
-         user++) {
+    for (uint32_t i = 0; i < directory->users; i++) {
+        const struct record_item *user = &directory->at[i];
         if (user->disabled)
             continue;
         sightings_add_logins(index, user, SEEN_IN_USER | (user->key[0] ? SEEN_IN_KEYED_USER : 0));
