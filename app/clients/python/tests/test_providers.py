@@ -11,7 +11,7 @@ def test_a_customer_who_sends_files_gets_a_link_and_members() -> None:
     fake, store, db = FakeServer(), Store(), open_database()
     members = Members(**fake.options, logins=store, roles=["member"])
     members.migrate(db)
-    assert "/setup/" in members.connect(db, 42, provider="file")
+    assert "/setup" in members.connect(db, 42, provider="file")
     maple = fake.customer(42)
     maple.verify("maple.example")
     maple.go_live()

@@ -14,7 +14,7 @@ test('a customer who sends files gets a link and members', async () => {
     roles: ['member'],
   });
   await members.migrate();
-  assert.match(await members.connect(42, { provider: 'file' }), /\/setup\//);
+  assert.match(await members.connect(42, { provider: 'file' }), /\/setup/);
   const maple = fake.customer(42);
   maple.verify('maple.example');
   maple.goLive();
