@@ -15,6 +15,7 @@ def test_a_customer_who_sends_files_gets_a_link_and_members() -> None:
     maple = fake.customer(42)
     maple.verify("maple.example")
     maple.go_live()
+    members.catch_up(db)
     maple.join(email="ann@maple.example", key="101")
     fake.deliver(partial(members.receive, db))
     assert list(members.profiles(db, 42)) == ["1"]

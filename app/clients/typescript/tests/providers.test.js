@@ -18,6 +18,7 @@ test('a customer who sends files gets a link and members', async () => {
   const maple = fake.customer(42);
   maple.verify('maple.example');
   maple.goLive();
+  await members.catchUp();
   maple.join({ email: 'ann@maple.example', key: '101' });
   await fake.deliver(members.receive);
   assert.deepEqual(Object.keys(await members.profiles(42)), ['1']);
