@@ -5,6 +5,7 @@ The first cluster has three nodes. The same nginx has the example of docs/operat
 import os
 import re
 import signal
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -56,6 +57,11 @@ def test_each_directory_reaches_its_cluster(nginx):
     same(request("GET", "/directory/users", port=PROXY).status, 200)
     admin = {"name": "anybody", "role": "admin"}
     same(request("POST", "/directory/tokens", admin, port=PROXY).status, 401)
+
+    same(request("POST", "/directories", {"name": "fir", "match": "externalId"}).status, 201)
+    token = request("POST", "/tokens", {"name": "hr", "role": "write", "directory": "fir"})
+    subprocess.run([os.environ["ROOT"] + "/tests/installed/send_files.sh",
+                    f"http://127.0.0.1:{PROXY}/directories/fir", token.json["token"]], check=True)
 
     # A host first answers 503, and then refuses connections. Each body comes after its header.
     follower = request("GET", "/cluster").json["leader"] % 3 + 1
