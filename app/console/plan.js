@@ -29,7 +29,7 @@ const SHOWN_FIRST = 10;
 /** The title of each list, in the order of the page. @type {Record<string, string>} */
 const LISTS = {
   leave: 'Lose access', held: 'Wait for a decision', refused: 'Rows that cannot be used', return: 'Get access again',
-  join: 'Join', match: 'Keep their existing account', change: 'Get new details', members_remove: 'Leave a group',
+  join: 'Join', match: 'Matched to an existing account or group', change: 'Get new details', members_remove: 'Leave a group',
   members_add: 'Join a group', groups_delete: 'Groups to delete', groups_create: 'New groups',
 };
 const UNFOLDED = ['leave', 'held', 'refused', 'return', 'join', 'groups_delete'];

@@ -84,7 +84,9 @@ export async function askPreview(upload) {
 function resultOf({state, error, paused, held, counts}) {
   if (paused || state === 'failing' || held && counts.users === 0)
     return {state: 'stopped', detail: error};
-  return {state: held ? 'held' : counts.refused > 0 ? 'partial' : 'done', detail: error};
+  if (held)
+    return {state: 'held', detail: error};
+  return {state: counts.refused > 0 ? 'partial' : 'done', detail: null};
 }
 
 /** Waits for the end of a run that was answered with 202. @param {Upload} upload */

@@ -104,7 +104,7 @@ export async function fileByMainButtons() {
   await totals(page, /^Lose access 0Get access 7.*Matched 1$/);
   await isForCustomers(page, 'file-first-preview');
   await pressMain(page, APPLY);
-  await has(page.locator('#file-result .good'), '7 people joined, 1 person kept an existing account');
+  await has(page.locator('#file-result .good'), '7 people joined, 1 existing account or group was matched');
   await has(page.locator('#headline'), 'Connected: 8 users, 4 groups');
   await isForCustomers(page, 'file-first-result');
   await membersAfterTheJob();
@@ -148,7 +148,7 @@ export async function fileByMainButtons() {
 }
 
 export async function unusableFiles() {
-  const page = await newCustomer(), requests = [];
+  const page = await newCustomer({live: false}), requests = [];
   page.on('request', request => request.method() !== 'GET' && requests.push(request.url()));
   for (const [content, name, message] of [
     [Buffer.from('d0cf11e0a1b11ae1', 'hex'), 'people.xls', 'choose File, Save As, and the type “CSV UTF-8”'],
@@ -183,9 +183,20 @@ export async function unusableFiles() {
   await preview(page, {path});
   await apply(page, '1 person joined');
 
-  const shifted = SAMPLE.replaceAll(/^10/gm, '20');
-  await preview(page, shifted);
+  // New IDs need a new start, which only a rehearsal offers.
+  const renumbered = SAMPLE.replaceAll(/\b100(\d)\b/g, '200$1');
+  await preview(page, renumbered);
   await has(page, 'The IDs in this file do not fit');
+  await button(page.locator('#plan'), 'Start again').click();
+  await page.getByLabel('Keep reading the source').check();
+  await button(dialog(page), 'Start again').click();
+  await hasFocus(page.getByRole('heading', {name: STEP, exact: true}));
+  await preview(page, renumbered);
+  await apply(page, 'were matched');
+  assert.equal((await get(ACME)).users, 8);
+  await send('PATCH', ACME, {live: true});
+  await has(page.getByRole('heading', {level: 1}), /^Your list of people$/);
+  await preview(page, SAMPLE);
   await has(page, 'to release the external IDs');
   await isForCustomers(page, 'file-other-ids');
   await button(page, APPLY).click({force: true});
@@ -435,7 +446,7 @@ export async function longRun() {
   finish = await applySlowly(page, `${SAMPLE}1010,Al,Ott,al@example.com,,,,Mystery,2020-01-20,,\n`);
   await finish('some rows were left out');
   finish = await applySlowly(page, SAMPLE, source => ({...source, run: source.run + 1}));
-  await finish('The run has stopped before its end');
+  await finish('A later file has taken its place');
   finish = await applySlowly(page, SAMPLE, source => ({...source, state: 'failing', error: 'The run was interrupted.'}));
   await finish('The run has stopped before its end');
 }

@@ -39,7 +39,7 @@ def test_files(own_cluster: Path, story: str) -> None:
 @pytest.mark.group("console/files_need_only_the_main_buttons_{screen}")
 @pytest.mark.parametrize("screen", SCREENS)
 def test_a_leaver_is_out_of_the_mirror(own_cluster: Path, screen: str) -> None:
-    """For each line that the story prints, the mirror's job runs, and the story gets the members."""
+    """For each line that the story prints, the mirror's job runs. The story gets the members."""
     with application(by_the_guide("go"), "postgresql") as new_customer:
         c = new_customer()
         for name, role in ("amara.okoye", "owner"), ("dev.raman", "member"):
