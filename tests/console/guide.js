@@ -173,7 +173,7 @@ export async function preselected() {
 
   for (const name of await page.locator('#providers label').allTextContents()) {
     await choose(page, name);
-    for (const title of ['Connect', 'Provision people']) {
+    for (const title of name === 'A CSV file' ? ['Send a file'] : ['Connect', 'Provision people']) {
       await leadsTo(page, title, `${name}, ${title}`);
       if (process.env.CONSOLE_PICTURES !== 'no')
         await picture(page, `provider-${nickname(name)}-${nickname(title)}`);

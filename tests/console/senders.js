@@ -13,7 +13,7 @@ export async function triedSettings() {
   await send('POST', '/directories', {name: 'acme', match: 'externalId', live: false});
   const page = await newLink(), steps = page.locator('#steps');
   await has(page, 'Pocket ID');
-  for (const name of await page.locator('#providers label').allTextContents()) {
+  for (const name of await page.locator('#providers label', {hasNotText: 'A CSV file'}).allTextContents()) {
     await choose(page, name);
     await has(steps.locator('li').first(), 'cannot edit their own user name or any of their emails');
   }
