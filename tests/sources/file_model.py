@@ -74,10 +74,11 @@ def _row_of(cells: dict[str, str]) -> Row:
 
 def read(file: bytes, needs_line_end: bool, is_attended: bool = False) -> Sheet:
     """If an administrator attends, a last row that only lacks its line end is read."""
-    try:
-        text = file.decode("utf-8-sig")
-    except UnicodeDecodeError:
-        raise Refusal(422, "unreadable") from None
+    text = file.decode("utf-8-sig", errors="replace")
+    if text.endswith("\ufffd"):  # The file is cut within a character.
+        text = text[:-1]
+        if is_attended or not needs_line_end or text.endswith("\n"):
+            raise Refusal(422, "unreadable")
     header, *lines = csv.reader(text.splitlines() or [""], delimiter=";" if ";" in text else ",")
     if not lines or set(HEADERS.values()) - {HEADERS["salary"], *header}:
         raise Refusal(422, "unreadable")

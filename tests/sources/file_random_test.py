@@ -10,7 +10,7 @@ import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from datetime import timedelta
 from pathlib import Path
 
@@ -28,9 +28,32 @@ from web import BROKEN, connections
 
 SEED = os.environ.get("SEED", "1")
 ROUNDS_A_DAY = 5
-VICTIMS = ["child"] * 5 + ["worker"] * 2 + ["raft", "nginx"]
+VICTIMS = ["child"] * 6 + ["worker"] * 2 + ["raft", "nginx"]
+restarting = threading.Lock()  # Only one node is down at a time.
 
 pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_FILE_READERS=4)
+
+
+def has_ended(pid):
+    """A zombie still holds its files while one of its threads has not ended."""
+    with suppress(OSError):
+        status = Path(f"/proc/{pid}/status").read_text()
+        return "State:\tZ" in status and "Threads:\t1\n" in status
+    return True
+
+
+def kill(victim, child):
+    """Kills the child, or a process on its host that it needs."""
+    worker = Path(f"/proc/{child}/stat").read_text().rpartition(")")[2].split()[1]
+    host = next((path.parent for path in STACK.glob("node-*/app.pid")
+                 if worker in path.read_text().split()), None)
+    if host and victim in ("child", "worker"):
+        os.kill(child if victim == "child" else int(worker), signal.SIGKILL)
+    elif host:
+        with restarting:
+            os.killpg(pid := int((host / f"{victim}.pid").read_text()), signal.SIGKILL)
+            wait_until(lambda: has_ended(pid), f"the end of {victim}")
+            up()
 
 
 class LocalStory(Story):
@@ -54,49 +77,22 @@ class LocalStory(Story):
     def await_children(self):
         wait_until(lambda: not children(STACK, self.name), "the end of a child")
 
+    def send_and_kill(self):
+        """Most kills follow the run's first write, because later ones may then be lost."""
+        def has_written():
+            return self.get(f"/events?since={since}").get("events")
 
-def has_ended(pid):
-    """A zombie still holds its files while one of its threads has not ended."""
-    with suppress(OSError):
-        status = Path(f"/proc/{pid}/status").read_text()
-        return "State:\tZ" in status and "Threads:\t1\n" in status
-    return True
-
-
-def kill_near(rng, child, programs):
-    """Lets the child work for a moment, and then kills it or a process that it may need."""
-    worker = Path(f"/proc/{child}/stat").read_text().rpartition(")")[2].split()[1]
-    victim = rng.choice(VICTIMS)
-    time.sleep(rng.uniform(0, 0.06))
-    if victim == "child":
-        if child in children(STACK):
-            os.kill(child, signal.SIGKILL)
-    elif victim == "worker":
-        if any(worker in path.read_text().split() for path in STACK.glob("node-*/app.pid")):
-            os.kill(int(worker), signal.SIGKILL)
-    else:
-        pid = int((STACK / f"node-{rng.choice(NODES)}/{victim}.pid").read_text())
-        os.killpg(pid, signal.SIGKILL)
-        wait_until(lambda: has_ended(pid), f"the end of {victim}")
-        up(f"ROLLCALL_BIN={programs}")
-
-
-@contextmanager
-def kills(rng, programs):
-    def kill_until_done():
-        while not done.wait(0.002):
-            if running := children(STACK):
-                with suppress(FileNotFoundError, ProcessLookupError):
-                    kill_near(rng, rng.choice(running), programs)
-
-    done = threading.Event()
-    with ThreadPoolExecutor(1) as pool:
-        killer = pool.submit(kill_until_done)
-        try:
-            yield
-        finally:
-            done.set()
-    killer.result()
+        since = self.get("/events?since=now")["next"]
+        victim, awaits_write = self.rng.choice(VICTIMS), self.rng.random() < 0.8
+        with ThreadPoolExecutor(1) as pool:
+            upload = pool.submit(self.send_under_faults)
+            while not (running := children(STACK, self.name)) and not upload.done():
+                time.sleep(0.002)
+            wait_until(lambda: not awaits_write or upload.done() or has_written(), pause_s=0.002)
+            with suppress(FileNotFoundError, ProcessLookupError):
+                if running and not upload.done():
+                    kill(victim, running[0])
+        upload.result()
 
 
 def run(companies, days):
@@ -116,14 +112,13 @@ def run(companies, days):
         if number and number % ROUNDS_A_DAY == 0:
             ahead += timedelta(rng.choice([1, 1, 2]))
             down()
-            programs = shift_programs(Path(os.environ["ROLLCALL_BIN"]), STACK, ahead)
-            up(f"ROLLCALL_BIN={programs}")
+            os.environ["ROLLCALL_BIN"] = str(shift_programs(programs, STACK, ahead))
+            up()
             for story in stories:
                 story.company.today = TODAY + ahead
         each(Story.prepare_any)
         if number % 4 == 0:
-            with kills(rng, programs):
-                each(Story.send_under_faults)
+            each(LocalStory.send_and_kill)
             each(Story.send_again)
         else:
             each(Story.send)
