@@ -45,11 +45,13 @@ def mount(pod):
     folders = {}
     for volume in pod["spec"]["volumes"]:
         claim = volume.get("persistentVolumeClaim", {}).get("claimName")
-        folder = Path("volumes", claim or f"{pod['metadata']['uid']}-{volume['name']}").absolute()
+        empty = volume.get("emptyDir", {})
+        is_memory = empty.get("medium") == "Memory"
+        name = claim or f"{pod['metadata']['uid']}-{volume['name']}"
+        folder = Path("memory" if is_memory else "volumes", name).absolute()
         folder.mkdir(parents=True, exist_ok=True)
-        memory = volume.get("emptyDir", {})
-        if memory.get("medium") == "Memory" and not folder.is_mount():
-            size = memory.get("sizeLimit", "1Gi").removesuffix("i")
+        if is_memory and not folder.is_mount():
+            size = empty.get("sizeLimit", "1Gi").removesuffix("i")
             run("mount", "-t", "tmpfs", "-o", f"size={size}", "memory", folder)
         os.chown(folder, 0, pod["spec"]["securityContext"]["fsGroup"])
         folder.chmod(0o2775)
