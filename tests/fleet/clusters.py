@@ -18,6 +18,7 @@ from journal import wait_until
 from model import Event
 from scim import Object
 from stack import Stack
+from uploader import Uploader
 
 clock = itertools.count(1)  # It orders arrivals, restores and copies of the database.
 
@@ -142,7 +143,7 @@ class Movable(Directory):
 
 class Clusters:
     def __init__(self, stacks: list[Stack], application: Application,
-                 fixed: list[Directory], customers: list[Customer]) -> None:
+                 fixed: list[Directory], customers: list[Customer | Uploader]) -> None:
         """`fixed` and `customers` belong to the other actors, and stay in the first cluster."""
         self.application, self.fixed, self.customers = application, fixed, customers
         self.first, self.second = self.both = [Cluster(stack, application) for stack in stacks]

@@ -19,11 +19,13 @@ from dns_server import DnsServer
 from origins import Google, GoogleOrigin, LdapOrigin, Slapd
 from receiver import Receiver
 from stack import NODES, Stack
+from uploader import Uploader
 
 # For each role: the number of its actors, and their mean pause in seconds after an operation.
 ROLES = {"provider": (4, 0.02), "reader": (3, 0.03), "hostile": (1, 0.5), "application": (3, 0.2),
          "syncing": (1, 0.3), "fault": (1, 1.5), "careless": (3, 1),
          "source": (1, 1), "google": (2, 0.5), "ldap": (1, 1), "claimant": (2, 0.5),
+         "file": (2, 0.5),
          "operator": (0, 0)}  # The operator works alone, between the turns of the others.
 USERS_MAX = 40  # Providers delete users beyond this, so that no quota is reached by chance.
 SMALL_QUOTA_BYTES = 1 << 20
@@ -50,6 +52,7 @@ def operation(role: str, weight: int = 1) -> Callable[[Operation], Operation]:
     source       a customer with Google or LDAP, locked
     google       the same, with Google
     ldap         the same, with LDAP
+    file         a customer who sends files, locked
     fault        the stack
     operator     both clusters, while no other actor runs
     """
@@ -66,9 +69,10 @@ def at_once(function: Callable[[Any], Any], items: Iterable[Any]) -> list[Any]:
 
 class Fleet:
     def __init__(self, stack: Stack, second: Stack, application: Application, google: Google,
-                 slapd: Slapd, dns: DnsServer) -> None:
+                 slapd: Slapd, dns: DnsServer, seed: int) -> None:
         self.stack, self.client, self.dns = stack, Client(stack.port), dns
         self.successes: Counter[Operation] = Counter()
+        self.uploaders = [Uploader(stack, number, seed) for number in (6, 7, 8, 9)]
         self.connect_sources(google, slapd)
         self.hostile = Directory(self.client, 0, 4 << 20)
         self.large = [Directory(self.client, number, 1 << 30, 3000) for number in (30, 31, 32)]
@@ -105,7 +109,9 @@ class Fleet:
             "syncing": {"batch": 100},
             "bound-syncing": {"directory": self.large[2].name}}.items()]
         self.receivers += self.syncing
-        self.clusters = Clusters([stack, second], application, self.directories, self.customers)
+        self.clusters = Clusters([stack, second], application, self.directories,
+                                 self.customers + self.uploaders)
+        at_once(Uploader.send_first_file, self.uploaders)
         at_once(Customer.settle, self.customers)
 
     def connect_sources(self, google: Google, slapd: Slapd) -> None:
@@ -115,7 +121,8 @@ class Fleet:
         with_google = [GoogleCustomer(self.stack.port, origin) for origin in origins[:-1]]
         with_ldap = [LdapCustomer(self.stack.port, LdapOrigin(slapd, "firm-5x.example"))]
         self.customers = with_google + with_ldap
-        self.customers_of = {"source": self.customers, "google": with_google, "ldap": with_ldap}
+        self.customers_of = {"source": self.customers, "google": with_google, "ldap": with_ldap,
+                             "file": self.uploaders}
         for c, neighbour in zip(with_google, origins[1:]):
             c.origin.workspace.join(c.origin.add_group("partners"), neighbour.admin)
             c.observe()
@@ -137,6 +144,7 @@ class Fleet:
     def check(self) -> None:
         """The server and all receivers must become equal to the model."""
         at_once(Customer.check, self.customers)
+        at_once(Uploader.check, self.uploaders)
         directories = self.directories + [d for d in self.clusters.movable if d.home]
         at_once(Directory.reconnect, [d for d in directories if "cut_off" in d.warnings()])
         at_once(Directory.await_announcements, directories)

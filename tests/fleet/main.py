@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Callable
 
 HERE = Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "e2e"))
+sys.path += [str(HERE.parent / "e2e"), str(HERE.parent / "sources")]
 os.environ["P"] = "0"  # scim.py wants a port, but only its types and bodies are used here.
 import journal  # noqa: E402
 import later  # noqa: E402
@@ -67,7 +67,7 @@ def run(stacks: list[Stack], application: Application, google: Google, slapd: Sl
             fleet.check()
 
     first, second, trial = stacks
-    fleet = Fleet(first, second, application, google, slapd, dns)
+    fleet = Fleet(first, second, application, google, slapd, dns, seed)
     act(fleet, str(seed), 0.5 * seconds)
     remains.check(fleet.stack, fleet.honest + fleet.careless)
     await_health(fleet.stack)

@@ -6,6 +6,7 @@ from fleet import Actor, at_once
 from operations.administration import delete_and_create, delete_and_load
 from operations.connecting import start_again, unassign_group
 from operations.domains import change_domains
+from operations.files import send_file
 from operations.identities import add_unclaimed_user, change_settings, go_live_at_quota
 from operations.moves import directory_in, give_up_move, move
 from operations.own_roles import delete_and_declare_role
@@ -46,7 +47,9 @@ def restore(a: Actor) -> None:
         backup = clusters.back_up(clusters.first)
     saved = {d: d.state() for d in fleet.directories}
     copied = {c: (dict(c.rows), c.announced.at_backup()) for c in fleet.customers}
+    uploaded = {u: (dict(u.rows), u.announced.at_backup()) for u in fleet.uploaders}
 
+    at_once(lambda u: send_file(a, u), fleet.uploaders)
     for c in fleet.customers:
         change_people(a, c)
     at_once(Customer.settle, fleet.customers)
@@ -65,6 +68,7 @@ def restore(a: Actor) -> None:
     clusters.restore(clusters.first, backup)
     at_once(lambda d: d.await_restore(*saved[d]), saved)
     at_once(lambda c: c.await_restore(*copied[c], last_runs[c]), copied)
+    at_once(lambda u: u.await_restore(*uploaded[u]), uploaded)
     gone.set_back({})
     reused.set_back({})
     reused.create()
