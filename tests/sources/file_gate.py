@@ -1,0 +1,71 @@
+"""A proxy between the workers' children and nginx, at which a test can stop a child."""
+import socket
+import socketserver
+import threading
+from contextlib import suppress
+from pathlib import Path
+
+from waiting import wait_until
+
+
+class Stop:
+    """Holds back each request that begins with `start`, until it is let through."""
+
+    def __init__(self, start: str) -> None:
+        self.start = start.encode()
+        self.arrivals = 0
+        self.passes = 0.0
+
+    def hold(self) -> None:
+        self.arrivals += 1
+        number = self.arrivals
+        wait_until(lambda: self.passes >= number, "the test to open the gate")
+
+    def await_arrivals(self, count: int = 1) -> None:
+        wait_until(lambda: self.arrivals >= count, f"request {count} with {self.start!r}")
+
+    def let_one_through(self) -> None:
+        self.passes += 1
+
+    def open(self) -> None:
+        self.passes = float("inf")
+
+
+class _Relay(socketserver.BaseRequestHandler):
+    server: "Gate"
+
+    def handle(self) -> None:
+        with socket.create_connection(("127.0.0.1", self.server.port)) as nginx, suppress(OSError):
+            threading.Thread(target=self.pass_answers, args=[nginx], daemon=True).start()
+            while data := self.request.recv(65536):
+                for stop in list(self.server.stops):
+                    if data.startswith(stop.start):
+                        stop.hold()
+                nginx.sendall(data)
+            nginx.shutdown(socket.SHUT_RDWR)
+
+    def pass_answers(self, nginx: socket.socket) -> None:
+        with suppress(OSError):
+            while data := nginx.recv(65536):
+                self.request.sendall(data)
+            self.request.shutdown(socket.SHUT_RDWR)
+
+
+class Gate(socketserver.ThreadingUnixStreamServer):
+    """Listens at `path`, and passes everything on to a port on loopback."""
+
+    daemon_threads = True
+
+    def __init__(self, path: Path, port: int) -> None:
+        super().__init__(str(path), _Relay)
+        self.port = port
+        self.stops: list[Stop] = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def stop_at(self, start: str) -> Stop:
+        self.stops.append(stop := Stop(start))
+        return stop
+
+    def open(self) -> None:
+        while self.stops:
+            self.stops.pop().open()
