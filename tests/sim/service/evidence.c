@@ -1,5 +1,6 @@
 #include "tests/sim/service/evidence.h"
 
+#include "raft/directory/admin/sources.h"
 #include "raft/directory/protocol/warning.h"
 #include "raft/directory/store/person.h"
 
@@ -35,7 +36,8 @@ static void check_keys(const struct state_view *view, const struct profile_row *
     bool needs_two =
         view->counters.format >= FORMAT_CAUSES && profile->rehearses == 0 && profile->found_ms != 0;
     bool has_misses = missed >= (needs_two ? 2 : 1);
-    if (2 * names <= keys || profile->names_dismissed != 0)
+    if (2 * names <= keys || profile->names_dismissed != 0 ||
+        sources_get(view, profile->directory).type == SOURCE_FILE)
         names = 0;
     world_now->counts.identities[COUNT_SINGLE_MISSES] += missed > 0 && !has_misses;
     RULE(world_now,

@@ -247,6 +247,14 @@ Test(file_source, a_run_that_nobody_reports_is_lost)
     must(bytes_equal(listed(1).source.error, T(SOURCE_FILE_INTERRUPTED)));
 }
 
+Test(file_source, ids_that_serve_as_user_names_raise_no_warning)
+{
+    (void)post_user(&s, "{'userName':'7','externalId':'7'}");
+    must(stands(WARNING_KEYS));
+    send_file();
+    must(!stands(WARNING_KEYS));
+}
+
 Test(file_source, an_erasure_removes_the_error_and_keeps_the_settings)
 {
     (void)post_user(&s, "{'userName':'ann','externalId':'a'}");
