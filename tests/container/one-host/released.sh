@@ -56,7 +56,7 @@ host_of_0_10_0() {
     step 'and backs a leaver up' eval 'connect_customer && ann_joins && ann_leaves && joins dee && note_cluster'
     backup=$(newest_file rollcall)
     step "the page's commands upgrade the host" upgrade
-    step 'it has its data in the new format' eval 'within 60 has_format 13 && is_up_to_date'
+    step 'it has its data in the new format' eval 'within 60 has_format 14 && is_up_to_date'
     step 'verify works with its settings' with_key typed 'container verify'
     step "the page's commands take it back to 0.10.0" go_back_by_restore
     step 'it has its data in the old format, and copies it' eval 'within 60 has_format 10 && is_up_to_date && within 30 note_cluster'
@@ -92,7 +92,7 @@ host_of_0_8_0() {
     backup=$(newest_file rollcall)
     step 'this release chooses and restores that backup in a trial' eval "with_key try --from-remote 2>&1 | grep 'restored $backup'"
     step "the page's commands upgrade the host" upgrade
-    step 'it has its data in the new format' eval 'within 60 has_format 13 && is_up_to_date'
+    step 'it has its data in the new format' eval 'within 60 has_format 14 && is_up_to_date'
     step 'verify works with its settings' with_key typed 'container verify'
     step "the page's commands take it back to 0.8.0" go_back_by_restore
     step 'it has its data in the old format, and copies it' eval 'within 60 has_format 9 && is_up_to_date && within 30 note_cluster'
