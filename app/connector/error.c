@@ -41,3 +41,9 @@ int error_set(struct error_text *error, const char *format, ...)
     *error = next;
     return -EIO;
 }
+
+void error_append(struct error_text *text, const char *sentence)
+{
+    if (sentence[0] && (!text->text[0] || strlen(text->text) + strlen(sentence) < ERROR_BYTES_MAX))
+        error_set(text, "%s%s%s", text->text, text->text[0] ? " " : "", sentence);
+}

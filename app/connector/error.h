@@ -15,5 +15,7 @@ struct error_text {
  * characters and bytes that are not UTF-8 become '?', so the result is safe on a terminal.
  */
 int error_set(struct error_text *error, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Adds a sentence if it fits. */
+void error_append(struct error_text *text, const char *sentence);
 
 #endif
