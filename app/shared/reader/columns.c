@@ -2,6 +2,7 @@
 
 #include "raft/base/siphash.h"
 
+#include <ctype.h>
 #include <string.h>
 
 /* The known column names, in the form that columns_put_key() writes. */
@@ -278,16 +279,33 @@ static struct bytes set_name(const struct columns *columns, struct bytes name,
     return bytes_of_text(column->name);
 }
 
+static unsigned chosen_fields_of(const struct columns *columns, struct bytes name)
+{
+    unsigned fields = 0;
+    uint64_t hash = columns->choices > 0 ? hash_name(name) : 0;
+    for (uint32_t i = 0; i < columns->choices; i++)
+        fields |= columns->choice[i].name == hash ? 1u << columns->choice[i].field : 0;
+    return fields;
+}
+
+unsigned columns_person_fields(const struct columns *columns, struct bytes name)
+{
+    char key[COLUMN_NAME_BYTES];
+    columns_put_key(name, key);
+    unsigned fields = chosen_fields_of(columns, name);
+    for (size_t i = 0; i < ARRAY_LEN(known) && isalpha((unsigned char)key[1]); i++) {
+        if (known[i].field <= COLUMN_PRINCIPAL && strstr(known[i].keys, key) != NULL)
+            fields |= 1u << known[i].field;
+    }
+    return fields & COLUMNS_PERSON_FIELDS;
+}
+
 struct column columns_describe(const struct columns *columns, struct bytes name)
 {
     const struct columns_roster *roster = columns->roster;
     struct column column = {.field = COLUMN_UNKNOWN};
     name = set_name(columns, csv_trim(name), &column);
-    uint64_t hash = columns->choices > 0 ? hash_name(name) : 0;
-    for (uint32_t i = 0; i < columns->choices; i++) {
-        if (columns->choice[i].name == hash)
-            column.also |= 1u << columns->choice[i].field;
-    }
+    column.also = chosen_fields_of(columns, name);
     /*
      * --columns may map one column to several fields, as in `externalId=Key,id=Key`. The field with
      * the highest enum value moves to `column.field`, and the others stay in `column.also`. That

@@ -41,6 +41,9 @@ enum column_field {
     COLUMN_FIELDS,
 };
 
+/* A bit for each field that says who a person is. A header names some of them. */
+#define COLUMNS_PERSON_FIELDS ((2u << COLUMN_PRINCIPAL) - 1)
+
 static inline bool column_is_attribute(enum column_field field)
 {
     return field >= COLUMN_TITLE && field <= COLUMN_BLOCKED;
@@ -136,6 +139,8 @@ NODISCARD bool columns_init(struct columns *columns, const char *chosen,
 const char *columns_field_name(enum column_field field);
 /* Maps a column name to a user field. The returned column is not added to `columns`. */
 struct column columns_describe(const struct columns *columns, struct bytes name);
+/* Returns the COLUMNS_PERSON_FIELDS that this name is chosen or usual for. It is much cheaper. */
+unsigned columns_person_fields(const struct columns *columns, struct bytes name);
 /* Normalises a name for comparison, with a blank at each end: `E-Mail` becomes " email ". */
 void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES]);
 /* Returns the last part of a nested field's name: `email` for `profile.email`. */

@@ -47,7 +47,7 @@ static unsigned count_fields(const struct csv_record *record, const struct colum
     unsigned seen = 0;
     for (uint32_t i = 0; i < record->fields && record->wrong == NULL; i++) {
         struct column column = columns_describe(columns, record->field[i]);
-        seen |= (1u << column.field | column.also) & ((2u << COLUMN_PRINCIPAL) - 1);
+        seen |= (1u << column.field | column.also) & COLUMNS_PERSON_FIELDS;
     }
     return (unsigned)__builtin_popcount(seen);
 }
@@ -228,11 +228,15 @@ static bool is_blank(const struct csv_record *record)
     return true;
 }
 
-/* A roster's fixed columns hide the usual names, which a second header may have. */
+/* Each cell of a roster without emails is tested, so the test must be cheap. */
 static bool names_fields(const struct csv_record *record, const struct columns *columns)
 {
-    return count_fields(record, columns) > 1 ||
-           (columns->roster != NULL && count_fields(record, &columns_usual) > 1);
+    if (columns->roster == NULL)
+        return count_fields(record, columns) > 1;
+    unsigned seen = 0;
+    for (uint32_t i = 0; i < record->fields; i++)
+        seen |= columns_person_fields(columns, record->field[i]);
+    return __builtin_popcount(seen) > 1;
 }
 
 /* Returns true if the record repeats the header. If it is another header, sets `row->fatal`. */
