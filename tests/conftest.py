@@ -14,7 +14,7 @@ import pytest
 import local_stack
 from needs import NEEDS, is_met, lift_user_limits
 
-pytest.register_assert_rewrite("harness", "scim")
+pytest.register_assert_rewrite("file_customer", "harness", "scim")
 lift_user_limits()
 local_stack.reserve()  # Modules read the port and the folder when they are imported.
 
