@@ -207,7 +207,7 @@ class TestCutFiles:
 
     def test_an_open_quote_holds_removals(self, fir):
         rows = newest_first(fir, 20)
-        holds(fir, csv_of(rows[:-1])[:-1] + b'"2020\n', 1, doubts=["cut"])
+        holds(fir, csv_of(rows[:-1])[:-1] + b'"2020\n', 1, 2, doubts=["cut"])
 
     def test_a_lost_line_end_holds_removals(self, fir):
         holds(fir, csv_of(newest_first(fir, 20)[:-1])[:-1], 1, 2, doubts=["cut"])
