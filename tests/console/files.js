@@ -507,10 +507,10 @@ export async function fileOffer() {
   await page.close();
 
   // Neither a preview nor the token of a closed page looks like a provider.
-  await send('POST', '/tokens', {name: 'file-upload', role: 'write', directory: 'acme', expires: new Date(Date.now() + 5000)});
+  await send('POST', '/tokens', {name: 'file-upload', role: 'write', directory: 'acme', expires: new Date(Date.now() + 15000)});
   page = await openLink(await newLink());
-  while (!(await get(ACME)).last_request || (await writeTokens()).length > 0)
-    await page.waitForResponse(`**${ACME}/report`);
+  await page.waitForResponse(response => response.request().method() === 'DELETE');
+  assert.deepEqual(await writeTokens(), []);
   await page.reload();
   await isAt(page, 'Choose your provider');
   assert.doesNotMatch(await page.locator('main').innerText(), /token|Not connected/i);
