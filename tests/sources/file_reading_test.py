@@ -305,3 +305,18 @@ def test_no_manager_is_written_unless_managers_are_named_by_external_id(fir):
     assert "manager" not in fir.resource(2)[ENTERPRISE] and fir.source()["manager_by"] == "id"
     configure(fir.d, manager_by="externalId")
     assert listed(fir.send(rows)) == {"change": ["2"]} and managers(fir) == {"2": "1"}
+
+
+def test_statuses_are_compared_in_any_width_and_normalisation_form(fir):
+    rows = staff(3).edit(1, status="Ａｃｔｉｖｅ").edit(2, status="Congé").edit(3, status="CONGE\u0301")
+    assert fir.preview(rows)["unknown_statuses"] == ["Congé"]
+    assert listed(fir.preview(rows, statuses="congé=active")) == {"join": ["1", "2", "3"]}
+
+
+def test_columns_with_unknown_names_and_commas_can_be_chosen(fir):
+    file = '番号,"氏名 (姓, 名)",メール\n1,"山田, 花子",hanako@fir.example\nTotal,1,\n'
+    refusal = fir.preview(file, 422)
+    assert refusal["setting"] == "columns"
+    number, name, email = (column["name"] for column in refusal["columns"])
+    answer = fir.confirm(file, columns=f"externalId={number},name={name},email={email}")
+    assert (answer["state"], answer["rows"], fir.user(1).name) == ("done", 1, "山田, 花子")

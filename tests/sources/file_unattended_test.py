@@ -209,6 +209,12 @@ class TestCutFiles:
         rows = newest_first(fir, 20)
         holds(fir, csv_of(rows[:-1])[:-1] + b'"2020\n', 1, 2, doubts=["cut"])
 
+    def test_a_cut_within_a_character_still_removes_a_leaver(self, fir):
+        rows = fir.begin(20).edit(9, status="Terminated").edit(1, name="Zoë")
+        file = csv_of(rows[::-1])
+        answer = fir.send(file[:file.index("ë".encode()) + 1])
+        assert (answer["doubts"], listed(answer)) == (["cut"], {"leave": ["9"], "held": ["1"]})
+
     def test_a_lost_line_end_holds_removals(self, fir):
         holds(fir, csv_of(newest_first(fir, 20)[:-1])[:-1], 1, 2, doubts=["cut"])
 
@@ -270,6 +276,19 @@ class TestReturns:
         answer = fir.confirm(old)
         assert listed(answer) == {"return": ["2"], "members_add": ["2"]}
         assert answer["doubts"] == ["old"] and fir.warnings() == {}
+
+    def test_an_old_file_readmits_no_leaver_under_another_id(self, fir):
+        old = fir.begin(6)
+        fir.send(old.edit(2, status="Terminated"))
+        holds(fir, old.edit(2, id="A2"), "A2", doubts=["old"])
+        answer = fir.confirm(old.edit(2, id="A2"))
+        assert (listed(answer), answer["doubts"]) == ({"join": ["A2"]}, ["old"])
+
+    def test_a_successor_with_a_leavers_email_joins_at_once(self, fir):
+        rows = fir.begin(6)
+        fir.send(rows.edit(2, status="Terminated"))
+        answer = fir.send(rows.edit(2, id="7", name="Another Person"))
+        assert (answer["state"], listed(answer)) == ("done", {"join": ["7"]})
 
     def test_a_start_on_the_day_of_the_last_change_is_held(self, fir):
         rows = fir.begin(3, start=day(0))
