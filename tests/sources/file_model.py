@@ -162,6 +162,7 @@ class Run:
         by_age = sorted(before.users, key=lambda key: before.users[key].id)
         self.key_of = {id_of(key): key for key in by_age}  # An id stands for its last user.
         self.wanted: dict[str, User] = {}
+        self.successors: dict[str, str] = {}  # the user names of those who get a used id
         self.outcome = Outcome(before, skipped=self.sheet.skipped)
         self.lists = self.outcome.lists
 
@@ -232,7 +233,9 @@ class Run:
             self.copy(key, person)
         else:
             self.deactivate(key)
-            self.copy(f"{id_of(key)}~{int(key.partition('~')[2] or 1) + 1}", person)
+            successor = f"{id_of(key)}~{int(key.partition('~')[2] or 1) + 1}"
+            self.copy(successor, person)
+            self.successors[successor] = person.row.email or person.row.id
 
     def want(self) -> None:
         for id, person in self.people.items():
@@ -319,8 +322,9 @@ class Run:
             if key in self.before.users:
                 self.lists["refused"].append(key)
             return False  # A newcomer waits for the held removal, and is not refused.
-        rivals = [one for one, user in self.wanted.items()
-                  if user.active and user.user_name == name]
+        # A successor competes for the name even if a later start delays the creation.
+        names = {one: user.user_name for one, user in self.wanted.items() if user.active}
+        rivals = [one for one, its_name in (names | self.successors).items() if its_name == name]
         if min(rivals, key=order) != key:
             self.lists["refused"].append(key)
         return min(rivals, key=order) == key
