@@ -237,6 +237,23 @@ class Run:
             self.copy(successor, person)
             self.successors[successor] = person.row.email or person.row.id
 
+    def is_old_leaver(self, person: Person) -> bool:
+        """Returns true if a row with an unknown id is a leaver's, and shows no newer start."""
+        row, users = person.row, self.before.users.values()
+        leavers = [user for user in users if not user.active and
+                   (user.email, plain(user.name)) == (row.email, plain(row.name))]
+        if not leavers or (row.email and row.email in {one.email for one in self.active.values()}):
+            return False
+        return not (row.start and row.start > max(leavers, key=lambda user: user.id).changed)
+
+    def add_newcomer(self, id: str, person: Person) -> None:
+        if self.is_old_leaver(person):
+            self.outcome.doubts.add("old")
+            if not self.is_attended:
+                self.lists["held"].append(id)
+                return
+        self.copy(id, person)
+
     def want(self) -> None:
         for id, person in self.people.items():
             if id in self.key_of:
@@ -244,7 +261,7 @@ class Run:
             elif person.is_refused:
                 self.lists["refused"].append(id)
             elif not person.is_inactive:
-                self.copy(id, person)
+                self.add_newcomer(id, person)
         for key, user in self.active.items():
             if key not in self.wanted and is_found(user, self.rows_without_id):
                 self.keep(key)
