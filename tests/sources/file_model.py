@@ -170,7 +170,8 @@ class Run:
 
     def is_same(self, key: str, row: Row) -> bool:
         user = self.before.users[key]
-        taken = {other.email for its_key, other in self.active.items() if its_key != key}
+        taken = {text for its_key, other in self.active.items() if its_key != key
+                 for text in (other.email, other.user_name)}
         taken |= {one.row.email for id, one in self.people.items()
                   if id != row.id and not one.is_inactive}
         return plain(row.name) == plain(user.name) and (
