@@ -101,9 +101,9 @@ def _refused(answer, status, kind, reason=None):
     return fitting("Problem", answer.json)["detail"]
 
 
-def _held_preview(gate, later, c):
+def _held_preview(gate, later, c, rows=3):
     stop = gate.stop_at(f"GET {c.root}/source")
-    future = later(c, "preview", staff(3))
+    future = later(c, "preview", staff(rows))
     stop.await_arrivals()
     return future
 
@@ -234,16 +234,14 @@ class TestLimits:
         assert [future.result().status for future in held] == [200, 200]
         assert [c.upload("preview", staff(3)).status for _ in range(10)] == [200] * 10
 
-    def test_a_large_file_does_not_block_its_own_large_group(self, c):
+    def test_a_large_file_does_not_block_its_own_large_group(self, gate, later, c):
         """The worker takes one large body of a directory at a time."""
         headers = c.d.bearer | {"Content-Type": "application/scim+json"}
         group = {"displayName": "all", "members": [{"value": str(n)} for n in range(1, 9000)]}
-        with _restarted_with("ROLLCALL_WORKERS=1"), ThreadPoolExecutor(1) as pool:
-            future = pool.submit(c.upload, "preview", staff(2000))
-            child, = wait_until(_children, pause_s=0)
-            os.kill(child, signal.SIGSTOP)
+        with _restarted_with("ROLLCALL_WORKERS=1"):
+            future = _held_preview(gate, later, c, rows=2000)
             status = request("POST", c.root + "/scim/v2/Groups", group, headers).status
-            os.kill(child, signal.SIGCONT)
+            gate.open()
             assert [status, future.result().status] == [201, 200]
 
     def test_the_operator_sets_the_number_of_children(self, gate, later, c):

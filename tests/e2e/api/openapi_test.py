@@ -493,8 +493,9 @@ def ask_with_files(document: Document, seen: set[tuple[str, str]], front: int, t
     file = "Employee ID,Name,Email,Groups\n1,Ann Lee,ann@acme.example,Staff\n"
     for there, suffix in ("", ""), ("/directories/default", "InDirectory"):
         send(front + 1, "PATCH", "/directories/default", bearer | JSON, '{"match":"externalId"}')
-        ask("putFile", "file?confirm=" + ask("previewFile", "preview", file, 200)["plan"], file, 200)
-        question = ask("previewFile", "preview", file.replace("Ann", "Bob").replace("ann", "bob"), 200)
+        plan = ask("previewFile", "preview", file, 200)["plan"]
+        ask("putFile", "file?confirm=" + plan, file, 200)
+        question = ask("previewFile", "preview", file.replace("Ann Lee,ann", "Bob Fry,bob"), 200)
         expect(question["counts"]["questions"] == 1, question)
         ask("putFile", "file?confirm=0", file, 409)
         for name, path in ("previewFile", "preview"), ("putFile", "file"):
