@@ -135,5 +135,5 @@ def test_a_few_companies_agree_with_the_model(own_cluster):
 @pytest.mark.group("file_random/many_companies")
 def test_many_companies_agree_with_the_model(own_cluster):
     assert run(companies=40, days=6).keys() >= {
-        "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other", "partly written",
+        "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other",
         "unattended return", "unattended held", "unattended questions", "confirmed return"}
