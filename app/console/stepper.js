@@ -83,11 +83,14 @@ export function stepper(onOpen) {
     titleIn(current).focus();
   }
 
-  /** Returns the id of the open section. @param {Section[]} sections @param {string} due */
-  function show(sections, due) {
+  /**
+   * Returns the id of the open section.
+   * @param {Section[]} sections @param {string} due @param {string} [opening] replaces `due` until the visitor uses the page.
+   */
+  function show(sections, due, opening = due) {
     const old = sections.find(({id}) => id === current), hadFocus = $('panel').contains(document.activeElement);
     if (!isInUse || !old)
-      current = due;
+      current = isInUse ? due : opening;
     else if (old.waits && old.isDone && !wasDone)
       current = (overviewOf(sections) ?? sections[sections.indexOf(old) + 1]).id;
     wasDone = Boolean(sections.find(({id}) => id === current)?.isDone);

@@ -76,7 +76,7 @@ async function gate(page, pattern) {
     await released;
     await route.continue();
   }, {times: 1});
-  return {release, arrived};
+  return {release, arrived: Promise.all([page.waitForRequest(pattern), arrived])};
 }
 
 async function pressMain(page, name) {
