@@ -54,8 +54,27 @@ static bool is_after_copy(const struct machine *sender, const struct machine *re
              sender->durable > sender->disk_past_last));
 }
 
+/*
+ * A leader of a later term may fill the node's log before the witness has connected again. If the
+ * node has lost no start, the witness then knows nothing that the node lacks.
+ */
+static bool has_caught_up(const struct rollbacks *rollbacks, const struct machine *machine)
+{
+    if (rollbacks->has_lost_start || !machine_up(machine))
+        return false;
+    const struct raft *raft = replica_raft(machine->replica);
+    return raft_entry_term(raft, raft_status(raft).last).n > rollbacks->term;
+}
+
 void rollbacks_delivered(struct world *world, uint32_t from, uint32_t to, struct frame frame)
 {
+    struct rollbacks *rollbacks = &world->rollbacks;
+    if (frame.kind == PEER_LIFE && to == rollbacks->node && from == rollbacks->witness &&
+        !rollbacks->has_met_witness) {
+        rollbacks->has_met_witness = true;
+        if (!rollbacks->told && has_caught_up(rollbacks, &world->machine[to]))
+            rollbacks->node = 0;
+    }
     struct machine *sender = &world->machine[from];
     uint32_t life = world->machine[to].life;
     if (world->rollbacks.wanted && sender->disk_past != NULL && sender->witness_life[to] != life &&
@@ -107,6 +126,10 @@ static void begin(struct world *world, struct machine *machine)
 {
     world->rollbacks.node = machine->id; /* so that this death does not replace the copy */
     world->rollbacks.witness = find_witness(world, machine);
+    world->rollbacks.term = raft_status(replica_raft(machine->replica)).term.n;
+    world->rollbacks.has_lost_start =
+        machine_hard_state(machine).starts.count > machine->disk_past_start;
+    world->rollbacks.has_met_witness = false;
     machine_die(machine, MACHINE_KILLED);
     machine->damaged_at = world->rules.committed;
     machine->saved_after_damage = false;

@@ -6,7 +6,8 @@
  * needs a witness: a member that runs, can reach the node, and has received a frame that shows a
  * state after the copy. The simulator knows that from the frames that it delivered. Other nodes may
  * be down, damaged or cut off. No further fault is injected until the node has reported the
- * rollback, and the run fails if it does not.
+ * rollback, and the run fails if it does not. A node that has caught up before it hears its
+ * witness has nothing to report.
  *
  * Seeds with a reliable network have them; nothing is drawn, so that a seed stays what it is
  * without them.
@@ -23,6 +24,9 @@ struct rollbacks {
     uint32_t node;     /* was put back, and is not known to be told; 0: none */
     uint64_t since_us; /* then */
     uint32_t witness;
+    uint64_t term;        /* the node's term before it was put back */
+    bool has_lost_start;  /* The copy is from an earlier process. */
+    bool has_met_witness; /* The witness has since said what it has seen of the node. */
     bool told;
 };
 
