@@ -30,7 +30,7 @@ final class Http {
     }
   }
 
-  private static final String VERSION = "0.13.0";
+  private static final String VERSION = "0.14.0";
 
   private final HttpClient client;
   private final String url;
