@@ -1,7 +1,7 @@
 """Two clusters that send to one application, and the directories that move between them.
 
-The steps are those of docs/operate/restore.md. Nothing is synced or reclaimed unless the manual
-says so, because that would hide a fault. Only one actor runs meanwhile.
+The steps are those of docs/operate/move.md and restore.md. Nothing is synced or reclaimed unless
+the manual says so, because that would hide a fault. Only one actor runs meanwhile.
 """
 import itertools
 import socket

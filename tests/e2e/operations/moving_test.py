@@ -51,7 +51,7 @@ def shell(command, code=0, at=SOCKET):
 
 def procedure(heading):
     """Returns the commands of this section of the manual."""
-    page = (ROOT / "docs/operate/restore.md").read_text()
+    page = (ROOT / "docs/operate/move.md").read_text()
     section = page.split(f"## {heading}\n")[1].split("\n## ")[0]
     return re.findall(r"^ {4,}(\S.*)", section, re.M)
 
