@@ -49,9 +49,9 @@ def shell(command, code=0, at=SOCKET):
     return done.stdout
 
 
-def procedure(heading):
+def procedure(name, heading):
     """Returns the commands of this section of the manual."""
-    page = (ROOT / "docs/operate/move.md").read_text()
+    page = (ROOT / f"docs/operate/{name}.md").read_text()
     section = page.split(f"## {heading}\n")[1].split("\n## ")[0]
     return re.findall(r"^ {4,}(\S.*)", section, re.M)
 
@@ -146,7 +146,7 @@ def bring_back():
     since, (told, told_since) = feed(ALL)[1], events("/directories/-")
     live = stream(f"{ALL}&since={since}", len(before[0]))
 
-    said = shell(*procedure("Bring back a deleted directory"))
+    said = shell(*procedure("restore", "Bring back a deleted directory"))
     same(sorted(re.findall(r"event=load_token id=\d+ name=(\w+)", said)), ["idp", "other"])
     same([contents("acme"), settings("acme")], before)
     same(get(neighbour.root)["users"], 2)
@@ -374,7 +374,7 @@ def test_move():
     sockets = {"old cluster": SOCKET, "new cluster": os.environ["SECOND_DIR"] + "/node-1/raft.sock"}
     d = filled("acme", 20000)
     before, provider = contents("acme"), Provider(d)
-    *commands, removal = procedure("Move a directory to another cluster")
+    *commands, removal = procedure("move", "Move a directory to another cluster")
 
     def type_in(command):
         command = command.replace("/etc/nginx/conf.d", str(FOLDER))
@@ -517,7 +517,7 @@ def test_order():
         old.run("directory add acme")
         old.add("ann")
         new.run("backup empty")
-        reclaim, remove = procedure("Give up a move")
+        reclaim, remove = procedure("move", "Give up a move")
         for steps in ((old, reclaim), (new, remove)), ((new, remove), (old, reclaim)):
             begin_move(old, new)
             new.add("stray")
