@@ -219,7 +219,7 @@ def test_all_released_modules_are_importable(pair):
 
 @_for_pairs(languages=["typescript"])
 def test_the_released_types_fit_and_the_casts_of_the_manual_compile(pair):
-    manual = (ROOT / "docs/operate/upgrade.md").read_text()
+    manual = (ROOT / "docs/operate/upgrade-older.md").read_text()
     [casts] = re.findall(r"written for 0.7.0.*?```ts(.*?)```", manual, re.S)
     has_members = pair.release not in ("0.7.0", "0.8.0")
     types = TYPES + (MEMBERS_TYPES if has_members else "")

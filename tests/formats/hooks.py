@@ -4,7 +4,7 @@
     hooks.py PORT STORE write 1|2 SOCKET   writes before the snapshot, or in the log after it
     hooks.py PORT STORE history            reads events, endpoints and refusals, and uses tokens
     hooks.py PORT STORE resume             each endpoint must get exactly what it is owed
-    hooks.py PORT STORE replay             runs the replay of docs/operate/upgrade.md
+    hooks.py PORT STORE replay             runs the replay of docs/operate/upgrade-older.md
 
 The stored endpoints are paused, so nothing is sent until they have a receiver of this script.
 STORE/hooks.json has the tokens, and each endpoint's secrets and the events that it has taken.
@@ -261,7 +261,7 @@ def resume() -> None:
 
 
 def replay() -> None:
-    page = (Path(__file__).parents[2] / "docs/operate/upgrade.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/operate/upgrade-older.md").read_text()
     section = page.split("# Replay after 0.4.0\n")[1].split("\n#")[0]
     script = "\n".join(re.findall(r"^ {7}(.*)", section, re.M))
     names = {directory["name"] for directory in ask("GET", "/directories")}

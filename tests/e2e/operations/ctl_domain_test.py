@@ -62,7 +62,7 @@ def test_a_table_can_be_moved_twice(acme: str) -> None:
     ids=["unix", "windows", "a-mark", "blanks", "empty-lines"])
 def test_the_documented_command_takes(
         acme: str, tmp_path: Path, place: str, start: str, end: str) -> None:
-    manual = Path(__file__).parents[3] / "docs/guides/provisioning.md"
+    manual = Path(__file__).parents[3] / "docs/operate/upgrade-older.md"
     text = ctl("verify", "--help") if place == "help" else manual.read_text()
     [command] = re.findall("`([^`]*xargs[^`]*)`", text)
     file = tmp_path / "list"
