@@ -1,9 +1,9 @@
-// The code that docs/reference/accounts.md prints for applications to copy.
+// The code that docs/reference/libraries.md prints for applications to copy.
 
 import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 
-const page = readFileSync(new URL('../../../docs/reference/accounts.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/reference/libraries.md', import.meta.url), 'utf8');
 
 /** Imports the block of code whose first line names this file. @param {string} file */
 function load(file) {
