@@ -25,7 +25,8 @@ INTRODUCTION = """# The {language} SDK
 
 This page lists the calls, options and types of the package `{package}`.
 Begin with [`Members`](#members), or with [`Rollcall`](#rollcall) if the library also checks your
-sign-ins. [Accounts](../../docs/reference/accounts.md) explains the rules."""
+sign-ins. [Members](../../docs/reference/members.md) and
+[Accounts](../../docs/reference/accounts.md) explain the rules."""
 
 
 def run_typedoc() -> str:
