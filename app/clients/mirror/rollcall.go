@@ -138,9 +138,11 @@ func lowerASCII(letter rune) rune {
 // after the membership ends. It is called "open" while its state is not empty. Once the person has left, the mirror
 // "closes" the link by emptying the state. In an "empty" link, all three fields are empty.
 type link struct {
-	ID    string `json:"id"`
-	Key   string `json:"key"`
-	State string `json:"state"` // The Person.Version last passed to Changed; or stateOut, stateLeaving or "".
+	ID  string `json:"id"`
+	Key string `json:"key"`
+	// State is the Person.Version last passed to Changed; or stateOut, stateLeaving or "". A version may have
+	// suffixes: up to three "?" (doubt), and then one "!" (contestedSuffix).
+	State string `json:"state"`
 }
 
 const (
@@ -1467,6 +1469,9 @@ func (d Dialect) Bind(query string) string {
 }
 
 // Migrate creates the mirror's two tables, unless they exist. It can be called at each start.
+//
+// Two columns carry more than their names say. A negative revision is the negated time of a disconnection that
+// Rollcall has not acknowledged. A link's state may end in "?" and "!", which mark an email that may be outdated.
 func (m Mirror) Migrate(ctx context.Context) error {
 	id := "serial"
 	if m.Dialect == SQLite {

@@ -191,7 +191,10 @@ final class Link
      */
     public const MAX_DOUBTS = 3;
 
-    /** @param string $state the `version` of the Person last passed to `changed`; or OUT, LEAVING or '' (closed) */
+    /**
+     * @param string $state the `version` of the Person last passed to `changed`; or OUT, LEAVING or '' (closed). A
+     *     version may have suffixes: up to three '?' (DOUBT), and then one '!' (CONTESTED).
+     */
     public function __construct(
         public readonly string $id = '',
         public readonly string $key = '',
@@ -1686,7 +1689,10 @@ final class Store
 {
     /** The creation time of the customer's directory, or '' if the customer is not connected. */
     public readonly string $directory;
-    /** The revision rises with each change of the links. */
+    /**
+     * The revision rises with each change of the links. While Rollcall has not acknowledged a disconnection, the
+     * revision is the negated time of that call, in milliseconds since 1970.
+     */
     private int $revision;
     /** @var array<Link> by login */
     private array $links = [];

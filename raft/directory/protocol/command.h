@@ -142,7 +142,9 @@
  *
  * DENIED has an enum denial. A command that names a directory which does not exist gets NOT_FOUND
  * with id 0. An ADMIN gets OBJECT. DONE has the id of what was deleted, if it had one.
- * OVER_LIMIT: the directory would exceed its quota of bytes, or its number of tokens.
+ * OVER_LIMIT: the directory would exceed its quota of bytes, or its number of tokens. For a report
+ * or a seek, `used` and `limit` are sequence numbers: the one sent, and the bound that it breaks.
+ * A domain that the directory has claimed already gets 1 in both.
  *
  * A SCIM command gets SCIM_DONE, SCIM_REFUSED (an enum scim_refusal), NOT_FOUND, CONDITION_FAILED
  * or OVER_LIMIT. `skipped` counts the members that it did not add, because they do not exist.

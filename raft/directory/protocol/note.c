@@ -13,6 +13,7 @@ SCHEMA_FIELD_CODEC(sign_in, SIGN_IN_FIELDS)
 
 void note_put_with_facts(struct writer *out, struct note note, struct note_facts facts)
 {
+    /* The facts borrow the fields of a refusal, so that earlier formats can decode the entry. */
     struct refusal carrier = {.time_us = facts.holder,
                               .count = facts.key_hash,
                               .ref = facts.flags,

@@ -25,8 +25,15 @@
 enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS };
 
 /* clang-format off */
-/* A refused SCIM request. `ref` is the user or group that the path names, or 0. `token` is the
- * token's name. */
+/*
+ * A refused SCIM request. `ref` is the user or group that the path names, or 0. `token` is the
+ * token's name. In two cases, fields carry something other than their names say:
+ *
+ *  - In a list of refusals, the top two bits of `ref` hold an enum refusal_clue.
+ *  - The extra note that encodes a struct note_facts describes no request. Its `time_us` is the
+ *    facts' `holder` (a user's id), `count` is their `key_hash`, `ref` is their `flags`, and
+ *    `token` is their `secret`. Log entries have this encoding, so it must not change.
+ */
 #define REFUSAL_FIELDS(F) \
     F(u64, time_us) F(u64, count) F(u16, status) F(u64, ref) F(bytes, method) F(bytes, path) \
     F(bytes, scim_type) F(bytes, detail) F(bytes, token) F(bytes, subject)
@@ -34,7 +41,7 @@ enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS }
  * A worker's note about one request. `token` is the id of the replicated token that was accepted,
  * or 0. `directory` is set only for SCIM requests, and `index` is the log index at which the
  * directory was looked up. If the request succeeded, `refusal` has the status 0 and only its time
- * is set.
+ * is set. A note without token, directory and status carries a struct note_facts instead.
  */
 #define NOTE_FIELDS(F) F(u64, token) F(bytes, directory) F(u64, index) F(refusal, refusal)
 /*

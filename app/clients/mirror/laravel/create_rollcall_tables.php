@@ -15,6 +15,7 @@ return new class extends Migration {
         $this->createIfMissing('rollcall_directories', function (Blueprint $table): void {
             $table->string('customer', 63)->primary();
             $table->text('directory');
+            // A negative revision is the negated time of a disconnection that Rollcall has not acknowledged.
             $table->bigInteger('revision')->default(0);
         });
         $this->createIfMissing('rollcall_links', function (Blueprint $table): void {
@@ -27,6 +28,7 @@ return new class extends Migration {
             $table->string('login', 255);
             $table->text('user_id');
             $table->text('user_key');
+            // A state may end in "?" and "!", which mark an email that may be outdated.
             $table->text('state');
             $table->unique(['customer', 'login']);
         });

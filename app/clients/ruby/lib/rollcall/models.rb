@@ -17,6 +17,8 @@ module Rollcall
   end
 
   # A LinkRecord is a stored Link. A DirectoryRecord's `revision` rises with each change of the customer's links.
+  # While Rollcall has not acknowledged a disconnection, `revision` is the negated time of that call, in milliseconds
+  # since 1970.
   module Models
     NAMES = %i[Record DirectoryRecord LinkRecord].freeze
     LOCK = Mutex.new

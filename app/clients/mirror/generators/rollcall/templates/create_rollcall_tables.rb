@@ -26,6 +26,7 @@ class CreateRollcallTables < ActiveRecord::Migration[6.1]
   def create_directories
     create_table :rollcall_directories, primary_key: :customer, id: { type: :string, limit: 63 } do |t|
       t.text :directory, null: false
+      # A negative revision is the negated time of a disconnection that Rollcall has not acknowledged.
       t.bigint :revision, null: false, default: 0
     end
   end
@@ -34,6 +35,7 @@ class CreateRollcallTables < ActiveRecord::Migration[6.1]
     create_table :rollcall_links do |t|
       t.string :customer, limit: 63, null: false
       t.string :login, limit: 255, null: false
+      # A state may end in "?" and "!", which mark an email that may be outdated.
       t.text :user_id, :user_key, :state, null: false
       t.index %i[customer login], unique: true
     end

@@ -5,9 +5,9 @@ package rollcall.mirror;
  *
  * @param id the user's id
  * @param key the user's external ID
- * @param state the version of the person that was last applied, with its marks; or {@link #OUT}, or
- *     {@link #LEAVING}. Once the person has left, the state is empty, and the link is called
- *     closed.
+ * @param state the version of the person that was last applied; or {@link #OUT}, or {@link
+ *     #LEAVING}. A version may have suffixes: up to three {@link #DOUBT}, and then one {@link
+ *     #CONTESTED}. Once the person has left, the state is empty, and the link is called closed.
  */
 record Link(String id, String key, String state) {
   static final Link EMPTY = new Link("", "", "");

@@ -1,5 +1,6 @@
 -- The tables of Rollcall's mirror, for MariaDB. Copy this file into your migrations.
 
+-- A negative revision is the negated time of a disconnection that Rollcall has not acknowledged.
 CREATE TABLE rollcall_directories (
     customer varchar(63) PRIMARY KEY,
     directory text NOT NULL,
@@ -7,6 +8,7 @@ CREATE TABLE rollcall_directories (
 );
 
 -- The default collation ignores case, and so could confuse the ids of two logins.
+-- A state may end in question marks and an exclamation mark, if the email may be outdated.
 CREATE TABLE rollcall_links (
     id serial PRIMARY KEY,
     customer varchar(63) NOT NULL,

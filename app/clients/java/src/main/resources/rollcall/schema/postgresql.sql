@@ -1,11 +1,13 @@
 -- The tables of Rollcall's mirror, for PostgreSQL. Copy this file into your migrations.
 
+-- A negative revision is the negated time of a disconnection that Rollcall has not acknowledged.
 CREATE TABLE rollcall_directories (
     customer varchar(63) PRIMARY KEY,
     directory text NOT NULL,
     revision bigint NOT NULL DEFAULT 0
 );
 
+-- A state may end in question marks and an exclamation mark, if the email may be outdated.
 CREATE TABLE rollcall_links (
     id serial PRIMARY KEY,
     customer varchar(63) NOT NULL,
