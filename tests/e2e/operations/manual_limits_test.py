@@ -136,6 +136,7 @@ def limits():
         ("only {} long scans", "WORKERS_SCANS_MAX"),
         # Work
         ("expected to take over {}.", "ADMISSION_WORK / WORK_MS"),
+        ("a change of {} members", "(ADMISSION_WORK / MEMBER_WORK / 100 + 1) * 100"),
         ("directory's turn | {} |", "FAIR_WAIT_MS"),
         ("a large write | {} to {} |",
          "(BUSY_WAIT_MS - FORWARDED_HOLD_MS) / 1000.0", "BUSY_WAIT_MS"),
@@ -183,8 +184,8 @@ def limits():
     ]
 
 
-#: These passages have numbers that illustrate a limit.
-EXAMPLES = ["a change of 2,700 members", "replacing 100,000 members"]
+#: These passages have numbers that only illustrate a limit.
+EXAMPLES = ["replacing 100,000 members"]
 
 
 def section():
@@ -241,9 +242,10 @@ def evaluate(expressions, folder):
         output = run(*compiler, "-E", "-P", "-D_GNU_SOURCE", f"-I{ROOT}", *libraries, "-xc", "-",
                      stdin="\n".join(lines))
         expanded.update(zip(members, re.findall(r"@limit ([^@]*)@", output), strict=True))
+    includes = "".join(f"#include <{name}.h>\n" for name in ("stdio", "string"))
     prints = "".join(f'printf("%f\\n", (double)({text}));\n' for text in expanded.values())
     run(*compiler, "-o", folder / "limits", "-xc", "-",
-        stdin=f"#include <stdio.h>\n#include <string.h>\nint main(void) {{\n{prints}}}\n")
+        stdin=f"{includes}int main(void) {{\n{prints}}}\n")
     return dict(zip(expanded, map(Fraction, run(folder / "limits").split()), strict=True))
 
 
@@ -255,7 +257,7 @@ def test_each_limit_equals_its_constant(tmp_path):
         for quantity, source in zip(find(passage, text).groups(), sources, strict=True):
             value = values.get(source, source)
             if value_of(quantity) != value:
-                wrong.append(f"{passage!r} says {quantity}, but {source} is {value}")
+                wrong.append(f"{passage!r} says {quantity}, but the code has {value}")
     assert not wrong, "\n".join(wrong)
 
 
