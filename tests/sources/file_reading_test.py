@@ -39,6 +39,22 @@ def test_the_usual_names_of_hr_columns_are_recognised(fir):
     assert (user["displayName"], user[ENTERPRISE]["department"]) == ("Quinn Ibe", "Sales, North")
 
 
+@pytest.mark.parametrize("field", ["title", "groups", "salary"])
+def test_rows_between_two_stray_quotes_are_neither_stored_nor_missing(fir, field):
+    rows = fir.begin(30).edit(3, **{field: "<a"}).edit(5, **{field: "b>"})
+    with fir.unchanged():
+        answer = fir.send(csv_of(rows).replace(b"<", b'"').replace(b">", b'"'))
+    assert (answer["state"], answer["rows_without_id"], listed(answer)) == ("partial", 1, {})
+    assert "check the quotes" in answer["notes"][0]
+
+
+def test_a_cell_may_have_several_lines(fir):
+    answer = fir.preview('ID,Name,Email,Groups,Address\n'
+                         '1,Quinn Ibe,q@fir.example,"Shop\nOffice",\n'
+                         '2,Rae Ibe,r@fir.example,,"1 Mill Lane\nFlat 2, Ely, Cambs, CB7, UK"\n')
+    assert listed(answer)["join"] == ["1", "2"]
+
+
 def test_a_file_that_a_spreadsheet_has_saved_again_changes_nothing(fir):
     rows = staff(3, groups="Büro|Shop", manager="1").edit(2, name="Jörg Brandt", end=day(40))
     fir.confirm([row.but(id="00" + row.id, manager="001") for row in rows])

@@ -389,6 +389,38 @@ static bool is_footer_of_roster(const struct import_row *row)
            (filled == 1 && is_remark(row->cell[0].text));
 }
 
+/* Returns true if each line of `raw` that is not empty has as many separators as the header. */
+static bool has_only_whole_rows(struct bytes raw, char separator, uint32_t columns)
+{
+    while (raw.len > 0) {
+        struct bytes line = source_first_line(raw);
+        uint32_t fields = 1;
+        for (size_t i = 0; i < line.len; i++)
+            fields += line.at[i] == (uint8_t)separator;
+        if (line.len > 0 && fields < columns)
+            return false;
+        raw = bytes_from(raw, line.len + (line.len < raw.len));
+    }
+    return true;
+}
+
+/*
+ * Two stray quotes make one cell of the rows between them. Their people would seem to be missing,
+ * and their unused cells could be stored as a title or a group. An unused cell may be a postal
+ * address with several lines and commas, so it must also hold an email.
+ */
+static bool encloses_rows(const struct sheet *sheet, const struct columns *columns,
+                          const struct import_row *row)
+{
+    for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++) {
+        if (holds_any(cell->text, "\r\n", '\0') &&
+            (cell->column->field < COLUMN_IGNORED ||
+             row_holds_address(cell->text, SEPARATORS "\r\n")))
+            return has_only_whole_rows(row->raw, sheet->separator, columns->count);
+    }
+    return false;
+}
+
 void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
                       const struct user_texts *texts, struct import_row *row)
 {
@@ -404,7 +436,8 @@ void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
     bool bare = plausible && texts->email.len == 0;
     bool lacks_separators =
         row->is_short && (foreign || (bare && row_holds_address(name, ROW_WORD_DELIMITERS)));
-    row->is_misaligned |= lacks_separators || joined;
+    bool has_inner_rows = row->of_roster && encloses_rows(sheet, columns, row);
+    row->is_misaligned |= lacks_separators || joined || has_inner_rows;
     row->is_footer = row->of_roster && !row->is_misaligned && is_footer_of_roster(row);
     if (row->is_short && foreign && joined && sheet->record.quoted[0])
         (void)WHY(row->why, "it has 1 field, because the whole line is in quotes: " UNWRAP);
@@ -416,6 +449,8 @@ void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
                   "name: it holds a separator and an address: check the row's "
                   "separators and quotes%s",
                   row->of_roster ? "" : ", or add --exact");
+    else if (has_inner_rows)
+        (void)WHY(row->why, "a quote in it ends only in a later row: check the quotes");
     else if (row->of_roster)
         return;
     else if (bare && row->is_short && is_remark(name))
