@@ -64,7 +64,8 @@ Test(day, that_stands_for_no_date_is_not_in_the_past)
                                         "1899-12-30",
                                         "1753-01-01 00:00:00.000",
                                         "0001-01-01T00:00:00",
-                                        "12/31/99"};
+                                        "12/31/99",
+                                        "1/1/00"};
     for (size_t i = 0; i < ARRAY_LEN(forms); i++)
         reads(forms[i], DAY_ORDER_MDY, "none");
     reads("9999-12-31", DAY_ORDER_UNKNOWN, "9999-12-31");
