@@ -39,6 +39,12 @@ def test_the_usual_names_of_hr_columns_are_recognised(fir):
     assert (user["displayName"], user[ENTERPRISE]["department"]) == ("Quinn Ibe", "Sales, North")
 
 
+def test_two_columns_for_one_field_ask_for_a_choice(fir):
+    file = "ID,Name,Email,Mail\n1,Quinn Ibe,quinn@fir.example,quinn@home.example\n"
+    assert unreadable(fir, file) == "columns"
+    assert listed(fir.preview(file, columns="email=Email")) == {"join": ["1"]}
+
+
 @pytest.mark.parametrize("field", ["title", "groups", "salary"])
 def test_rows_between_two_stray_quotes_are_neither_stored_nor_missing(fir, field):
     rows = fir.begin(30).edit(3, **{field: "<a"}).edit(5, **{field: "b>"})
