@@ -39,6 +39,19 @@ def test_the_usual_names_of_hr_columns_are_recognised(fir):
     assert (user["displayName"], user[ENTERPRISE]["department"]) == ("Quinn Ibe", "Sales, North")
 
 
+@pytest.mark.parametrize("fields", [
+    {"Employee ID": "externalId", "Legal Name - First Name": "given",
+     "Legal Name - Last Name": "family", "Email - Primary Work": "email", "Hire Date": "start",
+     "Contract ends": "end", "Date of Leaving": "end"},
+    {"Personalnummer": "externalId", "Vorname": "given", "Nachname": "family", "E-Mail": "email",
+     "Anstellungsdatum": "start", "Vertragsende": "end", "Letzter Arbeitstag": "end"}])
+def test_other_names_of_hr_columns_are_recognised(fir, fields):
+    answer = fir.preview(",".join(fields) + "\n1,Quinn,Ibe,q@fir.example,2018-03-15,2020-01-31,\n")
+    assert {one["name"]: one["fields"] for one in answer["columns"]} == {
+        name: [field] for name, field in fields.items()}
+    assert listed(answer) == {}
+
+
 def test_two_columns_for_one_field_ask_for_a_choice(fir):
     file = "ID,Name,Email,Mail\n1,Quinn Ibe,quinn@fir.example,quinn@home.example\n"
     assert unreadable(fir, file) == "columns"
