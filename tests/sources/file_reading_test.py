@@ -58,6 +58,16 @@ def test_two_columns_for_one_field_ask_for_a_choice(fir):
     assert listed(fir.preview(file, columns="email=Email")) == {"join": ["1"]}
 
 
+@pytest.mark.parametrize("name", ["Title", "ID"])
+def test_a_new_column_cannot_take_the_place_of_its_namesake(fir, name):
+    header, row = "ID,Name,Email,Title\n", "1,Quinn Ibe,quinn@fir.example,Cook\n"
+    fir.confirm(header + row)
+    with fir.unchanged():
+        assert f"called `{name}`" in fir.send(f"{name},{header}81000,{row}", 422)["detail"]
+        same = "Cook" if name == "Title" else "1"
+        assert fir.send(f"{name},{header}{same},{row}")["state"] == "done"
+
+
 @pytest.mark.parametrize("field", ["title", "groups", "salary"])
 def test_rows_between_two_stray_quotes_are_neither_stored_nor_missing(fir, field):
     rows = fir.begin(30).edit(3, **{field: "<a"}).edit(5, **{field: "b>"})
