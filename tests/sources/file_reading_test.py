@@ -365,3 +365,23 @@ def test_columns_with_unknown_names_and_commas_can_be_chosen(fir):
     number, name, email = (column["name"] for column in refusal["columns"])
     answer = fir.confirm(file, columns=f"externalId={number},name={name},email={email}")
     assert (answer["state"], answer["rows"], fir.user(1).name) == ("done", 1, "山田, 花子")
+
+
+def test_an_empty_status_beside_active_ones_must_be_explained(fir):
+    rows = staff(3).edit(2, status="")
+    answer = fir.preview(rows)
+    assert listed(answer) == {"join": ["1", "3"], "refused": ["2"]}
+    assert answer["unknown_statuses"] == ["(empty)"]
+    assert listed(fir.preview(rows, statuses="(empty)=inactive")) == {"join": ["1", "3"]}
+    assert listed(fir.preview(rows, statuses="(empty)=active")) == {"join": ["1", "2", "3"]}
+
+
+def test_an_empty_status_is_active_if_the_column_names_only_leavers(fir):
+    rows = staff(3, status="").edit(2, status="Terminated")
+    assert listed(fir.preview(rows)) == {"join": ["1", "3"]}
+
+
+def test_a_row_that_has_lost_a_cell_does_not_take_a_salary_for_a_title(fir):
+    answer = fir.confirm("ID,Name,Title,Salary\n1,Ann Lee,81000\n2,Bo Roy,Clerk,40000\n"
+                         "Report Totals:,2\n")
+    assert (listed(answer), answer["doubts"]) == ({"join": ["2"], "refused": ["1"]}, [])

@@ -138,10 +138,12 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
     struct survey survey = {0};
     struct import_row *row = &lines->row;
     lines->first = lines->sheet.at;
+    lines->short_rows = 0;
     for (lines->rows = lines->entities = 0; next_row(lines); lines->rows++) {
         if (row->of_roster && !fits_limits(&survey, lines, why))
             return false;
         lines->entities += row->kind != ROW_FLAT;
+        lines->short_rows += row->is_short && row->cells > 2;
         lines->has_groups |= row->kind == ROW_GROUP;
         survey_page(&survey, lines);
         status_survey_row(row);

@@ -37,6 +37,7 @@ struct lines {
     struct columns columns;
     struct import_row row;
     uint64_t rows, entities; /* in the whole text: all rows, and the SCIM resources among them */
+    uint64_t short_rows;     /* those with fewer cells than the header, but more than a footer */
     bool has_groups;
     /* Of users and of groups: the rows in lists that are pages, and the total that these state. */
     uint64_t paged[2], total[2];

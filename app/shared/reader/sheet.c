@@ -385,8 +385,9 @@ static bool is_footer_of_roster(const struct import_row *row)
         filled += row->cell[i].text.len > 0;
     if (filled == 0 || memchr(row->raw.at, '@', row->raw.len) != NULL)
         return false;
-    return (filled <= 2 && is_total(row->cell[0].text)) ||
-           (filled == 1 && is_remark(row->cell[0].text));
+    struct bytes first = row->cell[0].text;
+    bool is_label = first.len > 0 && first.at[first.len - 1] == ':';
+    return (filled <= 2 && (is_total(first) || is_label)) || (filled == 1 && is_remark(first));
 }
 
 /* Returns true if each line of `raw` that is not empty has as many separators as the header. */
