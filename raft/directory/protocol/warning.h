@@ -78,8 +78,8 @@ struct warning_traits {
      * message, # stands for `amount`, as a count of people or a date. */
     struct {
         const char *word, *message;
-        const char *file_message; /* replaces `message` if the source is a file */
     } cases[4];
+    const char *file_messages[4]; /* These replace the messages if the source is a file. */
 };
 const struct warning_traits *warning_traits_of_mark(enum overview_mark mark);
 const struct warning_traits *warning_traits(unsigned kind);

@@ -320,7 +320,7 @@ void upload_child_stop_all(struct service *service, void (*on_stopped)(struct se
     children.on_stopped = on_stopped;
     if (LIST_EMPTY(&children.living))
         on_stopped(service);
-    struct upload_child *child;
-    LIST_FOREACH(child, &children.living, link)
-    kill_child(child, "the worker is stopping");
+    for (struct upload_child *child = LIST_FIRST(&children.living); child != NULL;
+         child = LIST_NEXT(child, link))
+        kill_child(child, "the worker is stopping");
 }
