@@ -7,6 +7,7 @@ import { EventEmitter, once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import { setStorage } from '../../deploy/examples/app/node_modules/oidc-provider/lib/adapters/memory_adapter.js';
 import { createIssuer } from '../../deploy/examples/app/dist/demo/issuer.js';
 import { profile } from '../../deploy/examples/app/dist/pages.js';
 import { BadSignature, Refused } from '../../deploy/examples/app/dist/rollcall-client/index.js';
@@ -52,6 +53,8 @@ const app = await serve(url => {
     process.env.APP_URL = url;
     return createApp({ ...rollcall, signIn: admit, receive });
 });
+// The issuers' own store keeps only 1,000 entries, so it can lose the code of a slow sign-in.
+setStorage(new Map());
 const issuers = await Promise.all([0, 1].map(() => serve(url => createIssuer(url, app, () => [...visitors]))));
 
 async function signIn(customer, claims) {
