@@ -22,7 +22,7 @@ import { noteSecondLogins } from './logins.js';
 import { rebindLostUser } from './lost-users.js';
 import type { Answer, Found, Message, User, UserEvent } from './messages.js';
 import type { Account, Customer } from './records.js';
-import { currentAccountOf, replaceRemoved, successorOf } from './removal.js';
+import { currentAccountOf, forgetUnlinked, replaceRemoved, successorOf } from './removal.js';
 import type { Parameter } from './steps.js';
 
 /** Returns true for a repeated or late message, which must not undo a newer one. */
@@ -194,6 +194,7 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
     if (isInvitedAgain(draft, account, user)) {
       update(draft, replaceRemoved(draft, account, user), person, evidence);
     }
+    forgetUnlinked(draft, user);
   } else if (!user.active) {
     // This deactivation arrived late: a newer sign-in has shown that the person is back. Keep the
     // account active, but end its sessions, because some may date from before the person left.

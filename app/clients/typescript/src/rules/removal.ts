@@ -39,6 +39,20 @@ export function currentAccountOf(draft: Draft, user: User): Account | undefined 
   return account && !enteredWithAnotherKey(account, user.externalId) ? account : undefined;
 }
 
+/**
+ * Clears the user's external ID from removed accounts that never had a user. The application may
+ * have added and removed a person twice. The user follows only one of those accounts, so erasing
+ * the user would not find the other.
+ */
+export function forgetUnlinked(draft: Draft, user: User): void {
+  for (const account of draft.accounts) {
+    const isUnlinked = account.removed && account.user_id === null && !account.stamp;
+    if (isUnlinked && user.externalId && account.entered_key === user.externalId) {
+      forgetIdentity(account);
+    }
+  }
+}
+
 /** Returns the new account, if the application has removed this person and added them again. */
 export function successorOf(draft: Draft, removed: Account, user: User): Account | undefined {
   if (enteredWithAnotherKey(removed, user.externalId)) return invitationFor(draft, user);
