@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from one_page_app import Guide, connect, deployed, members, request, serving, shell
+from one_page_app import Guide, add_login, connect, deployed, members, request, serving, shell
 from packages import ROOT, install
 from scim import same
 from vendor import ask
@@ -19,6 +19,7 @@ ALLOW_BUILD = """
     if {add} >refusal; then exit 1; fi
     grep -A1 '^onlyBuiltDependencies:' refusal >pnpm-workspace.yaml
     {add}"""
+OWNER = {"owner@maple.example": "owner"}
 
 
 def block(guide: Guide, language: str) -> str:
@@ -76,11 +77,12 @@ def test_an_installation_reaches_a_confirmed_removal(own_cluster, framework: str
     library = "installed" if origin == "package" else "documented"
 
     with deployed(guide, library), serving(guide, library):
+        add_login("owner@maple.example", maple="owner")
         connect(guide, "maple")
         shell(guide.assign + guide.go_live)
         members()
         wait_until(is_confirmed)
-        same(members(), {"ann@maple.example": "admin"})
+        same(members(), OWNER | {"ann@maple.example": "admin"})
         shell(guide.leave)
-        same(members(), {})
+        same(members(), OWNER)
         wait_until(is_confirmed)
