@@ -55,6 +55,17 @@ def test_the_guide_leads_to_a_confirmed_removal(company, form):
     company.assert_confirmed()
 
 
+@pytest.mark.parametrize("form", FORMS)
+def test_an_assigned_member_stays_if_going_live_comes_before_the_job(company, form):
+    login = company.invite("ann")
+    migrate(company.name, [old_user(form, email("ann"))])
+    company.connect()
+    company.deliver()
+    company.assign("ann")
+    company.go_live()
+    same([company.deliver(), company.login("ann")], [["ann"], login])
+
+
 def test_going_live_spares_an_owner_another_email_and_a_match(company):
     people = ["bob", "matched", "moved", "owner"]
     with_leavers(company, *people)

@@ -1,6 +1,7 @@
 // Applies webhook messages to a customer's accounts.
 import { erase } from './account-edits.js';
 import {
+  announcedAs,
   attach,
   awaitsUser,
   enteredWithAnotherKey,
@@ -297,7 +298,8 @@ export function findAccount(draft: Draft, user: User): Account | undefined {
     draft.find((account) => hasKeyAsSubject(draft.customer, account, key)) ??
     draft.find((account) => account.user_key === key && !account.guest) ??
     draft.boundTo(user) ??
-    invitationFor(draft, user);
+    invitationFor(draft, user) ??
+    announcedAs(draft, user);
   return account?.removed ? (currentAccountOf(draft, user) ?? account) : account;
 }
 
