@@ -117,7 +117,9 @@ def test_utf8proc_is_judged_by_its_header(system, major, minor, is_fit):
 
 def test_the_compiler_is_the_one_that_cc_names(system):
     system.has("gcc", "exit 1")
-    system.has("cross-cc", f'exec {shutil.which("gcc")} "$@"')
+    # A compiler cache looks for gcc on the PATH again, where it would find the stand-in.
+    real_path = shlex.quote(os.environ["PATH"])
+    system.has("cross-cc", f'PATH={real_path} exec gcc "$@"')
     system.variables["CC"] = "cross-cc -O1"
     assert system.check("build run") == ""
     system.variables["CC"] = "absent-cc"
