@@ -40,6 +40,18 @@ def test_the_guide_leads_to_a_confirmed_removal(c: Customer, form: str) -> None:
     assert c.is_confirmed()
 
 
+@pytest.mark.parametrize("form", FORMS)
+def test_an_assigned_member_stays_if_going_live_comes_first(c: Customer, form: str) -> None:
+    """No run lies between the provider's assignment and going live."""
+    login = c.invite("ann")
+    migrate(c.org, [old_user(form, c.email("ann"))])
+    connect(c)
+    c.run()
+    c.join("ann")
+    c.go_live()
+    same(c.ends_with("ann")["ann"].login, str(login))
+
+
 def test_an_unassigned_member_is_removed_after_a_file_without_emails(c: Customer) -> None:
     c.invite("cy")
     migrate(c.org, [old_user("without_emails", c.email("cy"))])
