@@ -23,16 +23,13 @@ pytestmark = [
     pytest.mark.group("restore_checks/refuse_a_bad_file_and_validate_a_good_one_once"),
     pytest.mark.needs("namespaces"),
     pytest.mark.cluster(nodes=0),
+    pytest.mark.usefixtures("cluster"),
 ]
 
 
-@pytest.fixture(scope="module", autouse=True)
-def root(cluster: Path) -> None:
+def lose_host() -> None:
+    """This is no fixture, because fixtures also run outside the test's namespaces."""
     make_root()
-
-
-@pytest.fixture(autouse=True)
-def lost_host(root: None) -> None:
     lose_volumes()
     shell("rm -rf far/old && mkdir -m 755 far/old")
     upload(FULL, GOOD)
@@ -88,6 +85,7 @@ def test_the_backup_of_each_release_keeps_its_contents():
 
 
 def test_only_the_restore_validates_rows_and_a_refusal_changes_nothing(invalid):
+    lose_host()
     spy = STACK / "backups/rollcallctl"
     spy.write_text('#!/bin/sh\necho "$@" >>/backups/calls\nexec /programs/rollcallctl "$@"\n')
     shell("chmod 755 backups/rollcallctl && install -m 666 /dev/null backups/calls")
@@ -104,11 +102,13 @@ def test_only_the_restore_validates_rows_and_a_refusal_changes_nothing(invalid):
 
 
 def test_print_still_validates_rows(invalid):
+    lose_host()
     upload(FULL, invalid)
     assert "is damaged" in execute(HOST, "print", FULL, code=1)
 
 
 def test_changes_without_their_base_are_marked_or_not_offered():
+    lose_host()
     upload(CHANGES, b"")
     upload(ORPHAN, b"")
     marked = f"{ORPHAN} (unusable: its base is missing)"
