@@ -128,7 +128,7 @@ def limits():
         # Each client
         ("an IPv6 /{}.", 8 * guard(r"<subnet>\.\{#\}")),
         ("may send {} requests a second, and {} under",
-         guard("zone=requests:10m rate=#r/s"), guard("zone=directory_requests:10m rate=#r/s")),
+         guard("zone=requests:10m rate=#r/s"), guard("zone=requests_of_directories:10m rate=#r/s")),
         # Each directory
         ("may have {} requests of each kind", "WORKERS_REQUESTS_MAX"),
         ("may have {} requests of each kind", "WORKERS_LOGINS_MAX"),
