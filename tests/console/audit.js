@@ -24,6 +24,7 @@ export async function audit() {
 
   await page.getByLabel('The whole name of a directory').fill('acme');
   await lacks(page, 'was deleted');
+  await page.waitForURL(/directory=acme/);   // A periodic load may apply the filter before the URL has it.
   await page.reload();
   await has(page, 'Token 2, “okta”, was created in acme');
   await lacks(page, 'was deleted');
