@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Iterator
 
 from harness import STACK, shell
+from local_stack import IS_INHERITED
 from waiting import wait_until
 
 TOP = STACK / "top"
@@ -31,6 +32,7 @@ KEY = f"# created: 2026-01-01T00:00:00Z\n# public key: {RECIPIENT}\n{SECRET}\n"
 
 def make_root() -> None:
     """The volumes /data, /backups and /far belong to root, and are folders of the test."""
+    assert IS_INHERITED, "Call this in a test, because the mounts of a fixture stay on the host."
     shell("ip link set lo up && mkdir -p top && mount -t tmpfs top top")
     shared = {name: f"/{name}" for name in ("bin", "dev", "etc", "lib", "lib64", "proc", "usr")}
     shared |= {"source/deploy": "$ROOT/deploy", "source/app": "$ROOT/app",
