@@ -158,7 +158,7 @@ export async function consoleChangesManagerBy() {
   await has(page, 'found by external ID');
   await button(page, 'Go live').click();
   await has(dialog(page), '7 of 7 people have no manager.');
-  await has(dialog(page), 'a small employee number can equal');
+  await lacks(dialog(page), 'By SCIM ID');   // The provider is unknown, so that choice is never proposed.
   await button(dialog(page), 'Cancel').click();
   await showMoreActions(page);
   await button(page, 'Managers').click();
