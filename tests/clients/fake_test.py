@@ -88,3 +88,7 @@ def test_with_a_default_role() -> None:
 
 def test_attributes_and_managers() -> None:
     _compare("managers", Story.tell_of_managers)
+
+
+def test_an_email_that_two_active_users_share_finds_nobody() -> None:
+    _compare("shared", Story.tell_of_a_shared_email)

@@ -84,6 +84,28 @@ class Story:
             self.ask("PATCH", self.root, {"manager_by": by})
             self.ask("GET", f"{self.root}/profiles?since=0")
 
+    def tell_of_a_shared_email(self) -> None:
+        """A person takes an announcement's email, so that two active users have it."""
+        email = EMAILS[0]
+        self.ask("POST", f"{self.root}/users", {"name": "Older", "email": email},
+                 _token(role="support"))
+        details = {"email": EMAILS[2], "name": "Li", "key": "k", "attributes": {}}
+        person = self.scim("POST", "/Users", _resource(**details))
+        self.record(None, "join", result=person, **details)
+        self.patch(person, "replace", None, _resource(**details | {"email": email}))
+        self.record(person, "change", email=email)
+        lookup = f"{self.root}/access?{urlencode({'email': email})}"
+        self.ask("GET", lookup)
+        self.patch(person, "replace", "active", False)
+        self.record(person, "leave")
+        self.ask("GET", lookup)
+        self.patch(person, "replace", "active", True)
+        self.record(person, "rejoin")
+        # Going live deactivates the announcement.
+        request("PATCH", self.root, {"live": True})
+        self.record(None, "go_live")
+        self.ask("GET", lookup)
+
     def announce(self) -> None:
         """Only the users of a `support` token, which the guides use, are announcements."""
         support = _token(role="support")

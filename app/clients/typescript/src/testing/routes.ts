@@ -113,9 +113,10 @@ function access(directory: Directory, request: Request): Reply {
   const state = { sequence: directory.events.length, live: directory.live };
   const users = directory.find(by, query[by]);
   if (users.length === 0) return [404, { ...state, reason: 'no_user' }];
-  const user = users.length === 1 ? users[0] : users.find((one) => one.active && one.externalId);
-  if (!user) return [409, { detail: 'Several users have this email.' }];
-  return [200, answerOf(directory, user)];
+  if (users.length === 1) return [200, answerOf(directory, users[0])];
+  const active = users.filter((user) => user.active);
+  if (active.length !== 1 || !active[0].externalId) return [409, { detail: 'Several users have this email.' }];
+  return [200, answerOf(directory, active[0])];
 }
 
 function accessList(directory: Directory): Reply {
