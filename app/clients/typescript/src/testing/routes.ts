@@ -115,7 +115,8 @@ function access(directory: Directory, request: Request): Reply {
   if (users.length === 0) return [404, { ...state, reason: 'no_user' }];
   if (users.length === 1) return [200, answerOf(directory, users[0])];
   const active = users.filter((user) => user.active);
-  if (active.length !== 1 || !active[0].externalId) return [409, { detail: 'Several users have this email.' }];
+  if (active.length !== 1 || !active[0].externalId)
+    return [409, { detail: 'Several users have this email.' }];
   return [200, answerOf(directory, active[0])];
 }
 
