@@ -62,6 +62,12 @@ def common_steps() -> list[str]:
     return re.findall(r"(?:^    .*\n)+", re.sub(r"```.*?```", "", page, flags=re.S), re.M)
 
 
+def with_current_library(pom: str) -> str:
+    """The released guide says: "To upgrade, unpack the new archive and change the version"."""
+    dependency = re.compile(r"rollcall-mirror</artifactId>\s*<version>[^<]*")
+    return dependency.sub(dependency.search(PAGE.read_text())[0], pom)
+
+
 def accept_at_both(c: Customer, instances: list[Instance]) -> None:
     """The person repeats a request that a run of the job has overtaken."""
     def accept(instance: Instance) -> str | None:
@@ -95,7 +101,10 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, release: str | None,
     prepare, assign, go_live, leave = common_steps()
     shop = cleanup.enter_context(on_postgresql())
     terminal = Terminal(shop)
-    save(guide_files(boot, "Invitations", page=guide), FOLDER)
+    files = guide_files(boot, "Invitations", page=guide)
+    if release:
+        files["pom.xml"] = with_current_library(files["pom.xml"])
+    save(files, FOLDER)
     output = terminal.run(prepare + install + build)
     assert "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0" in output
 
