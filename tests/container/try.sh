@@ -129,6 +129,8 @@ ended_cleanly() { # containers…
 
 # Starts Compose as a terminal does, in a process group of its own that takes Ctrl-C.
 start_run() {
+    # The shell empties the file only in the background, so grep could find the last start in it.
+    : >"$work/terminal"
     setsid env --default-signal=INT docker "${trial[@]}" up --build run >"$work/terminal" 2>&1 &
     foreground=$!
     within 120 eval "grep 'Rollcall runs on' $work/terminal || ! kill -0 $foreground"
