@@ -84,7 +84,9 @@ class Story:
         if len(staff) <= 1:  # Everybody has left, at least between two requests.
             self.alarms.dismiss("mass_removal")
         filled = {group for human in staff for group in human.groups}
-        is_emptied = any(human.lost_groups - filled for human in staff)
+        # A demotion by the former provider still counts while the person waits for the new one.
+        is_emptied = any(human.lost_groups - filled
+                         for human in self.who(lambda h: h.sent or h.waiting))
         if is_emptied and "roles_lost" not in self.alarms.may_stand:
             self.alarms.dismiss("roles_lost")
 
