@@ -92,7 +92,8 @@ def test_one_run_gets_past_more_declined_people_than_a_transaction_asks_for(comp
     sql("ALTER FUNCTION on_create RENAME TO accept")
     create("NULL")
     staff.provision()
-    same(company.members(), {})
+    # A slow webhook leaves people to the timer, which asks for them before the declined ones.
+    same(company.run_timer(), [])
     create(f"""
         IF account ->> 'user_id' = '{last}' THEN RETURN accept(account); END IF;
         IF account ->> 'user_id' = '{first}' THEN PERFORM pg_sleep({seconds}); END IF;
