@@ -92,7 +92,8 @@ def test_one_run_gets_past_more_declined_people_than_a_transaction_asks_for(comp
     sql("ALTER FUNCTION on_create RENAME TO accept")
     create("NULL")
     staff.provision()
-    # A slow webhook leaves people to the timer, which asks for them before the declined ones.
+    # On a busy machine, a webhook runs out of time and queues the remaining people. This run
+    # empties that queue, because the timer retries declined people only if the queue is empty.
     same(company.run_timer(), [])
     create(f"""
         IF account ->> 'user_id' = '{last}' THEN RETURN accept(account); END IF;
