@@ -25,6 +25,7 @@ class Story:
         self.mistakes, self.routines = Mistakes(self, mistakes), Routines(self, routines)
         self.free_addresses, self.addresses, self.sign_ins = [], 0, 0
         self.is_key_proven = False
+        self.once_filled = set()  # The present provider has had a member in each of these groups.
 
     def tell(self):
         self.begin()
@@ -84,10 +85,12 @@ class Story:
         if len(staff) <= 1:  # Everybody has left, at least between two requests.
             self.alarms.dismiss("mass_removal")
         filled = {group for human in staff for group in human.groups}
-        # A demotion by the former provider still counts while the person waits for the new one.
-        is_emptied = any(human.lost_groups - filled
-                         for human in self.who(lambda h: h.sent or h.waiting))
-        if is_emptied and "roles_lost" not in self.alarms.may_stand:
+        self.once_filled |= filled
+        lost = {group for human in staff for group in human.lost_groups}
+        # A demotion by the former provider counts if the new provider has emptied that group.
+        for human in self.who(lambda h: h.waiting):
+            lost |= human.lost_groups & self.once_filled
+        if lost - filled and "roles_lost" not in self.alarms.may_stand:
             self.alarms.dismiss("roles_lost")
 
     def await_proven_key(self):
@@ -341,7 +344,7 @@ class Story:
             human.waiting, human.sent = human.sent, False
             human.account = human.account if human.employed else None
             human.at_provider = self.provider.person(human.name, human.email)
-        self.is_key_proven = False
+        self.is_key_proven, self.once_filled = False, set()
         if self.rng.random() < 0.4:
             # Against the manual's order, sign-ins still have the old keys, and so they miss.
             with self.alarms.allowing("keys"):
