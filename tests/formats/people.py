@@ -3,7 +3,7 @@
 
     people.py PORT STORE write 1|2   writes before the snapshot, or in the log after it
     people.py PORT STORE people      reads lookups at login, events and audit records
-    people.py PORT STORE resume      the release's own receiver must get the rest of each sync
+    people.py PORT STORE resume      the example receiver must get the rest of each sync
     people.py PORT STORE match       the stored directories take the settings of format 7
 
 STORE/syncs.json has each directory's token and paused endpoint, and the page that was delivered.
@@ -24,7 +24,7 @@ from typing import Any
 
 from hooks import STORE, Object, Receiver, ask, show, wait_until, without_warnings
 
-RECEIVER = Path(__file__).resolve().parents[1] / "upgrade/receiver"
+RECEIVER = Path(__file__).resolve().parents[2] / "deploy/examples/receiver.py"
 KEPT = STORE / "syncs.json"
 kept = json.loads(KEPT.read_text()) if KEPT.exists() else []
 
@@ -117,7 +117,7 @@ def finish_sync(directory: Object, database: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     url = f"http://127.0.0.1:{port}/"
-    with subprocess.Popen([RECEIVER, STORE.name, database, str(port)],
+    with subprocess.Popen([RECEIVER, database, str(port)],
                           env=os.environ | {"WEBHOOK_SECRET": secret}) as receiver:
         try:
             wait_until(lambda: is_taken(url, secret, directory["page"]), "the receiver")
@@ -130,8 +130,6 @@ def finish_sync(directory: Object, database: str) -> None:
 
 
 def resume() -> None:
-    if subprocess.run([RECEIVER, "--check", STORE.name]).returncode != 0:
-        return  # formats_test.c runs its other steps, and then reports the test as skipped.
     for directory in kept:
         path = directory["path"]
         with tempfile.NamedTemporaryFile() as database:
