@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,17 +52,15 @@ const char *http_url_fault(const char *url, bool through_socket)
 
 void http_put_escaped(struct writer *out, struct bytes text)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t c = text.at[i], letter = c | 0x20;
-        char escape[4];
-        if ((letter >= 'a' && letter <= 'z') || (c >= '0' && c <= '9') ||
-            (c != 0 && strchr("-._~", c))) {
-            put_u8(out, c);
-        } else {
-            snprintf(escape, sizeof escape, "%%%02X", c);
-            put_text(out, escape);
-        }
-    }
+    if (text.len == 0) /* libcurl would look for a NUL. */
+        return;
+    char *escaped =
+        text.len <= INT_MAX ? curl_easy_escape(NULL, (const char *)text.at, (int)text.len) : NULL;
+    if (escaped)
+        put_text(out, escaped);
+    else
+        out->bad = true;
+    curl_free(escaped);
 }
 
 static size_t on_body(char *at, size_t size, size_t count, void *context)

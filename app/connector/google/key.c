@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <openssl/pem.h>
+#include <sodium/utils.h>
 #include <string.h>
 
 #define SCOPES                                                       \
@@ -123,14 +124,11 @@ void google_key_close(struct google_key *key)
 
 static void put_base64url(struct writer *out, struct bytes value)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    const int variant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
+    char text[sodium_base64_ENCODED_LEN(ASSERTION_MAX_BYTES, sodium_base64_VARIANT_URLSAFE)];
 
-    for (size_t bit = 0; bit < 8 * value.len; bit += 6) {
-        size_t i = bit / 8;
-        int pair = value.at[i] << 8 | (i + 1 < value.len ? value.at[i + 1] : 0);
-
-        put_u8(out, (uint8_t)digits[pair >> (10 - bit % 8) & 63]);
-    }
+    assert(value.len <= ASSERTION_MAX_BYTES);
+    put_text(out, sodium_bin2base64(text, sizeof text, value.at, value.len, variant));
 }
 
 static void put_object(struct writer *out, struct writer *object)
