@@ -11,6 +11,10 @@ ROOT = Path(__file__).resolve().parents[2]
 #: The commit of each release, oldest first.
 RELEASES = dict(line.split() for line in (ROOT / "tests/upgrade/releases").read_text().splitlines()
                 if not line.startswith("#"))
+LAST_RELEASE, LAST_COMMIT = [*RELEASES.items()][-1]
+#: The need `last_release` builds that release here. For scripts, build/upgrade/last links to it.
+LAST_TREE = ROOT / "build/upgrade" / LAST_RELEASE
+LAST_PROGRAMS = LAST_TREE / "build/debug"
 NAMESPACES = "unshare --net --pid --fork --mount-proc --kill-child"
 OPEN_FILES = 20000
 
@@ -86,6 +90,9 @@ NEEDS = {
                   "this machine has no btrfs, or no loop device"),
     # This is for a test that makes its namespaces itself.
     "unshare": Need(f"{NAMESPACES} true", "namespaces need root"),
+    "last_release": Need(f"grep -x {LAST_COMMIT} build/upgrade/last/commit",
+                         f"tests/upgrade/build has not built release {LAST_RELEASE}",
+                         build=f"UPGRADE_ONLY={LAST_RELEASE} tests/upgrade/build"),
 } | {
     release: Need(f"test -e build/upgrade/{release}/commit",
                   f"tests/upgrade/build has not built release {release}",
