@@ -7,8 +7,7 @@
  *  1. The hash of the pinned scope.
  *  2. One hash for each LDAP container whose entries are hidden, if that was approved.
  *  3. If the LDAP user filter excludes groups, a zero as separator, and then the hashes of each
- *     group's name and key, as far as there is room. An older connector reads these hashes as part
- *     of item 2, finds no such containers, and drops them.
+ *     group's name and key, as far as there is room.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_MEMO_H
 #define ROLLCALL_APP_CONNECTOR_MEMO_H

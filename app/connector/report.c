@@ -82,7 +82,7 @@ int report_result(const struct connector_run *run, struct error_text *ret_error)
     json_add_u64(&out, "groups", run->complete ? run->source.groups : 0);
     /* If `refused` is not 0, the directory treats `error` as a list of refusals, not a failure. */
     json_add_u64(&out, "refused", run->error.text[0] ? 0 : run->refused);
-    if (run->complete && run->keeps_memo)
+    if (run->complete && run->reader->memo)
         add_memo(&out, run);
     else if (run->complete && run->options->memo)
         json_add_string(&out, "memo", bytes_of_text(run->options->memo));

@@ -15,11 +15,7 @@ struct connector_run {
     uint32_t confirmed, written, refused;
     bool complete;   /* Everything was read, and all steps were tried. */
     bool superseded; /* The server has ended this run, so no report is sent. */
-    /*
-     * `has_hold` is true if removals were waiting for approval when the run began. `keeps_memo` is
-     * true if both the source and the server support a memo (memo.h).
-     */
-    bool has_hold, keeps_memo;
+    bool has_hold;   /* Removals were waiting for approval when the run began. */
     struct error_text error, hold_reason, refusals;
 };
 

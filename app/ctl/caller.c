@@ -57,7 +57,7 @@ int caller_receive(struct caller *caller, struct call *ret_call)
         if (got < 0)
             return -errno;
         if (got == 0) {
-            caller->why = "the node closed the connection: it is stopping, or has an older version";
+            caller->why = "the node closed the connection: it is stopping, or has another version";
             return -EPROTO;
         }
         frames_add(&caller->in, (size_t)got);

@@ -138,7 +138,7 @@ void node_client_cancel(struct node_client *client, struct node_call *call);
 uint64_t node_client_seat(struct node_client *client);
 void node_client_unseat(struct node_client *client, uint64_t seat);
 
-/* Sends the heartbeat of the sender of webhooks: a DROP of call 0, which older nodes ignore. */
+/* Sends the heartbeat of the sender of webhooks: a DROP of call 0. */
 void node_client_sender_lives(struct node_client *client);
 
 /* The node is connected, has sent its greeting, and is not stopping. */

@@ -185,11 +185,9 @@ static bool add_members(struct writer *out, struct bytes members)
     return reader_done(&in);
 }
 
-/* Returns false if they cannot be read. Nodes up to 0.7.0 have no findings. */
+/* Returns false if they cannot be read. */
 static bool add_problems(struct writer *out, struct bytes findings)
 {
-    if (findings.len == 0)
-        return true;
     struct reader in = reader_of(findings);
     json_begin(out, "problems", '[');
     for (struct call_finding finding; call_finding_next(&in, &finding);) {
@@ -290,8 +288,6 @@ void health_get_cluster(struct exchange *x)
 
 static bool is_healthy(const struct call_status_response *status)
 {
-    if (status->findings.len == 0) /* The node is older than this worker. */
-        return status->leader != 0;
     struct reader in = reader_of(status->findings);
     for (struct call_finding finding; call_finding_next(&in, &finding);) {
         if (finding.state == CALL_FINDING_PROBLEM)

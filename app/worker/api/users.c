@@ -1,6 +1,5 @@
 #include "app/worker/api/users.h"
 
-#include "app/worker/api/item.h"
 #include "app/worker/api/listing.h"
 #include "app/worker/api/reading.h"
 #include "app/worker/api/user_list.h"
@@ -17,10 +16,31 @@ void api_users_list(struct exchange *x)
     listing_ask(x, user_list_begin(x));
 }
 
+/* Takes the user from a list of one. Returns false if the request has got an error. */
+static bool take_item(struct exchange *x, const struct call_users *users, struct user *ret_user)
+{
+    node_client_cancel(x->service->node, &x->call); /* one that goes on is no list of one */
+    struct reader in = reader_of(users->users);
+    struct user user = {.id = 0};
+    if (reader_left(&in) > 0)
+        user = user_get(&in);
+    if (!reader_done(&in)) {
+        node_client_distrust(x->service->node, "its users cannot be read");
+        respond_refused(x, "the node's answer could not be read");
+        return false;
+    }
+    if (user.id != x->request.route.user_id) {
+        respond_not_found(x, users->index, NO_SUCH_USER);
+        return false;
+    }
+    *ret_user = user;
+    return true;
+}
+
 static void answer_item(struct exchange *x, const struct call_users *users)
 {
     struct user user;
-    if (!item_take(x, users, &user))
+    if (!take_item(x, users, &user))
         return;
     struct response response = reading_response(x, users->index, user.index);
     if (reading_answers(x, &response))
@@ -34,7 +54,11 @@ static void answer_item(struct exchange *x, const struct call_users *users)
 
 void api_users_get(struct exchange *x)
 {
-    item_ask(x, reading_begin(x), answer_item);
+    const char *fault = reading_begin(x);
+    x->call.ask.list.after = x->request.route.user_id - 1;
+    x->call.ask.list.limit = 1;
+    x->call.ask.list.one = true;
+    reading_ask(x, fault, answer_item, respond_refusal);
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */

@@ -113,9 +113,7 @@ static void put_waiting(struct writer *out, const struct waiting_note *waiting)
     }
 }
 
-/* Sends one batch of notes. A batch with sign-ins needs the command USERS_EVIDENCE, which older
- * nodes do not know. No version check is needed here: the node tells workers the outcome of a
- * sign-in only once all nodes know the command, so no sign-in is queued before that. */
+/* Sends one batch of notes. A batch with sign-ins needs the command USERS_EVIDENCE. */
 static void on_timer(uv_timer_t *timer)
 {
     static uint8_t packed[2][NOTES_ENTRY_BYTES];

@@ -344,7 +344,7 @@ static void on_list(struct run *run, struct link *link, const struct call_list *
     assert(list != NULL);
     uint64_t users = run->script->users_made_up;
     users = users > 0 ? users : run->node->record.created;
-    users = ask->by < CALL_BY_DIRECTORIES ? users : 0;
+    users = ask->by <= CALL_BY_BEGINNING ? users : 0;
     uint64_t left = ask->after < users ? users - ask->after : 0;
     if (ask->limit > 0 && left > ask->limit && !run->script->no_limit)
         left = ask->limit;

@@ -20,13 +20,6 @@
 
 /* --- reads ------------------------------------------------------------------------------------ */
 
-/* The node sends `frozen` only from FORMAT_FILES on, and no file is accepted before that. */
-static void add_accepts_files(struct writer *out, const struct admin_object *object)
-{
-    if (admin_has(object, ADMIN_SOURCE_frozen))
-        json_add_bool(out, "accepts_files", upload_child_is_configured());
-}
-
 static void answer_missing(struct exchange *x, uint64_t index, const struct admin_object *object)
 {
     uint8_t store[256];
@@ -36,7 +29,7 @@ static void answer_missing(struct exchange *x, uint64_t index, const struct admi
     json_add_bool(&out, "google", object->source.client_id.len > 0);
     fields_add(&out, x, object,
                TAG(memo) | TAG(match) | TAG(leavers_lose_groups) | TAG(frozen) | TAG(manager_by));
-    add_accepts_files(&out, object);
+    json_add_bool(&out, "accepts_files", upload_child_is_configured());
     json_end(&out, '}');
     response_extend_problem(&response, writer_bytes(&out));
     response.at_index = true;
@@ -85,7 +78,7 @@ static void answer_source(struct exchange *x, const struct call_users *chunk)
     json_begin(&out, "counts", '{');
     fields_add(&out, x, &object, TAG(read_users) | TAG(read_groups) | TAG(written) | TAG(refused));
     json_end(&out, '}');
-    add_accepts_files(&out, &object);
+    json_add_bool(&out, "accepts_files", upload_child_is_configured());
     json_end(&out, '}');
     struct response response = response_at(x, chunk->index);
     page_respond(x, &response, writer_bytes(&out), text);
@@ -93,7 +86,7 @@ static void answer_source(struct exchange *x, const struct call_users *chunk)
 
 static void select_source(struct exchange *x)
 {
-    /* These two fields ask for the parts of the answer that older workers lack (source.h). */
+    /* These two fields ask for the state at this time, and for the directory's settings. */
     struct admin_source like = {.run_ms = clock_wall_ms(), .match = MATCH_EXTERNAL_ID};
     objects_select(x, (struct admin_object){ADMIN_SOURCE, .source = like});
 }

@@ -139,9 +139,8 @@ void tokens_post(struct exchange *x)
         return;
     r.fault = fault_of(&r);
     struct users_command wanted = {.kind = USERS_ADMIN, .admin = r.command.admin};
-    /* All tries must have the same fingerprint, and during an upgrade the first may have gone to a
-     * worker of release 0.4.0. So the fingerprint is computed from the command as that release
-     * encodes it. */
+    /* The fingerprint is stored with the idempotency key, and a retry must have the same one after
+     * any upgrade. So it is computed from the command's old encoding, where there is one. */
     released_downgrade(&wanted);
     users_command_put(&encoded, &wanted);
     r.command.key.fingerprint = idempotency_digest(writer_bytes(&encoded));

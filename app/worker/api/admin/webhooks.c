@@ -74,8 +74,7 @@ static void on_cursor_checked(struct node_call *call, const struct node_answer *
         respond_refusal(x, answer->refused);
     else if (answer->kind == NODE_DENIED)
         respond_denial(x, answer->denied->index, answer->denied->denial);
-    else if (answer->changes->result == CALL_FEED_GOOD ||
-             answer->changes->result == CALL_FEED_NOT_YET)
+    else if (answer->changes->result == CALL_FEED_GOOD)
         objects_submit(x, &x->state->webhooks.asked, on_written);
     else
         respond_problem(x, PROBLEM_INVALID_BODY, BAD_SINCE);

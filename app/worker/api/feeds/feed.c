@@ -366,7 +366,7 @@ static void on_changes(struct exchange *x, const struct call_changes *changes)
         return;
     case CALL_FEED_OUTDATED: /* Only the sender gets this. */
     case CALL_FEED_NOT_YET:
-        fail(x, "the feed starts when all members of the cluster run this version");
+        fail(x, "the node's answer does not fit this request");
         return;
     case CALL_FEED_GONE:
     case CALL_FEED_OTHER_CLUSTER:
@@ -427,7 +427,7 @@ static void get(struct exchange *x, const char *fault)
         respond_problem(x, PROBLEM_INVALID_PARAMETER, fault);
         return;
     }
-    /* Other steps belong to the other view, and an older node cannot read them. */
+    /* Other steps belong to the other view. */
     if (x->state->feed.view == VIEW_SIMPLE && x->state->feed.cursor.step.kind != FEED_USER)
         x->state->feed.cursor.step = (struct feed_step){0};
     bool stays =

@@ -8,8 +8,8 @@
  *  1. The token is checked. A large body is read only after that (http/serve.c).
  *  2. The worker checks its own settings, the headers and the query (upload_query.h).
  *  3. The upload takes one of the host's slots (upload_slots.h).
- *  4. The cluster admits it with ADMIN_ADMIT_FILE. That command needs FORMAT_FILES and a directory
- *     that is not frozen, and counts against the source's rate limit (directory/admin/sources.c).
+ *  4. The cluster admits it with ADMIN_ADMIT_FILE. That command needs a directory that is not
+ *     frozen, and counts against the source's rate limit (directory/admin/sources.c).
  */
 #ifndef ROLLCALL_APP_UPLOAD_H
 #define ROLLCALL_APP_UPLOAD_H

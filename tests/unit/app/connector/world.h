@@ -45,7 +45,7 @@ static inline void world_begin(bool leavers_lose_groups)
 {
     memset(&w, 0, sizeof w);
     w.leavers_lose_groups = leavers_lose_groups;
-    w.script = script_begin(64, FORMAT_PEOPLE);
+    w.script = script_begin(64, FORMAT_NEWEST);
     RUN(&w.script, USERS_ADMIN, admin, ADMIN_CREATE,
         {ADMIN_DIRECTORY, .directory = {T("acme"), .match = MATCH_EXTERNAL_ID,
                                         .leavers_lose_groups = leavers_lose_groups}});

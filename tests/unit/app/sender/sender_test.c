@@ -60,7 +60,7 @@ static uint64_t list_at(uint64_t index)
     static uint8_t packed[WEBHOOK_ITEM_BYTES_MAX];
     struct writer out = writer_of(packed, sizeof(packed));
     struct call_status_response status = {
-        .role = CALL_LEADER, .format = FORMAT_WOKEN, .applied = index};
+        .role = CALL_LEADER, .format = FORMAT_NEWEST, .applied = index};
     reply(&tested->status, (struct node_answer){NODE_STATUS, .status = &status});
     struct reader in = reader_of(tested->list.ask.list.after_text);
     uint64_t since = get_u64(&in);
