@@ -1,6 +1,6 @@
 """All mirrors make the same plan from the same random facts. SEED chooses the facts.
 
-In a copy of app/clients/mirror, Ruby's plans replace cases.json. Each language's own test of the
+In a copy of the packages, Ruby's plans replace mirror/cases.json. Each language's own test of the
 cases must then pass.
 """
 import json
@@ -13,7 +13,7 @@ from random import Random
 
 import pytest
 
-from job import GO_VARIABLES, MIRROR, ROOT
+from job import CLIENTS, GO_VARIABLES, ROOT
 from random_facts import draw_facts
 
 pytestmark = [pytest.mark.group("mirror/agree_on_random_inputs"), pytest.mark.needs("mirror")]
@@ -22,13 +22,13 @@ COUNT = 10_000
 #: Each command reads cases.json, names the cases that differ, and prints "N of M cases agree".
 COMMANDS = {
     "go": "go test -v -run ^TestCases$",
-    "java": f"env JAVA_TARGET=target {shlex.quote(str(ROOT))}/app/clients/maven -q -f ../java "
+    "java": f"env JAVA_TARGET=target {shlex.quote(str(ROOT))}/app/clients/maven -q "
             "test -Dtest=CasesTest",
-    "php": "php -d memory_limit=1G cases_test.php",
+    "php": "php -d memory_limit=1G tests/without_phpunit.php",
 }
 #: Prints each case's plan with the helpers of Ruby's test, whose own run `exit!` skips.
 RUBY_PLANS = """
-require './cases_test'
+require './ruby/test/cases_test'
 helpers = CasesTest.new('plans')
 JSON.load_file('drawn.json', symbolize_names: true).each do |one|
   facts = helpers.send(:facts_from, **one[:facts])
@@ -41,17 +41,18 @@ exit!(true)
 
 
 def _run(language, folder, cases):
-    (folder / "cases.json").write_text(json.dumps(cases))
+    (folder / "mirror/cases.json").write_text(json.dumps(cases))
     command = shlex.split(COMMANDS[language])
-    return subprocess.run(command, cwd=folder, env=os.environ | GO_VARIABLES,
+    return subprocess.run(command, cwd=folder / language, env=os.environ | GO_VARIABLES,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8")
 
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory):
-    mirror = shutil.copytree(ROOT / MIRROR, tmp_path_factory.mktemp("agreement") / "mirror")
-    (mirror / "java").rename(mirror.parent / "java")  # Java's test reads ../mirror/cases.json.
-    return mirror
+    copy = tmp_path_factory.mktemp("agreement")
+    for name in "go", "java", "mirror", "php", "ruby":
+        shutil.copytree(ROOT / CLIENTS / name, copy / name)
+    return copy
 
 
 @pytest.fixture(scope="module")
@@ -75,7 +76,7 @@ def _kinds_of_results(cases):
 
 
 def test_the_random_facts_reach_each_action_and_field_of_the_written_cases(cases):
-    written = json.loads((ROOT / MIRROR / "cases.json").read_text())
+    written = json.loads((ROOT / CLIENTS / "mirror/cases.json").read_text())
     assert _kinds_of_results(cases) >= _kinds_of_results(written)
     assert any(case["outdated"] for case in cases)
 

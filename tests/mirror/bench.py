@@ -5,8 +5,8 @@ It needs `make`, `deploy/packages mirror`, and setup-go and setup-java in this f
 process is already running, and has made one run, or 30 in Java, whose JVM has its default options.
 Rollcall's time is that of nginx, the workers, the node and Redis.
 
-With --customers, it instead times a run for all of them, side by side with the mirror of 0.10.0,
-which tests/upgrade/build unpacks.
+With --customers, it instead times a run for all of them, side by side with the mirror of the
+last release, which tests/upgrade/build unpacks.
 """
 import argparse
 import os
@@ -86,8 +86,9 @@ def time_beside_release(customers: list, jobs: list[Job], rounds: int) -> list[s
 def compare(folder, options):
     # The tests' modules read the cluster's folder and port when they are imported.
     os.environ.update(D=str(folder), P=str(options.port))
-    sys.path.append(str(ROOT / "tests/e2e"))
-    from customer import application, by_the_guide, released_job
+    sys.path += [str(ROOT / "tests/e2e"), str(ROOT / "tests/support")]
+    from customer import application, by_the_guide
+    from needs import LAST_RELEASE, LAST_TREE
 
     with application(by_the_guide("go"), "postgresql") as new_customer:
         customers = [new_customer() for _ in range(options.customers or 1)]
@@ -95,15 +96,17 @@ def compare(folder, options):
             fill(c, options.people)
         c.shop.sql("VACUUM ANALYZE")
         print(f"{options.people:,} people, {os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")
-        print("| seconds | 0.10.0 | now | ratio | log entries |" if options.customers
+        print(f"| seconds | {LAST_RELEASE} | now | ratio | log entries |" if options.customers
               else "| processor time, ms | the job | PostgreSQL | Rollcall |")
         first = c.jobs[0]
+        settings = first.log, first.defaults["url"], first.defaults["token"]
         for language in ["Go", "Ruby", "PHP"] + ([] if options.customers else ["Java"]):
             command = [word for word in build(language.lower(), folder) if word not in JAVA_OPTIONS]
-            job = Job(command, first.log, first.defaults["url"], first.defaults["token"])
+            job = Job(command, *settings)
             with closing(job):
                 if options.customers:
-                    with closing(released_job(language.lower())) as old:
+                    released = build(language.lower(), folder / "released", LAST_TREE)
+                    with closing(Job(released, *settings)) as old:
                         cells = time_beside_release(customers, [old, job], options.rounds)
                 else:
                     cells = measure(c, job, folder, options.rounds)

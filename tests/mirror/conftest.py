@@ -1,12 +1,10 @@
 """A file of tests sets the parameters `language` and `database`, with the scope of its module."""
 from collections.abc import Callable, Iterator
-from contextlib import closing
 
 import pytest
 
 import local_stack
-from customer import Customer, Install, application, by_the_guide, released_job
-from job import Job
+from customer import Customer, Install, application, by_the_guide
 
 pytest.register_assert_rewrite("everyday", "faults", "handover", "life", "stores", "takeovers",
                                "verification")
@@ -26,13 +24,6 @@ def new_customer(request: pytest.FixtureRequest, install: Install,
     with local_stack.running(**(mark.kwargs if mark else {})):
         with application(install, database) as create:
             yield create
-
-
-@pytest.fixture(scope="module")
-def old_job(new_customer: Callable[[], Customer], language: str) -> Iterator[Job]:
-    """0.10.0 has no mirror in Java, so Java shares its tables with that release's Go."""
-    with closing(released_job("go" if language == "java" else language)) as job:
-        yield job
 
 
 @pytest.fixture

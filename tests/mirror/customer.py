@@ -4,16 +4,14 @@ A name stands for an email in the customer's verified domain. One that begins wi
 another domain, so the guide's `create` declines it.
 """
 import itertools
-import os
 import sys
 from collections.abc import Callable
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import NamedTuple
-from unittest.mock import patch
 
 from harness import STACK
-from job import ROOT, Job, build, has_domains
+from job import ROOT, Job, build
 from scim import FRONT, same
 from server import api, new_token, url_of
 from shop import DATABASES, Shop, pairs
@@ -23,7 +21,7 @@ from provider import Entra, Okta  # noqa: E402
 
 PROVIDERS = {"entra": Entra, "okta": Okta}
 EACH_LANGUAGE = [("go", "postgresql"), ("ruby", "postgresql"), ("php", "mariadb")]
-#: Java has no release before 0.13.0, no callbacks and no SQLite, so only some tests include it.
+#: Java has no callbacks and no SQLite, so only some tests include it.
 JAVA = pairs(["java"], ["postgresql"])
 numbers = itertools.count(1)
 #: Adds the mirror's tables to the shop, builds a program in a folder, and returns its command.
@@ -57,13 +55,6 @@ def application(install, database):
         yield lambda: Customer(shop, jobs)
 
 
-def released_job(language: str) -> Job:
-    """Returns a job with the mirror and callbacks of 0.10.0, which need `Shop.add_domain`."""
-    with patch.dict(os.environ, RELEASE="0.10.0"):
-        command = build(language, STACK / "released")
-    return Job(command, STACK / "job.log", url_of(FRONT), new_token("support"))
-
-
 class Customer:
     def __init__(self, shop, jobs, org=None):
         self.shop = shop
@@ -94,9 +85,6 @@ class Customer:
         return link
 
     def verify(self, domain: str) -> None:
-        if not has_domains():
-            self.shop.add_domain(self.org, domain)
-            return
         if domain not in [claim["name"] for claim in api("GET", f"{self.root}/domains")]:
             api("POST", f"{self.root}/domains", {"name": domain})
         api("PATCH", f"{self.root}/domains/{domain}", {"verified": True})

@@ -7,11 +7,13 @@ from pathlib import Path
 import pytest
 
 from harness import STACK
-from job import MIRROR, ROOT, copy_go_module, go, guide_block
+from job import CLIENTS, ROOT, copy_go_module, go, guide_block
 from scim import FRONT
 from server import api, new_token, url_of
 from shop import on_postgresql
 from waiting import wait_until
+
+pytestmark = [pytest.mark.group("mirror/the_guide_works_in_go"), pytest.mark.needs("mirror")]
 
 #: The guide's block for invitations is a statement, so it needs a function around it.
 ACCEPT = """package shop
@@ -33,8 +35,7 @@ def _divided(code: str) -> str:
 
 
 def _compile() -> Path:
-    """The package takes the place of the single files, where the pinned module looks for it."""
-    package = shutil.copytree(ROOT / "app/clients/go", STACK / MIRROR) / "example"
+    package = shutil.copytree(ROOT / CLIENTS / "go", STACK / CLIENTS / "go") / "example"
     shutil.copy(ROOT / "tests/mirror/go_guide/guide_test.go", package)
     for name in "shop.go", "provisioning.go", "provisioning_test.go":
         (package / name).write_text(guide_block(f"// {name}"))
@@ -45,8 +46,6 @@ def _compile() -> Path:
     return STACK / "shop.test"
 
 
-@pytest.mark.group("mirror/the_guide_works_in_go")
-@pytest.mark.needs("mirror")
 @pytest.mark.usefixtures("cluster")
 def test_the_guide_works_in_go() -> None:
     program = _compile()

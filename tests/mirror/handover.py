@@ -1,37 +1,28 @@
-"""Replaces the mirror's file in a released application, and goes back."""
+"""Replaces the mirror in an application of the last release's guides, and goes back."""
 from collections.abc import Callable, Iterator
 from contextlib import closing
 
 import pytest
 
-from customer import EACH_LANGUAGE, Customer
+from customer import Customer
 from harness import STACK
-from job import ROOT, Job, build, has_domains
+from job import Job, build
+from needs import LAST_TREE
 from scim import FRONT, same
-from server import new_token, url_of
+from server import failing_requests, new_token, url_of
 from takeovers import Silent
 
 
-def marks(release: str, *further: object, **variables: object) -> list:
-    """`further` has the languages, with their databases, that older releases lack."""
-    return [
-        pytest.mark.group("mirror/{language}_shares_its_links_with_" + release.replace(".", "_")),
-        pytest.mark.needs("mirror", release),
-        pytest.mark.cluster(RELEASE=release, **variables),
-        pytest.mark.parametrize("language, database", [*EACH_LANGUAGE, *further], scope="module"),
-    ]
-
-
 @pytest.fixture(scope="module")
-def new_job(new_customer: Callable[[], Customer], language: str) -> Iterator[Job]:
-    command = build(language, STACK / "new", mirror_tree=ROOT)
+def old_job(new_customer: Callable[[], Customer], language: str) -> Iterator[Job]:
+    command = build(language, STACK / "old", mirror_tree=LAST_TREE)
     with closing(Job(command, STACK / "job.log", url_of(FRONT), new_token("support"))) as job:
         yield job
 
 
 def _hand_over(c: Customer, first: Job, second: Job) -> None:
     c.jobs = [first]
-    assert ("/setup/?domains#" if has_domains() else "/setup/#") in c.connect()
+    assert "/setup/?domains#" in c.connect()
     before = c.begin("ann", "bob", "cem", "dan")
     c.invite("gil", "guest")
     c.leave("bob", "cem")
@@ -66,9 +57,26 @@ def _hand_over(c: Customer, first: Job, second: Job) -> None:
     c.ends_with("owner", "dan", "gil")
 
 
-def test_the_new_mirror_continues_on_the_released_links(c: Customer, new_job: Job) -> None:
-    _hand_over(c, c.jobs[0], new_job)
+def test_the_new_mirror_continues_on_the_released_links(c: Customer, old_job: Job) -> None:
+    _hand_over(c, old_job, c.jobs[0])
 
 
-def test_the_released_mirror_continues_on_the_new_links(c: Customer, new_job: Job) -> None:
-    _hand_over(c, new_job, c.jobs[0])
+def test_the_released_mirror_continues_on_the_new_links(c: Customer, old_job: Job) -> None:
+    _hand_over(c, c.jobs[0], old_job)
+
+
+def test_the_released_mirror_continues_after_a_lost_disconnect(c: Customer, old_job: Job) -> None:
+    new_job = c.jobs[0]
+    c.connect()
+    c.run()
+    with failing_requests(lambda: True) as url:
+        new_job.call("disconnect", c.org, url=url)
+    c.jobs = [old_job]
+    c.run()
+    same(c.status["state"], "off")
+    c.begin("ann", "bob")
+    for job, leaver in (old_job, "ann"), (new_job, "bob"):
+        c.jobs = [job]
+        c.leave(leaver)
+        assert leaver not in c.run()
+        assert c.is_confirmed()

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from customer import Customer
-from job import GO_VARIABLES, JOBS, MIRROR, ROOT, go
+from job import GO_VARIABLES, JOBS, ROOT, go
 from scim import FRONT
 from server import new_token, url_of
 
@@ -26,8 +26,8 @@ def run(script: str, folder: Path, **variables: str) -> str:
 
 def copy_the_clients(clone: Path) -> None:
     """Copies the tree's layout, because a real clone would lack uncommitted changes."""
-    for folder in "app/clients/go", "app/clients/php", "app/clients/ruby", MIRROR, JOBS:
-        shutil.copytree(ROOT / folder, clone / folder, symlinks=True)
+    for folder in "app/clients/go", "app/clients/php", "app/clients/ruby":
+        shutil.copytree(ROOT / folder, clone / folder)
 
 
 def commit_the_clients(repository: Path) -> str:

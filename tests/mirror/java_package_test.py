@@ -153,8 +153,8 @@ def _maven(command: str, folder: Path, repository: Path = DOWNLOADS, succeeds: b
 
 @pytest.mark.group("mirror/java_installs_with_maven")
 @pytest.mark.needs("java")
-def test_maven_installs_the_same_jar_from_the_path_of_0_13_0(tree: Path) -> None:
-    _maven("mvn -B -f app/clients/mirror/java install -Dtest=CasesTest;"
+def test_maven_installs_the_same_jar(tree: Path) -> None:
+    _maven("mvn -B -f app/clients/java install -Dtest=CasesTest;"
            'cp "$LOCAL"/rollcall/*/*/*[0-9].jar installed.jar', tree)
     packed = _files_in(_archive(ROOT))[f"rollcall-mirror-{_version()}.jar"]
     assert (tree / "installed.jar").read_bytes() == packed

@@ -4,12 +4,12 @@ import subprocess
 
 import pytest
 
-from job import MIRROR, ROOT
+from job import ROOT
 
 pytestmark = [pytest.mark.group("mirror/java_passes_its_unit_tests"), pytest.mark.needs("java")]
 
 
 def test_the_unit_tests_pass(tmp_path):
-    subprocess.run([ROOT / "app/clients/maven", "-q", "-f", ROOT / MIRROR / "java", "test",
+    subprocess.run([ROOT / "app/clients/maven", "-q", "-f", ROOT / "app/clients/java", "test",
                     "-DargLine=-XX:TieredStopAtLevel=1"],
                    env=os.environ | {"JAVA_TARGET": str(tmp_path)}, check=True)

@@ -5,7 +5,7 @@ import pytest
 
 from customer import JAVA, Customer
 from harness import STACK
-from job import MIRROR, ROOT, Refused, raises
+from job import ROOT, Refused, raises
 from relays import HOST, relay, removes_ann
 from scim import same
 from server import api
@@ -38,7 +38,7 @@ def left(c: Customer) -> Customer:
 
 
 def test_each_request_names_the_language_and_version(left: Customer, language: str) -> None:
-    [version] = re.findall(r'const Version = "(.*)"', (ROOT / MIRROR / "rollcall.go").read_text())
+    [version] = re.findall(r"^VERSION *:= (.*)", (ROOT / "Makefile").read_text(), re.M)
     with relay() as front:
         removes_ann(left, front)
     assert set(front.agents) == {f"rollcall-mirror-{language}/{version}"}

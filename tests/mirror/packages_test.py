@@ -10,7 +10,7 @@ import pytest
 from customer import Customer, Install, by_the_guide
 from installing import (GO_REPOSITORY, PACK, STARTS, Application, commit_the_clients,
                         copy_the_clients, run)
-from job import GO_VARIABLES, ROOT, guide_block, guide_section
+from job import GO_VARIABLES, ROOT, guide_block, guide_section, tree
 
 VERSIONS = {
     "go/rollcall.go": r'Version += "(.*)"',
@@ -42,8 +42,7 @@ class TestContents:
         text = (ROOT / "app/clients" / file).read_text()
         assert re.findall(VERSIONS[file], text) == [_version()]
 
-    @pytest.mark.parametrize("folder", ["go", "java", "mirror", "php", "python", "ruby",
-                                        "typescript"])
+    @pytest.mark.parametrize("folder", ["go", "java", "php", "python", "ruby", "typescript"])
     def test_the_licence_is_the_trees(self, folder: str) -> None:
         licence = ROOT / "app/clients" / folder / "LICENSE"
         assert licence.read_text() == (ROOT / "LICENSE").read_text()
@@ -86,8 +85,7 @@ def install() -> Install:
 
 @pytest.mark.group("mirror/go_archive_is_a_module")
 @pytest.mark.needs("mirror")
-def test_the_archive_for_go_is_still_a_module(tmp_path: Path) -> None:
-    """The guide of 0.11.0 installs it this way."""
+def test_the_archive_for_go_is_the_module(tmp_path: Path) -> None:
     run(f"""{PACK} go
         mkdir third_party && tar -xf rollcall/build/clients/*.tar.gz -C third_party
         go mod init shop
@@ -155,21 +153,7 @@ def _install_ruby(app: Application, source: str) -> str:
 INSTALLERS = {"go": _install_go, "php": _install_php, "ruby": _install_ruby}
 
 
-@pytest.mark.group("mirror/{language}_installs_from_{source}")
-@pytest.mark.needs("mirror", "installers", "rails")
-@pytest.mark.parametrize("language, source", [*product(GUIDES, ["a_clone", "git", "the_package"])])
-def test_the_installed_package_removes_a_leaver(c: Customer, language: str, source: str,
-                                                tmp_path: Path) -> None:
-    app = Application(c, language, ROOT / "tests/mirror/installed", tmp_path)
-    if source == "a_clone":
-        copy_the_clients(app.clone)
-    if source == "the_package":
-        run(f"{PACK} {language}", tmp_path)
-    dockerfile = INSTALLERS[language](app, source)
-    shutil.rmtree(app.clone, ignore_errors=True)
-    app.move_to_an_image(dockerfile)
-    assert any(tmp_path.rglob("*rollcall*/**/LICENSE"))
-
+def removes_a_leaver(c: Customer, app: Application, language: str) -> None:
     c.begin("ann", "bob")
     c.leave("ann")
     assert not c.is_confirmed()
@@ -178,22 +162,23 @@ def test_the_installed_package_removes_a_leaver(c: Customer, language: str, sour
     assert c.is_confirmed()
 
 
-@pytest.mark.group("mirror/{language}_changes_from_the_single_files_to_the_package")
+def install_and_run(c: Customer, language: str, source: str, parent: Path) -> None:
+    """The application then has only what its Dockerfile copies."""
+    app = Application(c, language, tree() / "tests/mirror/installed", parent)
+    if source == "a_clone":
+        copy_the_clients(app.clone)
+    if source == "the_package":
+        run(f"{PACK} {language}", parent)
+    dockerfile = INSTALLERS[language](app, source)
+    shutil.rmtree(app.clone, ignore_errors=True)
+    app.move_to_an_image(dockerfile)
+    assert any(parent.rglob("*rollcall*/**/LICENSE"))
+    removes_a_leaver(c, app, language)
+
+
+@pytest.mark.group("mirror/{language}_installs_from_{source}")
 @pytest.mark.needs("mirror", "installers", "rails")
-@pytest.mark.parametrize("language", ["php", "ruby"])
-def test_the_package_replaces_an_archive(c: Customer, language: str, tmp_path: Path) -> None:
-    """Both forms have the same name, version and folder, so the tools could keep the old one."""
-    app = Application(c, language, ROOT / "tests/mirror/installed", tmp_path)
-    run(f"{PACK} {language}", tmp_path)
-    INSTALLERS[language](app, "the_package")
-    copy_the_clients(app.clone)
-    commands = guide_section(GUIDES[language], "Install")[0]
-    if language == "php":
-        file = app.run(f"""composer install -q; rm -r third_party/rollcall\n{commands}
-            php -r 'require "vendor/autoload.php";
-                echo (new ReflectionClass("Rollcall\\Mirror"))->getFileName();'""")
-    else:
-        file = app.run(f"""{commands} bundle install
-            bundle exec ruby -e 'Bundler.require
-                print Rollcall.const_source_location(:Mirror)[0]'""")
-    assert file.endswith(("rollcall/src/Mirror.php", "rollcall/lib/rollcall/mirror.rb"))
+@pytest.mark.parametrize("language, source", [*product(GUIDES, ["a_clone", "git", "the_package"])])
+def test_the_installed_package_removes_a_leaver(c: Customer, language: str, source: str,
+                                                tmp_path: Path) -> None:
+    install_and_run(c, language, source, tmp_path)

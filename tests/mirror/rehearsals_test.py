@@ -1,4 +1,4 @@
-"""Random rehearsals, counted like the stories. With an odd seed, a mirror of 0.10.0 runs too.
+"""Random rehearsals, counted like the stories.
 
 The customer corrects members and people, who share a few emails. Just before a withdrawal, it may
 act again, another job may run, or the request may fail. People leave only after going live.
@@ -20,9 +20,9 @@ NAMES = ["ann", "bob", "cem", "dan", "eve", "fay", "outgil", "outhal"]
 
 
 class Rehearsal:
-    def __init__(self, c: Customer, other_job: Job, seed: int) -> None:
+    def __init__(self, c: Customer, seed: int) -> None:
         self.c = c
-        self.other_job = other_job
+        self.other_job = c.jobs[1]
         self.random = random.Random(seed)
         self.logins: set[str] = set()  # those who must be members
         self.matches: dict[str, str] = {}  # by key, the login that `changed` last got
@@ -127,12 +127,11 @@ class Rehearsal:
 
 
 @pytest.mark.group("mirror/stories_of_rehearsals_in_{language}")
-@pytest.mark.needs("mirror", "0.10.0")
+@pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module")
-def test_a_rehearsal_keeps_the_rules(c: Customer, old_job: Job, seed: int) -> None:
-    c.shop.add_domain(c.org, f"{c.org}.example")
-    story = Rehearsal(c, old_job if seed % 2 else c.jobs[1], seed)
+def test_a_rehearsal_keeps_the_rules(c: Customer, seed: int) -> None:
+    story = Rehearsal(c, seed)
     try:
         story.rehearse()
         story.go_live()

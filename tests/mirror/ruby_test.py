@@ -15,7 +15,7 @@ import pytest
 
 from customer import Customer
 from harness import STACK
-from job import MIRROR, ROOT, guide_block
+from job import ROOT, guide_block
 from scim import FRONT, request
 from server import new_token, url_of
 from web import CLOSE, PATIENCE_S
@@ -54,7 +54,7 @@ REMOTE_RUN = """
 def _ruby(c: Customer, script: str, url: str = "", **variables: str) -> str:
     inherited = {name: value for name, value in os.environ.items()
                  if not name.lower().endswith("_proxy")}
-    command = ["ruby", "-I", ROOT / MIRROR, "-I", STACK, "-e", MODELS + script,
+    command = ["ruby", "-I", ROOT / "app/clients/ruby/lib", "-I", STACK, "-e", MODELS + script,
                c.org, url or url_of(FRONT), new_token("support")]
     return subprocess.run(command, env=inherited | variables, text=True, timeout=PATIENCE_S,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout.strip()

@@ -22,8 +22,12 @@ PASSWORD = "{noop}secret"
 MIGRATIONS = "src/main/resources/db/migration"
 
 
-def block(first_line: str) -> str:
-    return re.search(rf"^{re.escape(first_line)}\n(.*?)^```", PAGE.read_text(), re.M | re.S)[1]
+def _page(tree: Path) -> str:
+    return (tree / PAGE.relative_to(ROOT)).read_text()
+
+
+def block(first_line: str, tree: Path = ROOT) -> str:
+    return re.search(rf"^{re.escape(first_line)}\n(.*?)^```", _page(tree), re.M | re.S)[1]
 
 
 def without_dependency(pom: str, name: str) -> str:
@@ -31,30 +35,28 @@ def without_dependency(pom: str, name: str) -> str:
     return re.sub(pattern, "", pom, flags=re.S)
 
 
-def commands(page: Path = PAGE) -> list[str]:
-    return re.findall(r"^```sh\n(.*?)^```", page.read_text(), re.M | re.S)
+def commands(tree: Path = ROOT) -> list[str]:
+    return re.findall(r"^```sh\n(.*?)^```", _page(tree), re.M | re.S)
 
 
-def _application(page: Path) -> dict[str, str]:
-    if page != PAGE:  # The guide of 0.13.0 has every file on the page.
-        pattern = r"^```\w+\n\S+ (src/\S+|pom\.xml).*?\n(.*?)^```"
-        return dict(re.findall(pattern, page.read_text(), re.M | re.S))
-    paths = [EXAMPLE / "pom.xml", *sorted(EXAMPLE.glob("src/**/*.*"))]
-    return {str(path.relative_to(EXAMPLE)): path.read_text() for path in paths}
+def _application(tree: Path) -> dict[str, str]:
+    example = tree / EXAMPLE.relative_to(ROOT)
+    paths = [example / "pom.xml", *sorted(example.glob("src/**/*.*"))]
+    return {str(path.relative_to(example)): path.read_text() for path in paths}
 
 
-def guide_files(boot: int, *own_classes: str, page: Path = PAGE) -> dict[str, str]:
+def guide_files(boot: int, *own_classes: str, tree: Path = ROOT) -> dict[str, str]:
     """Returns the text of each file by its path, with these classes of the folder `spring`."""
-    files = _application(page)
+    files = _application(tree)
     if boot == 3:
-        advice = re.search(r"For Spring Boot 3, .*?`(.*?)`.*?`(.*?)`", page.read_text())
+        advice = re.search(r"For Spring Boot 3, .*?`(.*?)`.*?`(.*?)`", _page(tree))
         version, unwanted = advice.groups()
         pom = re.sub(r"(?<=<version>)[^<]*", version, files["pom.xml"], count=1)
         files["pom.xml"] = without_dependency(pom, unwanted)
     for name in own_classes:
         code = (ROOT / f"tests/mirror/spring/{name}.java").read_text()
         files[f"src/main/java/shop/{name}.java"] = re.sub(
-            r"// From the guide: (.*)", lambda found: block(f"// {found[1]}"), code)
+            r"// From the guide: (.*)", lambda found: block(f"// {found[1]}", tree), code)
     return files
 
 

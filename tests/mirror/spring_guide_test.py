@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from pathlib import Path
 from textwrap import indent
 
 import pytest
@@ -14,6 +15,7 @@ import pytest
 from customer import Customer
 from harness import STACK
 from job import ROOT
+from needs import LAST_TREE
 from scim import FRONT, same
 from server import delete, url_of
 from shop import Shop, on_postgresql
@@ -28,7 +30,7 @@ MAVEN = shlex.join(["flock", f"{JAVA}/repository.lock", "bash", "-ec", 'rm -rf "
                     f"{JAVA}/repository/rollcall", f"{ROOT}/app/clients/maven",
                     f"-DargLine={' '.join(QUICK)}"])
 CURRENT = pytest.mark.group("mirror/spring_{boot}_from_an_empty_folder")
-RELEASED = pytest.mark.group("mirror/the_spring_guide_of_{release}_runs_unchanged")
+RELEASED = pytest.mark.group("mirror/the_spring_guide_of_the_last_release_runs_unchanged")
 
 
 class Terminal:
@@ -63,7 +65,7 @@ def common_steps() -> list[str]:
 
 
 def with_current_library(pom: str) -> str:
-    """The released guide says: "To upgrade, unpack the new archive and change the version"."""
+    """The guide says to change the library's version for an upgrade."""
     dependency = re.compile(r"rollcall-mirror</artifactId>\s*<version>[^<]*")
     return dependency.sub(dependency.search(PAGE.read_text())[0], pom)
 
@@ -81,29 +83,22 @@ def accept_at_both(c: Customer, instances: list[Instance]) -> None:
 
 
 @pytest.mark.needs("mirror", "java")
-@pytest.mark.parametrize("boot, release", [
-    pytest.param(3, None, marks=CURRENT),
-    pytest.param(4, None, marks=CURRENT),
-    pytest.param(4, "0.13.0", marks=[RELEASED, pytest.mark.needs("0.13.0")]),
+@pytest.mark.parametrize("boot, tree", [
+    pytest.param(3, ROOT, marks=CURRENT),
+    pytest.param(4, ROOT, marks=CURRENT),
+    pytest.param(4, LAST_TREE, marks=[RELEASED, pytest.mark.needs("last_release")]),
 ])
-def test_two_pages_lead_to_a_confirmed_removal(boot: int, release: str | None,
-                                               cleanup: ExitStack) -> None:
-    """The library comes from a clone of the last commit, or for a release from `make java`."""
+def test_two_pages_lead_to_a_confirmed_removal(boot: int, tree: Path, cleanup: ExitStack) -> None:
+    """The application comes from `tree`, and the library from a clone of the last commit."""
     import psycopg2
-    if release:
-        guide = ROOT / "build/upgrade" / release / "docs/guides/spring.md"
-        (STACK / "rollcall").symlink_to(ROOT)
-    else:
-        guide = PAGE
-        subprocess.run(["git", "clone", "-q", "--depth=1", ROOT.as_uri(), STACK / "rollcall"],
-                       check=True)
-    install, build, start, add_owner, give_password = commands(guide)
+    subprocess.run(["git", "clone", "-q", "--depth=1", ROOT.as_uri(), STACK / "rollcall"],
+                   check=True)
+    install, build, start, add_owner, give_password = commands(tree)
     prepare, assign, go_live, leave = common_steps()
     shop = cleanup.enter_context(on_postgresql())
     terminal = Terminal(shop)
-    files = guide_files(boot, "Invitations", page=guide)
-    if release:
-        files["pom.xml"] = with_current_library(files["pom.xml"])
+    files = guide_files(boot, "Invitations", tree=tree)
+    files["pom.xml"] = with_current_library(files["pom.xml"])
     save(files, FOLDER)
     output = terminal.run(prepare + install + build)
     assert "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0" in output

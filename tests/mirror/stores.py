@@ -1,15 +1,8 @@
 """Rows that each shipped store must handle itself, because the mirror cannot tell."""
-import os
-
-import pytest
-
 from customer import Customer
 from scim import same
 
-_current_store = pytest.mark.skipif("RELEASE" in os.environ, reason="the store is a release's")
 
-
-@_current_store
 def test_the_store_hides_a_retired_email(c: Customer) -> None:
     before = c.begin("ann", "bob")
     c.leave("ann")
@@ -23,7 +16,6 @@ def test_the_store_hides_a_retired_email(c: Customer) -> None:
     same([name for name in ("ann", "bob") if before[name].login in logins], [])
 
 
-@_current_store
 def test_the_store_replaces_a_null_role(c: Customer) -> None:
     ann = c.begin("ann")["ann"].login
     c.shop.sql("UPDATE memberships SET role = NULL WHERE login_id = %s", ann)

@@ -1,26 +1,23 @@
-"""Rule 15 of app/clients/mirror/README.md. A mirror of 0.10.0 shares the tables."""
+"""Rule 15 of app/clients/mirror/README.md."""
 from collections.abc import Callable
 
 import pytest
 
 import server
 from customer import EACH_LANGUAGE, JAVA, Customer
-from job import Job
 from scim import request, same
 from server import api, before, response
 
 pytestmark = [
     pytest.mark.group("mirror/withdraws_in_{language}"),
-    pytest.mark.needs("mirror", "0.10.0"),
+    pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]
 
 
 @pytest.fixture
-def c(c: Customer, old_job: Job) -> Customer:
-    """A rehearsal in which Ann is assigned, and Liz and Tom are listed. The last job is old."""
-    c.jobs = [*c.jobs, old_job]
-    c.shop.add_domain(c.org, f"{c.org}.example")
+def c(c: Customer) -> Customer:
+    """A rehearsal in which Ann is assigned, and Liz and Tom are listed."""
     for name in "ann", "liz", "tom":
         c.invite(name)
     c.connect()
@@ -30,7 +27,7 @@ def c(c: Customer, old_job: Job) -> Customer:
 
 
 def run_both(c: Customer) -> None:
-    for job in c.jobs[-1], c.jobs[0], c.jobs[-1]:
+    for job in c.jobs[1], c.jobs[0]:
         job.call("catch_up", c.org)
 
 
@@ -106,8 +103,8 @@ def test_a_match_just_before_the_deletion_stays(c: Customer) -> None:
 
 
 def test_an_invitation_just_before_the_deletion_is_listed_again(c: Customer) -> None:
-    withdraw_liz_after(c, lambda: (c.invite("liz"), c.jobs[-1].call("catch_up", c.org)))
-    c.jobs[-1].call("catch_up", c.org)
+    withdraw_liz_after(c, lambda: (c.invite("liz"), c.jobs[1].call("catch_up", c.org)))
+    c.jobs[1].call("catch_up", c.org)
     lists(c, "liz", "tom")
     goes_live_with(c, "ann")
 

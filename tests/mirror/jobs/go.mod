@@ -28,6 +28,6 @@ require (
 	golang.org/x/text v0.41.0 // indirect
 )
 
-replace rollcall => ../../../app/clients/mirror
+replace rollcall => ../../../app/clients/go
 
-replace rollcall/example/gorm => ../../../app/clients/mirror/example/gorm
+replace rollcall/example/gorm => ../../../app/clients/go/example/gorm

@@ -1,6 +1,6 @@
 <?php
 
-// Serves the calls of ../job.py with the PHP files and the example's store.
+// Serves the calls of ../job.py with the PHP package and the example's store.
 
 declare(strict_types=1);
 
@@ -11,10 +11,8 @@ use PDO;
 
 use function Example\query;
 
-require __DIR__ . '/../../../app/clients/mirror/rollcall.php';
-require __DIR__ . '/../../../app/clients/mirror/rollcall_logins.php';
-require __DIR__ . '/../../../app/clients/mirror/rollcall_check.php';
-require __DIR__ . '/../../../app/clients/mirror/example/shop.php';
+require __DIR__ . '/../../../app/clients/php/tests/bootstrap.php';
+require __DIR__ . '/../../../app/clients/php/example/shop.php';
 require __DIR__ . '/protocol.php';
 
 function checkShop(PDO $db, object $request): void

@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-# Serves the calls of ../job.py with the Ruby files and the guide's store.
+# Serves the calls of ../job.py with the gem and the guide's store.
 require 'shop'
 require_relative 'database'
 

@@ -10,9 +10,7 @@ use PDO;
 use RuntimeException;
 use Throwable;
 
-require __DIR__ . '/../../../app/clients/mirror/rollcall.php';
-require __DIR__ . '/../../../app/clients/mirror/rollcall_logins.php';
-require __DIR__ . '/../../../app/clients/mirror/rollcall_check.php';
+require __DIR__ . '/../../../app/clients/php/tests/bootstrap.php';
 require __DIR__ . '/protocol.php';
 
 /** Announces a call to the test, runs the queries that the test sends, and returns the test's result. */

@@ -9,7 +9,7 @@ class Membership < ApplicationRecord
   around_destroy :nest, if: -> { Current.quirk == 'nested' }
   after_commit { raise 'the mail server is down' if Current.quirk == 'raising_hook' }
 
-  # The callbacks of 0.10.0 call `destroy`, which only returns false after an abort.
+  # An application's store may call `destroy`, which only returns false after an abort.
   def destroy! = Current.quirk == 'silent_abort' ? destroy : super
 
   private
