@@ -151,6 +151,9 @@ class Customer:
         report = self.report()
         return bool(report["connected"] and not report["unconfirmed_since"])
 
+    def has_logged(self, text: str) -> bool:
+        return text in self.jobs[0].log.read_text()
+
     def run(self, **options):
         """Runs the job, and returns the members."""
         status = self.jobs[0].call("catch_up", self.org, **options)

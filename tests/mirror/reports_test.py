@@ -160,6 +160,19 @@ def test_a_failed_request_is_not_repeated_and_holds_up_nobody(c: Customer) -> No
     same(c.status["state"], "off")
 
 
+@pytest.mark.parametrize("method, status, is_logged", [
+    ("GET", 403, True), ("GET", 404, True), ("PUT", 403, True), ("PUT", 404, True),
+    ("PUT", 409, False)])
+def test_a_refusal_is_logged_unless_a_newer_report_causes_it(c: Customer, method: str, status: int,
+                                                             is_logged: bool) -> None:
+    answers = [response({"status": status}, status)]
+    c.begin("ann")
+    c.leave("ann")
+    with before(f"{method} .*/report", answers.pop) as url:
+        c.ends_with("owner", url=url)
+    same([answers, c.has_logged(f"{method} {c.root}/report: status {status}")], [[], is_logged])
+
+
 def test_a_hanging_request_ends_early(c: Customer) -> None:
     def hang() -> None:
         assert has_listed.wait(timeout - 1), "the run has waited for the whole time limit"
@@ -239,6 +252,16 @@ def test_a_lost_disconnect_ends_with_its_directory(c: Customer) -> None:
     server.delete(c.org)
     c.run()
     asks_nothing(c)
+    assert not c.has_logged(f"{c.root}/report: status 404")
+
+
+def test_a_customer_whose_directory_is_deleted_disconnects_without_an_error(c: Customer) -> None:
+    c.begin()
+    server.delete(c.org)
+    c.jobs[0].call("disconnect", c.org)
+    c.run()
+    asks_nothing(c)
+    assert not c.has_logged(f"{c.root}/report")
 
 
 def test_a_restored_database_silences_no_alarm(c: Customer) -> None:

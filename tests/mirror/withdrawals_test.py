@@ -123,9 +123,10 @@ def test_going_live_just_before_the_deletion_spares_the_guest(c: Customer) -> No
 def test_a_failed_withdrawal_is_repeated(c: Customer) -> None:
     c.invite("gil")
     withdraw_liz_after(c, lambda: response({}, 503))
-    for failure in response({}, 503), response({}), response([1]):
+    for failure in response({}, 503), response({"status": 404}, 404), response({}), response([1]):
         with before("GET .*/announcements", [failure].pop) as url:
             c.run(url=url)
+    assert c.has_logged(f"GET {c.root}/announcements: status 404")
     api("PATCH", c.root, {"frozen": True})
     lists(c, "gil", "liz", "tom")
     api("PATCH", c.root, {"frozen": False})

@@ -48,7 +48,7 @@ final class Report
             return;
         }
         $askedMs = $store->nowMs();
-        $stored = $this->request('GET', patience: 1);
+        $stored = $this->request('GET', tolerated: [404], patience: 1); // The directory may have been deleted.
         $isNewer = $this->isNewer($stored['received'] ?? null, $calledMs, $askedMs, $store->nowMs());
         if ($isNewer || ($stored['status'] ?? null) === 404) {
             $this->settle($store, $calledMs);
@@ -65,7 +65,7 @@ final class Report
         if (!is_int($sequence) || $isStored || $store->isOvertaken()) {
             return;
         }
-        $this->request('PUT', $result);
+        $this->request('PUT', $result, tolerated: [409]); // Another run may have sent a newer report.
         // If the customer was disconnected meanwhile, report the disconnection again, because the request above may
         // have marked the customer as connected.
         if ($store->isDisconnected()) {
@@ -75,7 +75,7 @@ final class Report
 
     private function sendDisconnect(Store $store, int $calledMs): void
     {
-        $answer = $this->request('PUT', ['connected' => false], patience: 1);
+        $answer = $this->request('PUT', ['connected' => false], tolerated: [404], patience: 1);
         if (($answer['status'] ?? null) === 204) {
             $this->settle($store, $calledMs);
         }
@@ -114,12 +114,17 @@ final class Report
 
     /**
      * @param array<string, bool|int> $body
+     * @param list<int> $tolerated
      * @return array<mixed>
      */
-    private function request(string $method, array $body = [], float $patience = self::PATIENCE): array
-    {
+    private function request(
+        string $method,
+        array $body = [],
+        array $tolerated = [],
+        float $patience = self::PATIENCE,
+    ): array {
         try {
-            return $this->directory->report($method, $body, $patience);
+            return $this->directory->report($method, $body, $tolerated, $patience);
         } catch (RuntimeException $error) {
             $this->log->error($error);
             return [];

@@ -10,8 +10,6 @@ module Rollcall
   INCOMPLETE = 'Rollcall: an answer is incomplete or outdated; ' \
                "if the next run fails too, check Rollcall's URL and any proxy before it"
   NOT_CONNECTED = 'Rollcall: the customer is not connected; check its id, or call `connect`'
-  NO_DOMAINS = 'Rollcall: this cluster does not verify domains; ' \
-               'finish its upgrade to 0.11.0 or later, or drop the option `domains`'
 
   # An account of the application that belongs to the customer.
   # @attr email [String, nil] the verified email, or nil if it is not verified

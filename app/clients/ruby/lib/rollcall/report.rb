@@ -27,7 +27,7 @@ module Rollcall
       called_ms = store.unsettled_ms or return
 
       asked_ms = store.now_ms
-      stored = request('GET', patience: 1)
+      stored = request('GET', tolerated: [404], patience: 1) # The directory may have been deleted.
       newer = newer?(stored, called_ms, asked_ms, store.now_ms)
       return settle(store, called_ms) if newer || (stored in { status: 404 })
 
@@ -40,7 +40,7 @@ module Rollcall
       result = { connected: true, sequence:, **counts }
       return if result <= @stored || store.overtaken?
 
-      request('PUT', result)
+      request('PUT', result, tolerated: [409]) # Another run may have sent a newer report.
       # If the customer was disconnected meanwhile, report the disconnection again, because the request above may have
       # marked the customer as connected.
       disconnect(store) if store.disconnected?
@@ -62,7 +62,7 @@ module Rollcall
     end
 
     def send_disconnect(store, called_ms)
-      answer = request('PUT', { connected: false }, patience: 1)
+      answer = request('PUT', { connected: false }, tolerated: [404], patience: 1)
       settle(store, called_ms) if answer in { status: 204 }
     end
 
@@ -72,8 +72,8 @@ module Rollcall
       @logger.error("Rollcall: #{e.message}")
     end
 
-    def request(method, body = nil, patience: PATIENCE)
-      @directory.report(method, body, patience)
+    def request(method, body = nil, tolerated: [], patience: PATIENCE)
+      @directory.report(method, body, tolerated:, patience:)
     rescue Error => e
       @logger.error(e.message)
       nil

@@ -64,8 +64,7 @@ record Announcements(Directory directory, BooleanSupplier mustStop) {
   }
 
   private Set<String> announcedIds() {
-    Http.Answer answer = directory.get("/announcements", 404);
-    List<Json> users = answer.isProblem(404) ? List.of() : answer.body().items();
+    List<Json> users = directory.get("/announcements").body().items();
     return users.stream().map(user -> user.get("id").id()).collect(Collectors.toSet());
   }
 }

@@ -68,13 +68,8 @@ record Directory(Http http, String org) {
 
   /** Returns each spelling of the verified domains. */
   Domains domains() {
-    Http.Answer answer = get("/domains", 404);
-    if (answer.isProblem(404)) {
-      throw new RollcallException(
-          "this cluster does not verify domains; finish its upgrade to 0.11.0 or later");
-    }
     var names = new ArrayList<String>();
-    for (Json claim : answer.body().items()) {
+    for (Json claim : get("/domains").body().items()) {
       String name = claim.get("name").text();
       if (claim.get("verified").flag()) {
         names.add(name);

@@ -39,7 +39,8 @@ record Report(Database database, Directory directory, boolean enabled) {
     if (isStored || !Customer.read(database, customer.org()).equals(customer)) {
       return;
     }
-    request(directory.impatient(), "PUT", result);
+    // The answer is 409 if another run has sent a newer report.
+    request(directory.impatient(), "PUT", result, 409);
     if (!Customer.read(database, customer.org()).isConnected()) {
       disconnect(); // The request above may have overtaken a disconnection.
     }
@@ -65,7 +66,8 @@ record Report(Database database, Directory directory, boolean enabled) {
     }
     try {
       long askedMs = database.nowMs();
-      Http.Answer answer = request(directory, "GET", null);
+      // The answer is 404 if the directory has been deleted.
+      Http.Answer answer = request(directory, "GET", null, 404);
       long answeredMs = database.nowMs();
       long receivedMs = receivedMs(answer) - skewMs(answer.date(), askedMs, answeredMs);
       boolean isNewer = calledMs < receivedMs && receivedMs <= answeredMs;
@@ -99,7 +101,7 @@ record Report(Database database, Directory directory, boolean enabled) {
   }
 
   private void sendDisconnection(long calledMs) {
-    if (request(directory, "PUT", Map.of("connected", false)).status() == 204) {
+    if (request(directory, "PUT", Map.of("connected", false), 404).status() == 204) {
       settle(calledMs);
     }
   }
@@ -112,13 +114,10 @@ record Report(Database database, Directory directory, boolean enabled) {
     }
   }
 
-  /**
-   * A cluster that is too old for reports answers 403 or 404. 409 means that another run has sent a
-   * newer report.
-   */
-  private Http.Answer request(Directory target, String method, @Nullable Map<String, Object> body) {
+  private Http.Answer request(
+      Directory target, String method, @Nullable Map<String, Object> body, int... tolerated) {
     try {
-      return enabled ? target.request(method, "/report", body, 403, 404, 409) : NO_ANSWER;
+      return enabled ? target.request(method, "/report", body, tolerated) : NO_ANSWER;
     } catch (RollcallException failure) {
       Log.error(failure);
       return NO_ANSWER;
