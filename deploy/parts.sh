@@ -160,7 +160,7 @@ find_bin() {
     bin=${found%/*}
 }
 
-# Into `connector` the program that reads Google and files; false for releases before 0.6.0. Debian's package rollcall
+# Into `connector` the program that reads Google and files; false if it is missing. Debian's package rollcall
 # has it in libexec, because the one in bin belongs to the package rollcall-connector.
 locate_connector() {
     connector=${bin%/*}/libexec/rollcall/rollcall-connector

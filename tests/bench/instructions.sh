@@ -7,11 +7,11 @@ INSTRUCTIONS_REPORT='{"connected":true,"sequence":1,"remaining":0,"unmanaged":0}
 INSTRUCTIONS_LEAVE='{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],'
 INSTRUCTIONS_LEAVE+='"Operations":[{"op":"replace","path":"active","value":false}]}'
 
-# instructions_programs FOLDER: puts these programs and nginx into $profiles, all but rollcallctl under callgrind
+# instructions_programs FOLDER: puts these programs and nginx into $profiles, all but rollcallctl and the sender under callgrind
 instructions_programs() {
     local program
     mkdir "$profiles"
-    ln -s "$1/rollcallctl" "$profiles"
+    ln -s "$1"/rollcall{ctl,-sender} "$profiles"
     for program in "$1"/rollcall-{node,app} "$(command -v nginx)"; do
         printf '#!/usr/bin/env bash\nLD_PRELOAD=%q exec valgrind -q --tool=callgrind --instr-atstart=no %q %q %q "$@"\n' \
             "$PWD/$BIN/instructions.so" "--vgdb-prefix=$profiles/vgdb" "--callgrind-out-file=$profiles/%p" \

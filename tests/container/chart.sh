@@ -116,7 +116,6 @@ three_nodes() {
     step 'they speak only TLS' within 30 speaks_only_tls
     step 'a customer sends files' sends_files rollcall-2 http://127.0.0.1:8082
     step 'which stay in memory' keeps_files_in_memory rollcall-2 256
-    step 'no variable is set that the image of 0.13.0 refuses' eval '! podman exec rollcall-1 printenv ROLLCALL_FILE_READERS'
     step "a node cannot read the authority's key" \
         eval 'podman exec rollcall-1 find -L /etc/rollcall /data -name "*.key" -type f -printf %f | grep -x node.key'
     step 'the budget lets one pod go' within 60 field_is pdb/rollcall .status.disruptionsAllowed 1

@@ -37,7 +37,7 @@ make_base() {
     docker build --tag debian:12-slim base
 }
 
-is_like_windows() { [ ! -L "$clone/deploy/clients" ] && [ "$(git -C "$clone" config core.autocrlf)" = true ]; }
+is_like_windows() { [ ! -L "$clone/deploy/examples/app/src/rollcall-client" ] && [ "$(git -C "$clone" config core.autocrlf)" = true ]; }
 
 has_the_linked_library() {
     docker run --rm --entrypoint cat rollcall \

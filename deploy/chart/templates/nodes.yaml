@@ -1,5 +1,4 @@
-# The API server refuses another number here, whatever has rendered the chart. The ConfigMap of kept.yaml must stay
-# mutable, or no release could be rolled back to 0.5.0.
+# The API server refuses another number here, whatever has rendered the chart.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -5,7 +5,6 @@
 {{- if or .Values.maintenance (not $several) }}{{ $settle = 0 }}{{ end }}
 {{- $files := .Values.files | default dict }}
 {{- $variables := include "rollcall.variables" . | fromYaml }}
-{{- /* The image of 0.13.0 refuses this variable, so it is set only on request. */}}
 {{- with $files.readers }}
 {{- $_ := include "rollcall.text" . | set $variables "ROLLCALL_FILE_READERS" }}
 {{- end }}

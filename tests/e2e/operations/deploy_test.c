@@ -337,25 +337,6 @@ Test(deploy, up_twice_changes_nothing_and_down_twice_is_no_error, .timeout = 60)
     stack_stop(&stack);
 }
 
-/* The front as version 0.1 started it. */
-#define OLD_FRONT                                                                             \
-    "echo \"pid $D/front.pid; events {} http { access_log off; server { listen 127.0.0.1:$P " \
-    "backlog=9; } }\" | sed 's/listen/\\n&/' >$D/front.conf; PATH=$PATH:/usr/sbin; "          \
-    "nginx -p $D -c $D/front.conf -e $D/front.log >/dev/null 2>&1 || exit; "                  \
-    "until [ -s $D/front.pid ]; do sleep 0.05; done; "
-
-Test(deploy, the_front_of_an_older_version_is_shown_stopped_and_replaced, .timeout = 60)
-{
-    struct stack stack = stack_prepare();
-
-    operator_does(&stack, 1, "started by an older version", OLD_FRONT LOCAL "status --dir $D");
-    stack_down(&stack);
-    cr_assert(says_nothing(&stack.port));
-    operator_does(&stack, 0, NULL, OLD_FRONT LOCAL "up --nodes 1 --dir $D");
-    operator_enrols(stack.port, 1, 1);
-    stack_stop(&stack);
-}
-
 Test(deploy, member_add_is_repeated_with_the_same_id_after_a_wrong_certificate, .timeout = 120)
 {
     struct stack stack = stack_prepare();

@@ -145,8 +145,6 @@ def test_interrupted() -> None:
     os.killpg(entry.pid, signal.SIGKILL)
     entry.wait()
     shell("flock data/node/.container true")
-    # A later kill of release 0.8.0 would have left this.
-    shell(f"cd data/node && install -d -o {USER} restoring && touch restoring/{{lock,restore}}")
     refused(HOST, "has backups")
     assert restores_ann(RESTORE)
 

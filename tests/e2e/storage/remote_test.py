@@ -293,7 +293,7 @@ def test_lost_without_remote() -> None:
     shell("mkdir far")
     moving = "ROLLCALL_BACKUP_REMOTE= ROLLCALL_BACKUP_COPY='mv -t far'"
     back_up(moving, "")
-    for lost in "near/*", "near node-1/wal/backup-serial":  # Release 0.8.0 had no such file.
+    for lost in "near/*", "near":
         shell(f"rm -r {lost} && mkdir -p near")
         back_up(moving, "--copy")
         assert (WAL / "uncopied").exists() and "saved" in back_up(moving, "--if-due")
