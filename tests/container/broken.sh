@@ -1,13 +1,21 @@
-# The part of chart.sh in which things go wrong. A release of 0.5.0's chart is upgraded, loses first one pod and then
-# two with their volumes, and is restored, while Prometheus watches.
+# The part of chart.sh in which things go wrong. An installation of the last release's chart is upgraded, loses first
+# one pod and then two with their volumes, and is restored, while Prometheus watches.
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
 
 # --- upgrades ----------------------------------------------------------------------------------------
 
 # The old chart runs today's programs: tests/upgrade covers theirs. A clone without history takes today's chart.
+# `--reuse-values` passes the stored values on from upgrade to upgrade, so they are those of the first chart.
+unpack_old_chart() {
+    local last first=0e47e152 chart=old/deploy/chart
+    last=$(sed -n '$s/.* //p' "$root/tests/upgrade/releases")
+    mkdir old && { git -C "$root" archive "$last" deploy/chart || tar -c -C "$root" deploy/chart; } | tar -x -C old &&
+        { git -C "$root" show $first:deploy/chart/values.yaml || cat "$root/deploy/chart/values.yaml"; } >$chart/values.yaml &&
+        sed -i 's/^appVersion: .*/appVersion: released/' $chart/Chart.yaml
+}
+
 install_old_chart() {
-    mkdir old && { git -C "$root" archive 0e47e152 deploy/chart || tar -c -C "$root" deploy/chart; } | tar -x -C old &&
-        podman tag rollcall "$image:0.5.0" && age-keygen -o KEY && rm -rf volumes && enter_namespace broken &&
+    unpack_old_chart && podman tag rollcall "$image:released" && age-keygen -o KEY && rm -rf volumes && enter_namespace broken &&
         helm install rollcall old/deploy/chart --set "image.repository=$image,ingress.host=scim.example.org" \
             --set "storage.className=growing,settings.ROLLCALL_BACKUP_RECIPIENTS=$(age-keygen -y KEY)"
 }
@@ -52,12 +60,12 @@ apply_one_node() { helm template rollcall deploy/chart -f values.yaml --set node
 
 upgrades() {
     local id
-    step "0.5.0's chart installs a release" eval 'install_old_chart && serve_pods rollcall-{1,2,3} && writes_ann'
+    step "the last release's chart is installed" eval 'install_old_chart && serve_pods rollcall-{1,2,3} && writes_ann'
     step "today's chart takes its values as they are" helm upgrade rollcall deploy/chart --reuse-values
     step 'pod 2 stays while pod 3 has only just become ready' waits_for_pod_3
     step 'the rollout gets stuck at pod 2' eval 'pod probe rollcall-3 && within 60 is_new rollcall-2'
-    step 'going back to the image of pod 1 is allowed' upgrade --set image.tag=0.5.0 --dry-run=server
-    step 'so is a rollback to the old chart' eval 'typed "helm rollback" && has_tag rollcall-3 0.5.0'
+    step 'going back to the image of pod 1 is allowed' upgrade --set image.tag=released --dry-run=server
+    step 'so is a rollback to the old chart' eval 'typed "helm rollback" && has_tag rollcall-3 released'
     step 'the claims are enlarged' enlarge_claims
     step 'backups are added' eval 'typed cascade=orphan && typed backup.size=20Gi'
     for id in 1 2 3; do

@@ -28,6 +28,4 @@ lost_minute
 wrong_deletion
 grow
 small_volume
-host_of_0_10_0
-host_of_0_9_0
-host_of_0_8_0
+host_of_last_release

@@ -12,7 +12,6 @@ start_on_paas() {
         is_ready 8080
 }
 
-# The manual of release 0.9.0 founded a cluster with these commands, so they must keep working.
 certify_machines() {
     # shellcheck disable=SC2016 # the container's shell expands it
     mkdir ca && podman run --rm --user 0 -v "$PWD/ca:/ca" rollcall sh -c \
