@@ -15,19 +15,6 @@ IN_C = ["unit:*", "@(sim|crash)/@(quick|long)", "rot/all", "step:@(analysers|uni
 NOT_READ_IN_C = ["*.md", "docs/*", "app/clients/*", "deploy/examples/*",
                  "tests/@(bench|clients|console|container|e2e|fleet|frameworks|installed|mirror"
                  "|mutants|senders|sources|stories)/*"]
-#: Besides the groups that read everything, only these groups read these folders.
-FOLDER_READERS = {
-    "tests/arm64/*": ["step:arm64"],
-    "tests/bench/*": ["ratios/*"],
-    "tests/certbot/*": ["step:certbot"],
-    "tests/container/*": ["step:@(chart|container|one-host|try)"],
-    "tests/frameworks/*": ["step:@(frameworks|old_python)/*", "django:*"],
-    "tests/installed/*": ["step:@(certbot|chart|container|installed|one-host|try)"],
-    "tests/mutants/*": ["step:mutant"],
-    "tests/portable/*": ["step:newcomer"],
-    "tests/schema/*": ["step:schema"],
-    "tests/senders/*": ["step:senders/*"],
-}
 TEST_FILE = "tests/*_test.@(c|js|py)"
 #: Another file uses a test's file if it imports the module, or has the file's name in a string.
 USE = re.compile(r"""(?:import|from) (\w+_test)\b|(\w+_test)\.(?:c|js|py)["']""")
@@ -62,19 +49,12 @@ def _is_read_in_c(file: str) -> bool:
     return not matches(file, *NOT_READ_IN_C)
 
 
-@cache
-def _folder_of(file: str) -> str | None:
-    return next((folder for folder in FOLDER_READERS if matches(file, folder)), None)
-
-
 def inputs_of(group: Group, files: list[str]) -> list[str]:
     if matches(group.label, *READ_EVERYTHING):
         return files
     if matches(group.label, *IN_C):
         files = list(filter(_is_read_in_c, files))
-    unread = [folder for folder, readers in FOLDER_READERS.items()
-              if not matches(group.label, *readers)]
     own = tuple(group.files)
     return [file for file in files
-            if file not in DECIDE_NO_RESULT and _folder_of(file) not in unread
+            if file not in DECIDE_NO_RESULT
             and (_readers(file) is None or any(one.startswith(own) for one in _readers(file)))]

@@ -217,14 +217,8 @@ def test_a_repaired_test_is_repeated_with_what_reads_its_file(ci):
     assert not named("FLAKY", output)
 
 
-def test_a_repaired_script_of_one_suite_repeats_only_that_suite(ci):
-    ci.run(".ci/release server containers schema")
-    ci.write("tests/container/steps.sh", "repaired")
-    output = ci.run(".ci/release server containers schema")
-    assert named("OK", output) == {"step:container", "step:one-host", "step:chart", "step:try"}
-
-
 @pytest.mark.parametrize("file, kept", [("docs/picture.png", {"unit:map/*", "sim/quick"}),
+                                        ("tests/installed/send.sh", {"unit:map/*", "sim/quick"}),
                                         ("raft/core.c", set()), ("of_unknown_use", set())])
 def test_any_other_file_is_an_input(ci, file, kept):
     ci.run(".ci/release quick server simulations")

@@ -82,12 +82,3 @@ def test_the_gate_opens_the_stored_data_of_every_release(groups):
 def test_a_change_of_the_node_brings_the_simulations(groups):
     labels = {group.label for group in gate(groups, "raft/core/raft.c")}
     assert labels >= {"sim/quick", "sim/long", "crash/quick", "crash/long", "rot/all"}
-
-
-def test_every_reader_of_a_folder_exists(groups, monkeypatch):
-    """After a rename, a suite's results would otherwise outlast a change of its own folder."""
-    monkeypatch.syspath_prepend(ROOT / ".ci")
-    from inputs import FOLDER_READERS
-    for folder, readers in FOLDER_READERS.items():
-        assert any(matches(file, folder) for file in schedule.git("ls-files", "-z", "tests"))
-        assert all(any(matches(group.label, one) for group in groups) for one in readers), folder
