@@ -82,3 +82,8 @@ def test_the_gate_opens_the_stored_data_of_every_release(groups):
 def test_a_change_of_the_node_brings_the_simulations(groups):
     labels = {group.label for group in gate(groups, "raft/core/raft.c")}
     assert labels >= {"sim/quick", "sim/long", "crash/quick", "crash/long", "rot/all"}
+
+
+def test_a_change_of_the_state_machine_restores_the_old_backups(groups):
+    assert any(matches(group.label, "formats/the_backup_of_each_*")
+               for group in gate(groups, "raft/directory/state_load.c"))
