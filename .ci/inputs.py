@@ -33,7 +33,7 @@ def _uses() -> list[tuple[str, str]]:
 
 
 @cache
-def _readers(file: str) -> set[str] | None:
+def readers_of(file: str) -> set[str] | None:
     """Returns the tests' files that read this file, or None if any group may read it."""
     if not matches(file, TEST_FILE):
         return None
@@ -57,4 +57,4 @@ def inputs_of(group: Group, files: list[str]) -> list[str]:
     own = tuple(group.files)
     return [file for file in files
             if file not in DECIDE_NO_RESULT
-            and (_readers(file) is None or any(one.startswith(own) for one in _readers(file)))]
+            and (readers_of(file) is None or any(one.startswith(own) for one in readers_of(file)))]

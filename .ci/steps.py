@@ -18,8 +18,8 @@ def step(job: str, name: str, command: str, needs: Sequence[str] = (), slots: st
     return Group(name, ["bash", "-c", command], job, [*files], [*needs], {}, "step:", slots)
 
 
-def static(name: str) -> Group:
-    return step("static", name, f"nice -n19 make {name}", ["linters"], "processor")
+def static(name: str, script: str) -> Group:
+    return step("static", name, f"nice -n19 make {name}", ["linters"], "processor", [script])
 
 
 def each_file(job: str, runner: str, needs: list[str], *patterns: str) -> list[Group]:
@@ -30,20 +30,28 @@ def each_file(job: str, runner: str, needs: list[str], *patterns: str) -> list[G
 
 def steps() -> list[Group]:
     return [
-        *map(static, ["analysers", "linters", "check", "check-gates", "check-workflows"]),
-        step("browser", "check-docs", "make check-docs", ["linters", "browser"], "clock"),
+        static("analysers", "tests/lint/tidy"),
+        static("linters", "tests/lint/run"),
+        static("check", "tests/check"),
+        static("check-gates", "tests/lint/gates"),
+        static("check-workflows", "tests/lint/workflows"),
+        step("browser", "check-docs", "make check-docs", ["linters", "browser"], "clock",
+             ["tests/lint/manual.py"]),
         # This only shows that the runner of mutants works.
         step("server", "mutant", "tests/mutants/run map-run-passes-next-key", slots="processor",
-             files=["tests/unit/raft/map/"]),
-        step("installed", "installed", "PATIENCE=5 make test-installed", ["root"]),
+             files=["tests/mutants/run", "tests/unit/raft/map/"]),
+        step("installed", "installed", "PATIENCE=5 make test-installed", ["root"],
+             files=["tests/installed/"]),
         # This replaces build/deb, build/clients and build/docs, which other groups read.
-        step("installed", "dist", "deploy/packages java && make check-dist", slots="last"),
-        step("machines", "newcomer", "tests/portable/run readme", ["root"]),
-        step("machines", "arm64", "make test-arm64", ["root"]),
-        *(step("containers", name, f"PATIENCE=5 make test-{name}")
+        step("installed", "dist", "deploy/packages java && make check-dist", slots="last",
+             files=["tests/installed/"]),
+        step("machines", "newcomer", "tests/portable/run readme", ["root"],
+             files=["tests/portable/"]),
+        step("machines", "arm64", "make test-arm64", ["root"], files=["tests/arm64/"]),
+        *(step("containers", name, f"PATIENCE=5 make test-{name}", files=["tests/container/"])
           for name in ("container", "one-host", "chart", "try")),
         step("interop", "certbot", "deploy/packages acme && PATIENCE=5 tests/certbot/run",
-             ["root"]),
+             ["root"], files=["tests/certbot/"]),
         *each_file("frameworks", "tests/frameworks/run", ["frameworks"],
                    "tests/frameworks/*_test.js", "tests/frameworks/*/*_test.js",
                    "tests/frameworks/*_test.py", "tests/frameworks/*/*_test.py"),
@@ -51,15 +59,16 @@ def steps() -> list[Group]:
                    *(f"tests/frameworks/{name}_test.py" for name in
                      ("django/install", "guides/django", "package/async_fake", "python/fastapi"))),
         *each_file("senders", "tests/senders/run", ["senders"], "tests/senders/*_test.py"),
-        step("schema", "schema", "make schema", slots="last"),
+        step("schema", "schema", "make schema", slots="last", files=["tests/schema/"]),
         step("sanitizers", "threads", "make test-threads", slots="last",
              files=["tests/e2e/storage/stop_test.py"]),
-        step("sanitizers", "fleet-asan", f"make fleet {ASAN} SECONDS=120"),
+        step("sanitizers", "fleet-asan", f"make fleet {ASAN} SECONDS=120", files=["tests/fleet/"]),
         step("sanitizers", "unit-asan", f"make {ASAN} all build/asan/{{reap,test-unit}} && "
              "tests/run --quick build/asan/test-unit", files=["tests/unit/"]),
         step("mutants", "mutants", 'tests/mutants/run --draw 100 "$SEED"',
-             ["browser", "clients", "debian", "mirror"], "last"),
-        step("mutants", "mutants-clients", "make mutants-clients", ["npm"], "processor"),
+             ["browser", "clients", "debian", "mirror"], "last", ["tests/mutants/"]),
+        step("mutants", "mutants-clients", "make mutants-clients", ["npm"], "processor",
+             ["tests/clients/mutation/"]),
     ]
 
 

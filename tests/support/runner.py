@@ -88,7 +88,7 @@ def _excerpt(text: str) -> str:
 def _again(group: Group) -> str:
     words = [f"{name}={value}" for name, value in (os.environ | group.variables).items()
              if name in ("SEED", "PYTHONHASHSEED", "WERROR", *group.variables)
-             and name != "TESTS_SHARE"]
+             and name not in ("TESTS_SHARE", "TESTS_TIMES")]
     words += group.command if group.kind == "step:" else ["make", "test", f"T={group.name}"]
     return f"again: env {shlex.join(words)}"
 

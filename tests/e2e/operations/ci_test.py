@@ -24,7 +24,7 @@ case $call in $WHEN) eval "$THEN" ;; esac
 printf '  OK    stub\\n1 passed, 0 failed\\n'
 """
 TESTS = {
-    "test-unit": {"map/splits": "tests/unit/map_test.c"},
+    "test-unit": {"map/splits": "tests/unit/raft/map/map_test.c"},
     "test-e2e": {"scim/patches": "tests/e2e/scim_test.c", "feed/storms": "tests/e2e/feed_test.c",
                  "failover/nothing_at_all": "tests/e2e/failover_test.c",
                  "upgrade/from_long_ago": "tests/e2e/feed_test.c",
@@ -35,6 +35,13 @@ SCHEDULE = """quick unit:*
 changed feed/*
 changed sim/long raft/
 release upgrade/*
+release step:schema
+"""
+COVERS = """# A comment
+tests/e2e/    app/worker/
+              deploy/*
+tests/sim/    raft/
+tests/schema/ schema.txt
 """
 #: This stands for pytest, which finds no group.
 PYTEST = "import sys\nopen(sys.argv[-2].partition('=')[2], 'w').write('{}')\n"
@@ -60,6 +67,7 @@ class Repository:
         self.write("pytest.py", PYTEST)
         self.write("tests/valkey.sh", "")
         self.write("tests/schedule", SCHEDULE)
+        self.write("tests/covers", COVERS)
         self.write(".gitignore", "build\n")
         self.write("tests/upgrade/releases", f"0.1.0 {self.commit()}\n")
         self.commit()
@@ -190,6 +198,104 @@ def test_the_gate_runs_a_costly_group_if_it_differs_from_the_last_release(ci):
 def test_everything_has_changed_without_the_last_release(ci):
     ci.write("tests/upgrade/releases", f"0.1.0 {'1' * 40}\n")
     assert named("OK", ci.run(".ci/run server simulations")) >= {"feed/storms", "sim/long"}
+
+
+END_TO_END = {"scim/patches", "feed/storms", "failover/nothing_at_all", "example/runs"}
+
+
+@pytest.mark.parametrize("path, selected", [
+    ("app/worker/http/request.c", END_TO_END),
+    ("app", END_TO_END),
+    ("deploy/node", END_TO_END),
+    ("raft/map/deep/map.c", {"unit:map/*", "step:mutant", "sim/quick", "sim/long"}),
+    ("raft/wal/wal.c", {"sim/quick", "sim/long"}),
+    ("tests/e2e/shared.c", END_TO_END),
+    ("tests/e2e/scim_test.c", {"scim/patches"}),
+    ("tests/unit/raft/map/model.c", {"unit:map/*", "step:mutant"}),
+])
+def test_covering_runs_the_tests_of_a_path_though_it_has_not_changed(ci, path, selected):
+    ci.write("app/worker/http/request.c" if path == "app" else path, "changed")
+    ci.write("tests/upgrade/releases", f"0.1.0 {ci.commit()}\n")
+    assert named("OK", ci.run(f".ci/run --covering {path}")) == selected
+    assert set(ci.run(f".ci/run --list --covering {path} 2>/dev/null").split()) == selected
+    assert ci.calls == ["deploy/packages build run test", "make all tests"]
+
+
+@pytest.mark.parametrize("command", [
+    ".ci/run --covering raft/wal/wal.c README.md",
+    ".ci/run --covering $PWD/raft/wal/ --covering README.md",
+    "cd raft && ../.ci/run --covering wal/wal.c ../README.md",
+    "rm -r raft && .ci/run --covering raft/wal/wal.c README.md",
+    "git rm -qr raft && git -c user.name=ci -c user.email=ci@example.org commit -qm gone && "
+    ".ci/run --covering raft/wal README.md",
+])
+def test_covering_takes_any_form_of_a_path_and_names_what_nothing_covers(ci, command):
+    ci.write("raft/wal/wal.c", "")
+    ci.write("README.md", "")
+    ci.commit()
+    output = ci.run(command)
+    assert named("OK", output) == {"sim/quick", "sim/long"}
+    assert re.findall(r"No test covers (\S+)\. ", output) == ["README.md"]
+
+
+@pytest.mark.parametrize("path, message", [
+    ("raft/never.c", "raft/never.c does not exist, and no commit has had it"),
+    ("'tests/*'", "does not exist"),
+    ("..", "is outside"),
+    ("", "expected at least one argument"),
+])
+def test_covering_a_wrong_path_starts_nothing(ci, path, message):
+    assert message in ci.run(f".ci/run --covering {path}", 2)
+    assert not ci.calls
+
+
+@pytest.mark.parametrize("path, message", [
+    ("deploy/docs/setup", "No test covers deploy/docs/setup"),
+    ("build", "No test covers build"),
+    ("schema.txt", "`.ci/release --covering` runs 1 more"),
+])
+def test_covering_does_not_pass_without_a_test(ci, path, message):
+    ci.write("schema.txt", "")
+    output = ci.run(f".ci/run --covering {path}", 2)
+    assert message in output and "nothing to run" in output
+
+
+def test_covering_serves_a_release_and_single_jobs(ci):
+    ci.write("deploy/node", "")
+    output = ci.run(".ci/release server --covering deploy/node")
+    assert named("OK", output) == END_TO_END - {"example/runs"} | {"upgrade/from_long_ago"}
+
+
+def stored_times(ci, script):
+    header, *lines = (ci.path / f"build/ci/{script}.times").read_text().splitlines()
+    assert header.split() == ["seconds", "processor", "result", "group"]
+    rows = [line.split("\t") for line in lines]
+    return {group: (result, float(seconds)) for seconds, _, result, group in rows}
+
+
+@pytest.mark.parametrize("script", ["run", "release"])
+def test_each_groups_seconds_are_stored_with_its_result(ci, script):
+    output = ci.run(f".ci/{script} server browser", 1, WHEN="scim/*", THEN="sleep 1; exit 1")
+    stored = stored_times(ci, script)
+    assert set(stored) == named("OK", output) | {"scim/patches", "the build", "need:linters",
+                                                 "need:browser"}
+    assert stored["scim/patches"][0] == "FAIL" and stored["scim/patches"][1] >= 1
+    assert stored["example/runs"][0] == "OK"
+    ci.run(f".ci/{script} server")
+    assert "example/runs" not in stored_times(ci, script)
+
+
+def test_a_result_that_is_carried_over_keeps_its_seconds(ci):
+    ci.run(".ci/release server", WHEN="scim/*", THEN="sleep 1")
+    seconds = stored_times(ci, "release")["scim/patches"][1]
+    ci.run(".ci/release server")
+    assert stored_times(ci, "release")["scim/patches"] == ("KEPT", seconds)
+
+
+def test_the_gate_stores_the_seconds_of_the_groups_of_make_test(ci):
+    shutil.copy(ROOT / "tests/run", ci.path / "tests/run")
+    ci.run(".ci/run quick", WHEN="make test", THEN="tests/run --quick build/release/test-unit")
+    assert set(stored_times(ci, "run")) == {"the build", "step:quick", "unit:map/*"}
 
 
 def test_a_release_resumes_with_its_seed_and_its_failed_job(ci):

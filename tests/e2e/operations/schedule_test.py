@@ -1,4 +1,4 @@
-"""tests/schedule, against the groups that exist."""
+"""tests/schedule and tests/covers, against the groups that exist."""
 import os
 import re
 from pathlib import Path
@@ -7,11 +7,10 @@ import pytest
 
 import schedule
 from groups import NEEDS_IN_C, PROGRAMS, groups_of, matches
-from needs import RELEASES, ROOT
+from needs import LAST_COMMIT, LAST_RELEASE, ROOT
 
 pytestmark = pytest.mark.group("ci/keeps_the_gate_whole")
 
-LAST_RELEASE, LAST_COMMIT = [*RELEASES.items()][-1]
 LAST = LAST_RELEASE.replace(".", "_")
 
 
@@ -21,6 +20,19 @@ def steps():
         patch.syspath_prepend(ROOT / ".ci")
         import steps
     return steps
+
+
+@pytest.fixture(scope="module")
+def covering():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(ROOT / ".ci")
+        import covering
+    return covering
+
+
+@pytest.fixture(scope="module")
+def tracked():
+    return [file for file in schedule.git("ls-files", "-z") if (ROOT / file).exists()]
 
 
 @pytest.fixture(scope="module")
@@ -87,3 +99,47 @@ def test_a_change_of_the_node_brings_the_simulations(groups):
 def test_a_change_of_the_state_machine_restores_the_old_backups(groups):
     assert any(matches(group.label, "formats/the_backup_of_each_*")
                for group in gate(groups, "raft/directory/state_load.c"))
+
+
+def test_every_tracked_file_is_covered_by_some_group(groups, covering, tracked):
+    selections = {file: frozenset(covering.tests_covering(file)) for file in tracked}
+    empty = {tests for tests in set(selections.values()) if not covering.groups_in(tests, groups)}
+    uncovered = {file for file, tests in selections.items() if tests in empty}
+    assert uncovered <= {".editorconfig", ".gitattributes", ".gitignore", "LICENSE"}
+
+
+def test_every_folder_of_tests_has_a_row(groups, covering):
+    def folder_of(file):
+        depth = 3 if matches(file, "tests/e2e/*/*") else 2
+        return "/".join(file.split("/")[:depth]) + "/"
+
+    assert [group.label for group in groups if not group.files] == []
+    files = {file for group in groups for file in group.files if not file.startswith("tests/unit/")}
+    assert {file for file in files if not {file, folder_of(file)} & set(covering.rows())} == set()
+
+
+def test_every_unit_test_mirrors_a_folder_of_sources(groups, covering, tracked):
+    sources = [file for file in tracked if matches(file, "@(app|raft)/*.c")]
+    tests = {one for file in sources for one in covering.tests_covering(file)
+             if matches(one, "tests/unit/*/*/")}
+    units = [group for group in groups if group.kind == "unit:"]
+    reached = {group.label for group in covering.groups_in(tests, units)}
+    assert {group.files[0] for group in units if group.label not in reached} <= {"tests/runner.c"}
+
+
+def test_every_entry_of_the_table_names_something(groups, covering, tracked):
+    for tests, sources in covering.rows().items():
+        assert covering.groups_in({tests}, groups), tests
+        for source in sources:
+            assert any(covering.includes(source, file) for file in tracked), source
+
+
+@pytest.mark.parametrize("file, pattern", [
+    ("app/ctl/load.c", "moving/*"),
+    ("raft/directory/state_load.c", "formats/the_backup_of_each_*"),
+    ("raft/wal/wal.c", "unit:wal_rot/*"),
+    ("tests/console/connection.js", "console/*"),
+])
+def test_a_source_brings_the_costly_tests_of_its_area(groups, covering, file, pattern):
+    selected = covering.groups_in(covering.tests_covering(file), groups)
+    assert any(matches(group.label, pattern) for group in selected)
