@@ -16,8 +16,9 @@ pytestmark = [
 
 
 @pytest.fixture
-def c(c: Customer) -> Customer:
+def c(new_customer: Callable[[], Customer]) -> Customer:
     """A rehearsal in which Ann is assigned, and Liz and Tom are listed."""
+    c = new_customer()
     for name in "ann", "liz", "tom":
         c.invite(name)
     c.connect()
