@@ -108,3 +108,20 @@ Test(catalogue, a_stored_role_needs_a_slot_of_its_own)
              -EBADMSG);
     state_free(state);
 }
+
+static struct bytes key_of_first_mapping(void)
+{
+    struct admin_walk walk = {.like = {ADMIN_MAPPING, .mapping.directory = 1}};
+    struct admin_object first;
+    must(admin_next(s.view, &walk, &first));
+    return first.mapping.group_key;
+}
+
+Test(catalogue, a_mapping_shows_the_key_of_its_group_from_format_7_on)
+{
+    (void)RUN(&s, USERS_SCIM, scim, SCIM_REPLACE, ITEM_GROUP, 1,
+              .change = quoted("{'displayName':'Sales','externalId':'s1'}"));
+    must(run(&s, mapping(1, "a")).kind == USERS_DONE && key_of_first_mapping().len == 0);
+    state_skip(s.state, s.view->index + 1, FORMAT_SUPPORT);
+    must(bytes_equal(key_of_first_mapping(), T("s1")));
+}

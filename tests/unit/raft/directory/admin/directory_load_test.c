@@ -378,3 +378,113 @@ Test(directory_load, a_domain_that_is_verified_elsewhere_during_the_load_is_take
     must(view_get(s.view, &loaded));
     must(loaded.domain.verified == 0 && loaded.domain.dns == DNS_TAKEN);
 }
+
+/* Loads the row in the format before `format`, which must refuse it, and then in `format`. */
+static void expect_row_from(uint32_t format, struct row row)
+{
+    for (uint32_t tried = format - 1; tried <= format; tried++) {
+        end();
+        begin(tried, 0);
+        must(tried < FORMAT_ADMIN || change_role(ADMIN_CREATE) == USERS_OBJECT);
+        begin_load();
+        send_all();
+        cr_assert(eq(u32, send_row(row), tried < format ? USERS_REJECTED : USERS_SCIM_DONE),
+                  "in format %u", tried);
+    }
+}
+
+Test(directory_load, custom_roles_waiting_mappings_and_rules_need_format_8)
+{
+    struct writer list = room(128);
+    put_role_rule(&list, (struct role_rule){T("title"), T("Nurse"), T("a")});
+    expect_row_from(FORMAT_EVIDENCE,
+                    (struct row){TABLE_OWN_ROLES, .own_role = {7, T("_own"), ROLES_MAX}});
+    expect_row_from(FORMAT_EVIDENCE,
+                    (struct row){TABLE_WAITING, .waiting = {7, 5, .time_ms = 1, .roles = T("a"),
+                                                            T("Sales"), T("key")}});
+    expect_row_from(FORMAT_EVIDENCE,
+                    (struct row){TABLE_RULES, .rules = {7, .list = writer_bytes(&list)}});
+}
+
+Test(directory_load, a_field_of_a_row_needs_the_format_that_added_it)
+{
+    struct row users[] = {user_row(4), user_row(4), user_row(4), user_row(4)};
+    users[0].user.lost_ms = 1;
+    expect_row_from(FORMAT_WARNINGS, users[0]);
+    users[1].user.kept_mark = 1;
+    expect_row_from(FORMAT_CAUSES, users[1]);
+    users[2].user.flags = PERSON_INACTIVE;
+    expect_row_from(FORMAT_ACTIVE, users[2]);
+    users[3].user.announcer = T("app");
+    expect_row_from(FORMAT_ANNOUNCEMENTS, users[3]);
+    expect_row_from(FORMAT_EVIDENCE,
+                    (struct row){TABLE_GROUPS, .group = {7, 3, .document = T("{}"), .mark = 1}});
+    expect_row_from(
+        FORMAT_GROUP_KEYS,
+        (struct row){TABLE_MAPPINGS, .mapping = {7, 2, .roles = T("a"), .removed_key = 1}});
+}
+
+Test(directory_load, the_mark_of_a_mass_removal_needs_format_7)
+{
+    struct admin_object marked = {ADMIN_DIRECTORY, .directory = {T("b"), .mass_since_ms = 1}};
+    state_skip(s.state, s.view->index + 1, FORMAT_ADMIN);
+    must(RUN(&s, USERS_ADMIN, admin, ADMIN_BEGIN_LOAD, marked).kind == USERS_REJECTED);
+    state_skip(s.state, s.view->index + 1, FORMAT_WARNINGS);
+    must(RUN(&s, USERS_ADMIN, admin, ADMIN_BEGIN_LOAD, marked).kind == USERS_SCIM_DONE);
+}
+
+Test(directory_load, a_name_or_an_email_needs_the_format_that_derives_it)
+{
+    struct row user = user_row(4);
+    user.user.email = T("work@a.example");
+    user.user.document = quoted("{'userName':'Ann','emails':[{'value':'home@a.example'},"
+                                "{'value':'work@a.example','type':'work'}]}");
+    expect_row_from(FORMAT_WORK_EMAIL, user);
+    user.user.email = T("");
+    user.user.document =
+        quoted("{'userName':'a@a.example','displayName':'a@a.example','name':{'givenName':'Ann'}}");
+    expect_row_from(FORMAT_FULL_NAMES, user);
+}
+
+Test(directory_load, a_setting_of_a_link_needs_format_6)
+{
+    struct row link = guest_row(41, 9);
+    link.guest.role = TOKEN_SETUP;
+    link.guest.may_map = 1;
+    expect_row_from(FORMAT_ADMIN, link);
+}
+
+Test(directory_load, a_loaded_namesake_blocks_each_write_of_a_group_before_format_8)
+{
+    struct row namesake = {TABLE_GROUPS,
+                           .group = {7, 3, .document = quoted("{'displayName':'Sales'}")}};
+    struct users_command put = {
+        .kind = USERS_SCIM,
+        .scim = {SCIM_REPLACE, ITEM_GROUP, 2, quoted("{'displayName':'Sales','externalId':'s'}")}};
+    state_skip(s.state, s.view->index + 1, FORMAT_EVIDENCE - 1);
+    send_all();
+    must(send_row(namesake) == USERS_SCIM_DONE && finish_load() == USERS_SCIM_DONE);
+    s.directory = "moved";
+    must(run(&s, put).kind == USERS_SCIM_REFUSED);
+    state_skip(s.state, s.view->index + 1, FORMAT_EVIDENCE);
+    must(run(&s, put).kind == USERS_SCIM_DONE);
+}
+
+Test(directory_load, in_format_8_a_loaded_loss_outlasts_a_mapping_to_the_default_role)
+{
+    struct row user = user_row(4), mapping = {TABLE_MAPPINGS, .mapping = {7, 2, .roles = T("a")}};
+    user.user.lost_ms = s.time_ms;
+    state_skip(s.state, s.view->index + 1, FORMAT_EVIDENCE);
+    must(change_role(ADMIN_CREATE) == USERS_OBJECT);
+    send_all();
+    must(send_row(user) == USERS_SCIM_DONE && send_row(mapping) == USERS_SCIM_DONE);
+    file.finishes = true;
+    struct users_command finish = {.kind = USERS_LOAD, .load = file};
+    released_upgrade(&finish);
+    finish.admin.wanted.directory.default_role = T("a");
+    must(run(&s, finish).kind == USERS_OBJECT);
+    s.directory = "moved";
+    write_group(SCIM_PATCH, 2, users_between(MEMBERS_AMEND, 4, 4, false));
+    user.user.directory = file.load;
+    must(view_get(s.view, &user) && user.user.lost_ms == s.time_ms);
+}

@@ -335,3 +335,16 @@ Test(source_rules, due_runs_and_held_removals_have_the_bytes_of_0_6_0)
         must(object.type == ADMIN_DUE + i && bytes_equal(writer_bytes(&out), encoded));
     }
 }
+
+Test(source_rules, a_run_that_refuses_some_entries_has_failed_before_format_8)
+{
+    must(prove("C1") == SOURCE_ACCEPTED);
+    uint64_t proven_ms = s.time_ms;
+    s.time_ms += DAY_MS;
+    DOES(ADMIN_END_RUN, .run = begin_google(), .error = T("Ann has no email"), .refused = 1);
+    must(shown().state == SOURCE_IS_FAILING && shown().success_ms == proven_ms);
+    state_skip(s.state, s.view->index + 1, FORMAT_EVIDENCE);
+    s.time_ms += DAY_MS;
+    DOES(ADMIN_END_RUN, .run = begin_google(), .error = T("Ann has no email"), .refused = 1);
+    must(shown().state == SOURCE_IS_OK && shown().success_ms == s.time_ms);
+}

@@ -289,3 +289,27 @@ Test(tokens, the_end_of_an_access_token_differs_from_that_of_its_token)
     must(cause_at(&s, 2, 2 * TOKEN_ACCESS_MS) == DENIAL_NONE);
     script_end(&s);
 }
+
+Test(tokens, a_link_needs_format_5)
+{
+    struct script s = with_two_directories();
+    must(issue(&s, 1, TOKEN_SETUP, "acme").kind == USERS_REJECTED);
+    state_skip(s.state, s.view->index + 1, FORMAT_BOUNDS);
+    must(issue(&s, 1, TOKEN_SETUP, "acme").kind == USERS_TOKEN);
+    script_end(&s);
+}
+
+Test(tokens, a_link_may_name_a_token_after_a_program_only_in_format_5)
+{
+    struct script s = with_a_link();
+    struct users_command add = {
+        .kind = USERS_ADD_TOKEN,
+        .add_token = {T("rollcallctl"), TOKEN_WRITE, T("acme"), .hash = hash_of(2)}};
+    s.key = 1;
+    must(run(&s, add).kind == USERS_TOKEN);
+    state_skip(s.state, s.view->index + 1, FORMAT_ADMIN);
+    add.add_token.hash = hash_of(3);
+    s.key = 2;
+    must(run(&s, add).kind == USERS_REJECTED);
+    script_end(&s);
+}

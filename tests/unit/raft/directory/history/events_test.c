@@ -242,3 +242,24 @@ Test(events, loading_refuses_impossible_rows)
     for (size_t i = 0; i < ARRAY_LEN(impossible); i++)
         cr_assert(eq(int, load_with(impossible[i]), -EBADMSG), "row %zu", i);
 }
+
+/* Returns the number of events that one large new user pushes out of a history that is too large.
+ */
+static uint64_t expired_by_growth(uint32_t format)
+{
+    begin(format, 16 * MIB);
+    (void)post_user(&s, "{'userName':'ann'}");
+    for (unsigned i = 0; view_retained_bytes(s.view, 1, TABLE_EVENTS) < 2 * MIB; i++)
+        (void)put_user(&s, 1, padded("{'userName':'ann','title':'", 2000, "ab"[i % 2]));
+    (void)RUN(&s, USERS_SET_QUOTA, set_quota, T("acme"), 4 * MIB);
+    uint64_t before = rows_in(&s, TABLE_EVENTS);
+    must(post_user(&s, padded("{'userName':'bob','title':'", 16000, 'c')).kind == USERS_SCIM_DONE);
+    return before + 1 - rows_in(&s, TABLE_EVENTS);
+}
+
+Test(events, the_growth_of_a_directory_expires_more_of_them_from_format_6_on)
+{
+    uint64_t in_format_5 = expired_by_growth(FORMAT_NOTICES - 1);
+    end();
+    cr_assert(eq(u64, expired_by_growth(FORMAT_NOTICES), in_format_5 + 7));
+}

@@ -1,6 +1,7 @@
 /* A user of release 0.4.0 shows its first address, until an event announces the work address. */
 #include "raft/directory/protocol/login.h"
 #include "raft/directory/scim/ancestry.h"
+#include "raft/directory/store/store_private.h"
 #include "tests/unit/raft/directory/history/events_support.h"
 
 #define ANN(more)                                             \
@@ -61,4 +62,28 @@ Test(old_email, changes_with_an_event_even_if_no_attribute_does)
     (void)put_user(&s, 1, ANN(""));
     (void)delete_user(&s, 1);
     expect_emails("hhww");
+}
+
+static void upgrade_to_format_6(void)
+{
+    begin(FORMAT_WORK_EMAIL - 1, 0);
+    (void)post_user(&s, ANN(""));
+    state_skip(s.state, s.view->index + 1, FORMAT_WORK_EMAIL);
+}
+
+TestSuite(old_email_in_format_6, .init = upgrade_to_format_6, .fini = end, .timeout = 60);
+
+Test(old_email_in_format_6, changes_with_a_deactivation)
+{
+    struct row row = ROW(TABLE_USERS, user, directory_of(&s, "acme").number, .id = 1);
+    (void)put_user(&s, 1, ANN(",'active':false"));
+    must(view_get(s.view, &row) && bytes_equal(row.user.email, T("work@a.example")));
+}
+
+Test(old_email_in_format_6, is_not_marked_in_the_event_of_a_deletion)
+{
+    struct row row = ROW(TABLE_EVENTS, event, directory_of(&s, "acme").number, .sequence = 2);
+    (void)delete_user(&s, 1);
+    must(view_get(s.view, &row) && row.event.type == EVENT_USER_DELETED);
+    must(row.event.old_email == 0);
 }

@@ -55,3 +55,12 @@ Test(old_name, stays_from_format_13_until_an_attribute_changes)
     (void)put_user(&s, 1, ANN(",'title':'chief'"));
     expect_names("aaA");
 }
+
+Test(old_name, is_marked_only_in_events_from_format_12_on)
+{
+    struct row row = ROW(TABLE_EVENTS, event, directory_of(&s, "acme").number, .sequence = 2);
+    must(view_get(s.view, &row) && row.event.type == EVENT_USER_UPDATED && row.event.old_name == 0);
+    (void)delete_user(&s, 1);
+    row.event.sequence = 3;
+    must(view_get(s.view, &row) && row.event.old_name == 1);
+}

@@ -179,3 +179,28 @@ Test(refusals, many_mentions_are_erased_in_bounded_slices)
     cr_assert(lt(u64, run_in_slices(command, &slices), 2 * WORK_MS));
     must(rows_in(&s, TABLE_REFUSALS) == 0 && slices > 3);
 }
+
+/* Notes that a second `ann` with another externalId was refused, and returns the stored holder. */
+static uint64_t holder_in(uint32_t format)
+{
+    struct writer out = room(NOTE_FACTS_BYTES_MAX + NOTE_BYTES_MAX);
+    struct refusal refusal = {++s.time_ms * 1000, 1, 409, 0, T("POST"), .subject = T("ann")};
+    struct note_facts facts = {.holder = 2,
+                               .key_hash = note_key_hash(quoted("{'externalId':'b'}"))};
+    struct row row = {.table = TABLE_REFUSALS};
+    struct map_cursor cursor;
+    state_skip(s.state, s.view->index + 1, format);
+    note_put_with_facts(&out, (struct note){0, T("acme"), s.view->index, refusal}, facts);
+    must(RUN(&s, USERS_NOTES, notes, writer_bytes(&out)).kind == USERS_DONE);
+    struct map_range newest = view_range(s.view, &row, 0);
+    newest.first = newest.end - 1;
+    must(view_first_row(s.view, newest, &cursor, &row));
+    return row.refusal.holder;
+}
+
+Test(refusals, point_to_the_holder_of_a_name_from_format_12_on)
+{
+    must(post_user(&s, "{'userName':'ann','externalId':'a'}").kind == USERS_SCIM_DONE);
+    must(holder_in(FORMAT_CLUES - 1) == 0);
+    must(holder_in(FORMAT_CLUES) == 2);
+}

@@ -75,3 +75,15 @@ Test(unsettled, an_unannounced_warning_gets_its_end_and_delays_no_other)
     succeed(refused("PATCH", "/Users/1", 0));
     must(announced_after(0) == EVENT_WARNING);
 }
+
+Test(unsettled, in_format_8_a_group_counts_beyond_its_mapping)
+{
+    end();
+    begin(FORMAT_EVIDENCE, 0);
+    write_group(SCIM_CREATE, 1, T(""));
+    succeed(ADMIN(ADMIN_CREATE, {ADMIN_OWN_ROLE, .own_role.name = T("_own")}));
+    succeed(ADMIN(ADMIN_PUT, {ADMIN_MAPPING, .mapping = {1, .roles = T("_own")}}));
+    succeed(refused("PATCH", "/Groups/g1", 0));
+    succeed(ADMIN(ADMIN_DELETE, {ADMIN_MAPPING, .mapping.group = 1}));
+    must(rows_in(&s, TABLE_UNSETTLED) == 1 && stands(WARNING_REFUSED));
+}

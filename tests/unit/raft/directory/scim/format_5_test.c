@@ -98,3 +98,15 @@ Test(scim_format_5, the_node_compares_values_as_the_attribute_table_says)
                   "%s", a->name);
     }
 }
+
+Test(scim_format_5, a_new_email_merges_with_an_equal_element)
+{
+    const char *document = "{'userName':'u','emails':[{'value':'a@x'},{'value':'b@x'}]}";
+    (void)post_user(&s, document);
+    (void)set_email(&s, 1, "b@x");
+    must(user_is(1, "{'userName':'u','emails':[{'value':'b@x'},{'value':'b@x'}],'active':true}"));
+    rise();
+    (void)put_user(&s, 1, document);
+    (void)set_email(&s, 1, "b@x");
+    must(user_is(1, "{'userName':'u','emails':[{'value':'b@x'}],'active':true}"));
+}

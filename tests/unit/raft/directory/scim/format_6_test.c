@@ -102,3 +102,12 @@ Test(scim_format_6, adoption_needs_room)
     rise();
     must(patch_user(&s, 2, "title", NULL).kind == USERS_OVER_LIMIT);
 }
+
+Test(scim_format_6, the_principal_name_of_a_guest_is_no_email)
+{
+    (void)post_user(&s, USER("'emails':[{'value':'g#EXT#@x'}]"));
+    must(bytes_equal(stored().email, T("g#EXT#@x")));
+    rise();
+    (void)put_user(&s, 1, USER("'emails':[{'value':'g#EXT#@x'}],'title':'t'"));
+    must(stored().email.len == 0);
+}

@@ -342,3 +342,14 @@ Test(scim_write, imported_users_are_named_and_checked_like_plain_ones)
         import_user(SCIM_CREATE_NUMBERED, "{'userName':'user-9','emails':[{'value':'a@x.org'}]}")));
     expect_name(4, "'user-4'");
 }
+
+Test(scim_write, format_3_marks_no_user_as_named_by_its_id)
+{
+    script_end(&s);
+    s = script_begin(64, FORMAT_TOMBSTONES);
+    (void)add_user(&s, "", "\u00f6@x");
+    (void)add_user(&s, "", "\u00d6@x");
+    cr_assert(rename_user(&s, 1, "Ann").kind == USERS_PATCHED);
+    struct row second = {TABLE_USERS, .user.id = 2};
+    cr_assert(view_get(s.view, &second) && second.user.flags == 0);
+}

@@ -2,11 +2,16 @@
 #include "tests/unit/raft/directory/admin/warnings_support.h"
 #include "tests/unit/raft/directory/webhooks/backlog_support.h"
 
-static void setup(void)
+static void begin_with_events(uint32_t format)
 {
-    begin(FORMAT_CAUSES, 0);
+    begin(format, 0);
     DO(WEBHOOK_CREATE);
     add(2);
+}
+
+static void setup(void)
+{
+    begin_with_events(FORMAT_CAUSES);
 }
 
 TestSuite(delivery_warning, .init = setup, .fini = end);
@@ -29,13 +34,26 @@ Test(delivery_warning, begins_after_15_minutes_and_ends_with_a_pause)
     must(announced_after(0) == EVENT_WARNING_ENDED);
 }
 
-Test(delivery_warning, a_410_in_another_lane_ends_the_wait)
+static void fail_and_get_410_in_another_lane(void)
 {
     report(s.view->index, 0, 502);
     s.directory = "default";
     add(1);
     save("default", 0, (struct webhook_failure){1, .status = 410});
+}
+
+Test(delivery_warning, a_410_in_another_lane_ends_the_wait)
+{
+    fail_and_get_410_in_another_lane();
     must(!stands_after(HOUR_MS, WARNING_DELIVERY));
+}
+
+Test(delivery_warning, in_format_8_a_410_ends_no_warning_and_begins_its_own)
+{
+    end();
+    begin_with_events(FORMAT_EVIDENCE);
+    fail_and_get_410_in_another_lane();
+    must(warnings_count(s.view, WARNING_DELIVERY, s.time_ms) == 2);
 }
 
 Test(delivery_warning, a_batch_counts_only_if_it_waits)

@@ -150,6 +150,24 @@ Test(ghosts, the_skipped_deletion_of_a_stale_copy_is_not_repeated)
     skip_stale_copy(FORMAT_ORDER);
 }
 
+static struct removed_row removed(void)
+{
+    struct row row = {TABLE_REMOVED, .removed.name = T("acme")};
+    must(view_get(s.view, &row));
+    return row.removed;
+}
+
+Test(ghosts, format_6_stores_neither_a_skip_nor_the_event_of_a_deletion)
+{
+    skip_stale_copy(FORMAT_LANES);
+    must(removed().withheld == 0);
+    end();
+    begin(FORMAT_LANES, 0);
+    (void)remove_directory(&s, "acme");
+    expire_deletions();
+    must(removed().wall_ms == 0 && removed().nonce == 0);
+}
+
 Test(ghosts, a_reclaim_thaws_and_syncs)
 {
     begin(FORMAT_ORDER, 0);
@@ -175,7 +193,26 @@ Test(ghosts, types_hold_for_deletions_from_before_the_upgrade)
     must(s.view->counters.lost_ms == 0 && deliver("other").type == EVENT_DIRECTORY_DELETED);
 }
 
-static bool pauses(const char *before, enum admin_verb verb, const char *after)
+Test(ghosts, format_5_lets_an_undelivered_deletion_expire_without_a_trace)
+{
+    begin(FORMAT_WEBHOOKS, 0);
+    ADD_HOOK(.types = 0);
+    (void)remove_directory(&s, "acme");
+    expire_deletions();
+    must(s.view->counters.lost_ms == 0 && view_count(s.view, TABLE_POSITIONS) == 0);
+}
+
+Test(ghosts, format_5_asks_for_no_sync_when_a_restored_endpoint_is_resumed)
+{
+    begin(FORMAT_WEBHOOKS, 0);
+    ADD_HOOK(.types = 0);
+    must(state_begin_life(s.state, 1));
+    resume();
+    struct webhook_row row = endpoint();
+    must(row.id_base == s.view->counters.id_base && row.restored == 0 && row.sync_due == 0);
+}
+
+static bool pauses_in(uint32_t format, const char *before, enum admin_verb verb, const char *after)
 {
     if (s.state != NULL)
         end();
@@ -183,10 +220,15 @@ static bool pauses(const char *before, enum admin_verb verb, const char *after)
     ACME(ADMIN_CHANGE, .customer_id = T(before), .history_days = 1);
     ADD_HOOK(.directory = T("acme"));
     (void)remove_directory(&s, "acme");
-    rise();
+    state_skip(s.state, s.view->index + 1, format);
     uint64_t load = verb == ADMIN_LOAD ? ACME(ADMIN_BEGIN_LOAD, .load = 0).scim_done.ref : 0;
     ACME(verb, .customer_id = T(after), .load = load);
     return endpoint().succeeded != 0;
+}
+
+static bool pauses(const char *before, enum admin_verb verb, const char *after)
+{
+    return pauses_in(FORMAT_PAST, before, verb, after);
 }
 
 Test(ghosts, the_owner_of_a_name_is_known_from_a_deletion_before_the_upgrade)
@@ -194,4 +236,10 @@ Test(ghosts, the_owner_of_a_name_is_known_from_a_deletion_before_the_upgrade)
     must(pauses("c1", ADMIN_LOAD, "c2") && pauses("c1", ADMIN_CREATE, "c2"));
     must(pauses("c1", ADMIN_LOAD, "") && pauses("", ADMIN_LOAD, ""));
     must(!pauses("c1", ADMIN_LOAD, "c1") && !pauses("c1", ADMIN_CREATE, "c1"));
+}
+
+Test(ghosts, format_6_takes_any_load_and_no_creation_for_the_owner_of_such_a_name)
+{
+    must(!pauses_in(FORMAT_LANES, "c1", ADMIN_LOAD, "c2"));
+    must(pauses_in(FORMAT_LANES, "c1", ADMIN_CREATE, "c1"));
 }
