@@ -1,6 +1,6 @@
 // The roles that a directory can give, which are the common ones and its own, and choosing among them.
 
-import {askAll, isUnsupported} from './api.js';
+import {askAll} from './api.js';
 import {hasWords} from './list.js';
 import {badge, count, make, named, setText} from './page.js';
 
@@ -8,13 +8,10 @@ import {badge, count, make, named, setText} from './page.js';
 
 const CHOSEN_MAX = 64, SEARCHED_FROM = 9, BADGES_SHOWN = 6;
 
-/** Own roles, rules and the access list need format 8, from which a directory has `sign_ins`. @param {any} info */
-export const offersRules = info => Boolean(info?.sign_ins);
-
 /** Reads the common and the own roles into one answer. @param {string} directory @param {boolean} withOwn */
 export async function askRoles(directory, withOwn) {
   const [common, own] = await Promise.all([askAll('/roles'), withOwn && askAll(`/directories/${directory}/roles`)]);
-  if (!own || isUnsupported(own))
+  if (!own)
     return common;
   if (!own.ok || common.status === 403)   // A token that is bound to the directory may read only its own roles.
     return own;

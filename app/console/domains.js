@@ -1,6 +1,6 @@
 // A directory's email domains: adding, checking and deleting them. The console and the set-up page share this.
 
-import {ask, askAll, askPages, isUnsupported} from './api.js';
+import {ask, askAll, askPages} from './api.js';
 import {labelled, writeDialog} from './dialog.js';
 import {claimOf, isFreeMail, isWorthSuggesting, normalise} from './hostnames.js';
 import {badge, button, copyable, make, setText, toast, update} from './page.js';
@@ -17,7 +17,7 @@ import {badge, button, copyable, make, setText, toast, update} from './page.js';
  * @typedef {import('./mappings.js').Host & Options} Host
  */
 
-const DOMAINS_MAX = 100, SUGGESTIONS_SHOWN = 8, TOO_OLD_MS = 60000;
+const DOMAINS_MAX = 100, SUGGESTIONS_SHOWN = 8;
 /** Suggestions come from the first people, so that a large directory costs no more than a small one. */
 const SAMPLE_PAGE = 500, SAMPLE_PAGES = 4, SAMPLE_REST_MS = 5000;
 
@@ -41,17 +41,8 @@ const FINAL = ['taken', 'found'];
 /** @param {string} directory @param {string} [name] */
 export const domainsPath = (directory, name) => `/directories/${directory}/domains${name ? `/${name}` : ''}`;
 
-/** @type {import('./api.js').Answer | undefined} */
-let tooOld;
-
-/** During an upgrade, each poll would count as a server error, so that answer is kept for a while. @param {string} directory */
-export async function askDomains(directory) {
-  if (tooOld && Date.now() < tooOld.at + TOO_OLD_MS)
-    return tooOld;
-  const answer = await askAll(domainsPath(directory));
-  tooOld = answer.status === 503 && isUnsupported(answer) ? answer : undefined;
-  return answer;
-}
+/** @param {string} directory */
+export const askDomains = directory => askAll(domainsPath(directory));
 
 /** Returns the domains of active people, the most frequent first, or null after a failure. @param {string} directory */
 async function askSuggestions(directory) {

@@ -1,4 +1,4 @@
-// Tells the page that is open when its directory has changed. The change feed does that in a cluster of any format.
+// Tells the page that is open when its directory has changed. It follows the change feed.
 
 import {allowed, ask, held, pathOf, sleep} from './api.js';
 

@@ -16,7 +16,7 @@ export function leaversRisk({leavers_lose_groups: loses}, provider) {
 /** Returns the setting in words, and a button that changes it. @param {any} info @param {Provider} provider @param {(loses: boolean) => unknown} save */
 export function leaversChoice(info, provider, save) {
   const loses = info.leavers_lose_groups, risk = leaversRisk(info, provider);
-  return loses === undefined ? [] : [make('h3', null, 'When people leave'),
+  return [make('h3', null, 'When people leave'),
     make('p', null, `Deactivated people ${loses ? 'lose' : 'keep'} their groups.`, !risk && provider.leavers && ` That is right for ${provider.name}.`,
       (provider.leavers?.loses ?? loses) && ' After a person returns or is renamed, push the groups again.'),
     risk && make('p', {class: 'marked'}, `Please change this. ${risk}`),

@@ -42,14 +42,12 @@ export const findInAll = (path, textOf, keeps = () => true) => async (text, skip
 };
 
 /**
- * Asks the API for one page. Until all hosts are upgraded from 0.5.0, it refuses that, and `fallback` searches instead.
- * @param {string} path @param {Find} fallback @param {() => string} [selection] returns further parameters. @returns {Find}
+ * Asks the API for one page.
+ * @param {string} path @param {() => string} [selection] returns further parameters. @returns {Find}
  */
-export const findInOverview = (path, fallback, selection = () => '') => async (text, skip, limit) => {
+export const findInOverview = (path, selection = () => '') => async (text, skip, limit) => {
   const query = new URLSearchParams({offset: `${skip}`, limit: `${limit}`, count: 'true', ...text && {search: text}});
   const answer = await ask(`${path}?${query}${selection()}`);
-  if (!answer.ok && /unknown parameter `offset`|upgraded first/.test(answer.body?.detail))
-    return fallback(text, skip, limit);
   return {answer, items: answer.ok ? answer.body : [], total: Number(answer.headers.get('Rollcall-Total'))};
 };
 

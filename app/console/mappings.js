@@ -1,8 +1,8 @@
 // Giving roles to a directory's groups. The console and the set-up page share this editor.
 
-import {ask, askAll, isUnsupported, nextQuery} from './api.js';
+import {ask, askAll, nextQuery} from './api.js';
 import {withUsers} from './attributes.js';
-import {askRoles, faultOf, offersRules, rolePicker, titleOf} from './catalogue.js';
+import {askRoles, faultOf, rolePicker, titleOf} from './catalogue.js';
 import {writeDialog} from './dialog.js';
 import {keepLoaded} from './feed.js';
 import {TYPING_MS} from './list.js';
@@ -15,7 +15,7 @@ import {badge, button, count, counted, fill, make, named, setText, toast, update
  * @typedef {{id: string, displayName: string, externalId?: string | null, members: number, users: number, groups: number, roles: string[],
  *   replaced?: boolean}} Group
  * @typedef {{roles: Role[], mapped: Group[], rules: Rule[], rulesTag: string, defaultRole: string | null,
- *   info: any}} Choices `rulesTag` is the ETag of the rules, or empty if the cluster is too old for them.
+ *   info: any}} Choices `rulesTag` is the ETag of the rules.
  * @typedef {{group: string, displayName: string, externalId: string, roles: string[], expires: string}} Waiting
  * @typedef {object} Host is the page that shows the editor.
  * @property {string} directory
@@ -31,12 +31,9 @@ const POLL_MS = 5000, SHOWN_FIRST = 10, SHOWN_MORE = 50, PAGE_MAX = 1000, GAPS_N
 /** A search reads this many matches, so that a group with exactly that name can be listed first. */
 const RANKED = 5000;
 
-/** Below format 8, a directory lacks `was_live`. @param {{was_live?: boolean}} info */
-export function rehearsalInWords({was_live}) {
-  if (was_live)
-    return 'The connection has been live, so roles change at once, even in this rehearsal.';
-  return `Roles take effect once the connection has gone live${was_live === undefined ? ' for the first time' : ''}.`;
-}
+/** @param {{was_live: boolean}} info */
+export const rehearsalInWords = ({was_live}) => was_live ? 'The connection has been live, so roles change at once, even in this rehearsal.'
+  : 'Roles take effect once the connection has gone live.';
 
 /** @param {Choices} choices */
 export const effectOf = ({info}) => info.live === false ? rehearsalInWords(info) : 'Saving changes the roles here at once.';
@@ -113,14 +110,12 @@ function chooseRoles({directory, explain, isForCustomer}, choices, group, then) 
 /** Returns the choices, or else the answer that failed. @param {string} directory @returns {Promise<Choices | Answer>} */
 export async function askChoices(directory) {
   const path = `/directories/${directory}`;
-  const [info, mappings] = await Promise.all([ask(path), askAll(`${path}/mappings`)]);
-  const hasFormat = offersRules(info.body);
-  const [roles, list] = await Promise.all([askRoles(directory, hasFormat), hasFormat && ask(`${path}/rules`)]);
-  const rules = list && !isUnsupported(list) ? list : null;
-  return [info, mappings, roles, rules].find(answer => answer && !answer.ok) ?? {
+  const answers = await Promise.all([ask(path), askAll(`${path}/mappings`), askRoles(directory, true), ask(`${path}/rules`)]);
+  const [info, mappings, roles, rules] = answers;
+  return answers.find(answer => !answer.ok) ?? {
     roles: roles.body, mapped: mappings.body.map((/** @type {any} */ mapping) => ({...mapping, id: mapping.group})),
-    rules: await withUsers(info.body, rules?.body.rules ?? []),
-    rulesTag: rules?.headers.get('ETag')?.replace('W/', '') ?? '',   // A proxy that compresses makes the tag weak.
+    rules: await withUsers(info.body, rules.body.rules),
+    rulesTag: rules.headers.get('ETag')?.replace('W/', '') ?? '',   // A proxy that compresses makes the tag weak.
     defaultRole: info.body.default_role, info: info.body,
   };
 }
@@ -229,8 +224,7 @@ export function mappingEditor(host, onLoad) {
     const text = asked(), lower = text.toLowerCase(), isWanted = () => text === asked() && !signal.aborted;
     const wanted = Math.max(others.most, text ? RANKED : 0);
     const [choices, {answer, groups, isAll}] = await Promise.all([askChoices(directory), askGroups(directory, text, wanted, isWanted)]);
-    const hasFormat = 'info' in choices && choices.info.sign_ins;   // No mapping waits below format 8.
-    const deleted = hasFormat && await askAll(`/directories/${directory}/mappings?waiting=true`);
+    const deleted = await askAll(`/directories/${directory}/mappings?waiting=true`);
     if (!isWanted())   // Another load follows.
       return;
     rule.hidden = body.hidden;
@@ -242,7 +236,7 @@ export function mappingEditor(host, onLoad) {
     const replaced = new Set(choices.mapped.filter(group => group.replaced).map(({id}) => id));
     mapped.show(found.filter(({roles}) => roles.length > 0).map(group => ({...group, replaced: replaced.has(group.id)})), choices.roles);
     others.show(found.filter(({roles}) => roles.length === 0), choices.roles);
-    if (deleted?.ok)
+    if (deleted.ok)
       update(waiting, [deleted.body, choices.roles], () => waitingList(host, deleted.body, choices.roles, reload));
     if (focused)   // The group may have moved to the other list.
       /** @type {HTMLElement | null} */ (body.querySelector(`[data-group="${focused}"]`))?.focus({preventScroll: true});

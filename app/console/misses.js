@@ -33,7 +33,7 @@ const sumOf = misses => misses.reduce((sum, miss) => sum + miss.count, 0);
 /** Returns null after a failure. @param {any} info @returns {Promise<Misses | null>} */
 export async function askMisses(info) {
   const {name: directory, sign_ins} = info;
-  if (!checksSignIns(info) || !sign_ins?.last_missed)
+  if (!checksSignIns(info) || !sign_ins.last_missed)
     return NO_MISSES;
   const answer = await ask(`/directories/${directory}/sign-ins`);
   if (!answer.ok)
@@ -57,7 +57,7 @@ export async function askMisses(info) {
 
 /** Returns the reports that no sign-in with a key has followed. @param {Miss[]} misses @param {any} info */
 export function openReports(misses, info) {
-  const found = info.sign_ins?.last_found ?? '', lookedUp = misses.find(({reason}) => !reason)?.time ?? '';
+  const found = info.sign_ins.last_found ?? '', lookedUp = misses.find(({reason}) => !reason)?.time ?? '';
   return misses.filter(miss => miss.reason && !isObsolete(miss) && miss.time > found && miss.time > lookedUp);
 }
 

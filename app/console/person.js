@@ -8,7 +8,7 @@ import {asksForSignIn, lacksEvidence} from './keys.js';
 import {ownsOf} from './logins.js';
 import {askChoices, givesRoles} from './mappings.js';
 import {count, facts, fill, make, named} from './page.js';
-import {choiceIn, isManager, shortened} from './profiles.js';
+import {isManager, shortened} from './profiles.js';
 import {isFile, senderOf} from './providers.js';
 import {rolesOf, sourcesOf} from './review.js';
 import {isFound, MANAGER_BY} from './survey.js';
@@ -61,7 +61,7 @@ function valueInWords(attribute, info, profile) {
   if (!manager || !isManager(attribute))
     return attributes[attribute.name] || 'not received';
   if (!isFound(manager, info.match))
-    return `none, because “\u2068${shortened(manager.sent)}\u2069” is not the ${MANAGER_BY[choiceIn(info)]} of exactly one other provisioned person`;
+    return `none, because “\u2068${shortened(manager.sent)}\u2069” is not the ${MANAGER_BY[info.manager_by]} of exactly one other provisioned person`;
   return `\u2068${manager.name || manager.userName}\u2069${manager.email ? ` (\u2068${manager.email}\u2069)` : ''}`;
 }
 

@@ -27,7 +27,7 @@ export function refusalInWords(host, answer) {
     return ['This file is too large for the server, or for a proxy on the way. Export fewer columns, or ask support.'];
   if (status === 414)
     return ['There are too many choices for one request. Choose the file again, and answer fewer questions at a time.'];
-  if (status === 501 || status === 503 && /upgraded first/.test(detail))
+  if (status === 501)
     return ['Files cannot be received at the moment. Try again later, or ask support.'];
   if (status === 429 && reason !== 'frozen')
     return ['Another file is still being read. Please try again in a minute.'];

@@ -14,8 +14,6 @@ const PAGE = 1000, VALUE_LENGTH = 60;
 /** A profile has the manager even if the vendor has not declared it. @type {Declared} */
 export const MANAGER = {name: 'manager', label: 'Manager', path: ''};
 
-/** A cluster below format 12 does not show the setting. @param {{manager_by?: string}} info */
-export const choiceIn = info => info.manager_by ?? 'externalId';
 /** @param {string} value */
 export const shortened = value => [...value].length > VALUE_LENGTH ? `${[...value].slice(0, VALUE_LENGTH).join('')}…` : value;
 /** @param {string} by */
@@ -27,7 +25,7 @@ export const isManager = ({name}) => name.toLowerCase() === 'manager';
 export const valueIn = (profile, attribute) => isManager(attribute) ? profile.manager?.sent : profile.attributes[attribute.name];
 
 /**
- * Returns undefined if the request should be repeated. A release without the route has no attributes.
+ * Returns undefined if the request should be repeated.
  * @param {string} directory @returns {Promise<Declared[] | undefined>}
  */
 export async function askDeclared(directory) {

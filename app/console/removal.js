@@ -99,7 +99,7 @@ async function askRemoval(info, chosen, mayReadEvents) {
   const [source, all] = await Promise.all([ask(sourcePath(info.name)), askAll(`/tokens?directory=${info.name}`)]);
   if (source.ok)
     return {kind: 'needless'};
-  if (!all.ok || info.match && mayRetry(source))
+  if (!all.ok || mayRetry(source))
     return {kind: 'unreadable'};
   /** @type {Token[]} */
   const tokens = all.body.filter((/** @type {Token} */ {role, directory}) => role === 'write' && directory === info.name);

@@ -1,9 +1,9 @@
 // The access review: who has which role, and what gives it. The console and the set-up page share this.
 
-import {ask, askPages, isUnsupported, mayRetry} from './api.js';
+import {ask, askPages, mayRetry} from './api.js';
 import {askReport, outsidersOf} from './application.js';
 import {conditionOf} from './attributes.js';
-import {askRoles, offersRules} from './catalogue.js';
+import {askRoles} from './catalogue.js';
 import {labelled, openDialog} from './dialog.js';
 import {askDomains} from './domains.js';
 import {ownsOf} from './logins.js';
@@ -54,9 +54,9 @@ export function sourcesOf({groups, rules = [], more_groups}, role) {
  */
 export async function askOverview(directory) {
   const answer = await ask(`/directories/${directory}`), isBound = answer.status === 403;
-  const info = answer.ok ? answer.body : {}, withOwn = isBound || offersRules(info);
-  const roles = answer.ok || isBound ? await askRoles(directory, withOwn) : answer;
-  return {info, roles, offersReview: withOwn && roles.ok};
+  const info = answer.ok ? answer.body : {};
+  const roles = answer.ok || isBound ? await askRoles(directory, true) : answer;
+  return {info, roles};
 }
 
 /** Returns what an auditor must know of the account itself, or ''. @param {Access & {confirmed?: boolean}} access @param {string} [match] */
@@ -97,12 +97,12 @@ async function downloadReview({directory, explain}, separator, needsDomains) {
     make('div', {class: 'actions'}, button('Cancel', event => event.detail < 2 && dialog.close())));
   function fail(/** @type {import('./api.js').Answer} */ answer) {
     bar.hidden = note.hidden = true;
-    fill(notice, 'No file was saved. ', isUnsupported(answer) ? 'An upgrade must finish first.' : explain(answer));
+    fill(notice, 'No file was saved. ', explain(answer));
   }
   const [{info, roles}, claims] = await Promise.all([askOverview(directory), askDomains(directory)]);
   if (!roles.ok)
     return fail(roles);
-  if (mayRetry(claims) && !isUnsupported(claims))
+  if (mayRetry(claims))
     return fail(claims);
   const owns = claims.ok && (needsDomains || claims.body.length > 0) ? ownsOf(claims.body) : undefined;
   const titles = new Map(roles.body.map((/** @type {any} */ role) => [role.name, role.display_name]));
@@ -158,7 +158,7 @@ function askForSeparator(host, needsDomains) {
 }
 
 /**
- * Returns the button, which is hidden until its page knows the format.
+ * Returns the button, which is hidden until its page has read the roles.
  * @param {import('./mappings.js').Host} host @param {() => boolean} [needsDomains]
  */
 export const reviewButton = (host, needsDomains = () => false) =>

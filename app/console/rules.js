@@ -197,7 +197,7 @@ export function ruleEditor(host, title, reload) {
     update(items, [shown, choices.roles], () => shown.map(rule => item(rule, choices)));
     if (focused)
       ([...items.querySelectorAll('button')].find(it => it.ariaLabel === focused) ?? add).focus({preventScroll: true});
-    element.hidden = !choices.rulesTag || choices.roles.length === 0;
+    element.hidden = choices.roles.length === 0;
     input.hidden = choices.rules.length <= RULES_SHOWN && !input.value;
     more.hidden = shown.length === found.length;
   }

@@ -63,17 +63,6 @@ async function shows(page, state) {
   await isForCustomers(page, `report-${state}`);
 }
 
-// An older format answers 404, and an older node refuses the link.
-async function staysCalmWithoutTheRoute(page) {
-  for (const status of [404, 403]) {
-    await page.route('**/report', route => route.fulfill({status}));
-    await page.reload();
-    await says(page, 'none');
-    assert.equal(await page.locator(':is(.marked, .warning, .warn, #trouble):visible').count(), 0);
-    await page.unroute('**/report');
-  }
-}
-
 // The list of leavers has its own requests, so it can be newer than the report.
 async function confirmsNoLaterLeaver(page, scim) {
   const json = await get(`${ACME}/report`);
@@ -90,7 +79,6 @@ export async function reportSentences() {
   assert.doesNotMatch(await page.locator('main').innerText(), /has not reported/);
   await send('PATCH', ACME, {live: true});
   await shows(page, 'none');
-  await staysCalmWithoutTheRoute(page);
   await report({unmanaged: 1});
   await shows(page, 'unmanaged');
   await scim('PATCH', '/Users/2', replace('active', false));

@@ -12,14 +12,14 @@ const BIRCH = '/directories/birch';
 const newToken = (name, role, creator) => send('POST', '/tokens', {name, role, directory: 'birch'}, creator);
 
 /** @param {import('playwright-core').Page} page */
-async function opensReleasedLinks(page) {
+async function opensLinks(page) {
   for (const [hash, directory, tab, text] of [
     ['directories/birch/users?show=disabled', 'Birch Health', 'Users', /^1 found/],
     ['users', 'default', 'Users', 'Dee Park'],
     ['directories/birch/users/2', 'Birch Health', 'Users', 'Reactivate'],
     ['groups', 'default', 'Groups', 'The directory default has no groups yet.'],
-    ['directories/birch/changes', 'Birch Health', 'History', 'Ann Lee was created'],
-    ['changes', 'default', 'History', 'Dee Park was created'],
+    ['directories/birch/history', 'Birch Health', 'History', 'Ann Lee was created'],
+    ['history', 'default', 'History', 'Dee Park was created'],
     ['directories/birch/roles', 'Birch Health', 'Roles', 'Custom roles'],
   ]) {
     await page.goto(`${at}/console/#/${hash}`);
@@ -53,7 +53,7 @@ export async function tabs() {
   assert.equal(await page.title(), 'Users · birch · Rollcall');
   await isAccessible(page, 'customer-users');
 
-  await opensReleasedLinks(page);
+  await opensLinks(page);
   await go(page, 'Directories');
   await link(page, 'All events').click();
   await titled(page, 'History');

@@ -78,7 +78,7 @@ export async function attributesArrive() {
   await has(plain, 'To see what has arrived, ask');
   await lacks(plain, 'Received for');
 
-  await page.route('**/acme/attributes', route => route.fulfill({status: 404}));   // as release 0.11.0 answers
+  await page.route('**/acme/attributes', route => route.fulfill({json: []}));
   await page.reload();
   await isAt(page, 'Go live');
   assert.ok(!(await stages(page)).includes(STEP));

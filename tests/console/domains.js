@@ -82,11 +82,6 @@ export async function customerDomains() {
   const url = await newUrl({may_map: true, contact: 'help@vendor.test'}), page = await openLink(url);
   assert.ok(!await hasStep(page));
   await page.goto(withDomains(url));
-  for (const status of [404, 503]) {   // These are the answers of release 0.10.0, and during the upgrade from it.
-    await page.route('**/acme/domains?*', route => route.fulfill({status, json: {detail: 'all nodes must be upgraded first'}}));
-    assert.ok(!await hasStep(page));
-  }
-  await page.unrouteAll();
   assert.ok(await hasStep(page));
   await openStep(page, STEP);
   await typeNames(page);

@@ -81,7 +81,7 @@ export async function past() {
   const file = `${process.env.D}/users.csv`, numbers = (from, to) => Array.from({length: from - to + 1}, (_, i) => from - i);
   writeFileSync(file, `name\n${numbers(120, 1).reverse().map(id => `User ${id}\n`).join('')}`);
   shell(`"$ROLLCALL_BIN/rollcallctl" import ${file} --socket $D/node-1/raft.sock 2>&1`);
-  const page = await open({hash: 'directories/default/changes'});
+  const page = await open({hash: 'directories/default/history'});
   const lists = (from, to) => page.waitForFunction(names => [...document.querySelectorAll('.events a')].map(a => a.textContent).join() === names,
     numbers(from, to).map(id => `User ${id}`).join());
   await titled(page, 'History');
@@ -108,7 +108,7 @@ export async function past() {
 
   await send('POST', '/directories', {name: 'acme'});
   await send('DELETE', '/directories/acme?confirm=acme');
-  await page.goto(`${at}/console/#/directories/-/changes`);
+  await page.goto(`${at}/console/#/directories/-/history`);
   await has(page, 'The directory was deleted');
 
   await page.goto(`${at}/console/#/directories/default`);

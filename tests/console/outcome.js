@@ -104,8 +104,7 @@ export async function lockedOut() {
   await has(page, 'has not yet read');
 }
 
-// During an upgrade, some requests reach a node of 0.8.0, which lacks the route.
-async function staysHeldUpAtAnOlderNode(page) {
+async function staysHeldUpAfterARefusal(page) {
   await page.route('**/delivery', route => route.fulfill({status: 403}));
   await page.waitForRequest('**/refusals');
   await page.waitForRequest('**/refusals');   // The page has shown the first poll's result.
@@ -194,7 +193,7 @@ export async function offboarding() {
   assert.deepEqual((await get(ACME)).warnings, []);
   assert.deepEqual(await get('/delivery'), {oldest_waiting: null, failing: false});
   await isForCustomers(page, 'outcome-stuck');
-  await staysHeldUpAtAnOlderNode(page);
+  await staysHeldUpAfterARefusal(page);
 
   status = 204;
   await send('PATCH', `/webhooks/${id}`, {paused: false});

@@ -38,12 +38,12 @@ async function checkApi() {
     assert.equal((await get(`/webhooks?backlog_of=${name}`))[0].waiting, waiting);
 }
 
-// Uses both lists, and returns the names and marks of the first page.
+// Uses both lists.
 async function browse(page) {
   await go(page, 'Directories');
   await has(page, '1 to 25 of 60 directories');
   await has(rows(page), 'no token');
-  const first = await rows(page).locator('.two, .state').allTextContents(), filter = page.getByLabel('Which directories');
+  const filter = page.getByLabel('Which directories');
   assert.deepEqual(await rows(page).getByRole('row').first().locator('.badge').allTextContents(),
     ['events held up', 'frozen', 'no request yet', 'nearly full', 'token expires soon']);
   await button(page, 'Last').click();
@@ -61,7 +61,6 @@ async function browse(page) {
   await has(page, '1 to 25 of');
   await search(page, 'idp c6');
   await has(page, /^8 found/);
-  return first;
 }
 
 export async function manyDirectories() {
@@ -69,15 +68,10 @@ export async function manyDirectories() {
   await checkApi();
   const page = await open({hash: 'nowhere'}), lists = new Set();
   page.on('request', request => /\/(directories|tokens|webhooks)(\?|$)/.test(request.url()) && request.method() === 'GET' && lists.add(request.url()));
-  const first = await browse(page);
+  await browse(page);
   assert.ok(lists.size > 5);
   for (const url of lists) {
     assert.doesNotMatch(url, /webhooks$/);
     assert.ok((await send('GET', url)).length <= 25, url);
   }
-
-  // These are the refusals of release 0.5.0, and of a cluster whose format has yet to rise.
-  await page.route('**/directories?offset=*', route => route.fulfill({status: 400, json: {detail: 'unknown parameter `offset`; use `limit`, `after` instead'}}));
-  await page.route('**/tokens?offset=*', route => route.fulfill({status: 503, json: {detail: 'this request needs every node of the cluster to be upgraded first'}}));
-  assert.deepEqual(await browse(page), first);
 }

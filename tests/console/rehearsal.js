@@ -270,32 +270,3 @@ export async function signIn() {
   await has(ann, 'Your session has ended');
   await titled(await signInAs('Ann Lee'), 'Access denied');
 }
-
-// Only node 1 is upgraded, so the cluster's format stays below 7.
-export async function olderFormat() {
-  shell(`old() { ROLLCALL_BIN=$ROOT/build/upgrade/0.5.0/build/debug "$ROOT/build/upgrade/0.5.0/deploy/$1" "\${@:2}"; }
-    old local up --nodes 2 --dir $D --port $P && old node down --dir $D/node-1 &&
-    "$ROOT/deploy/node" up --id 1 --dir $D/node-1 --http 127.0.0.1:$((P + 1)) --raft 127.0.0.1:$((P + 101)) \
-      --cluster 1=127.0.0.1:$((P + 101)),2=127.0.0.1:$((P + 102)) &&
-    curl -sf --retry 60 --retry-delay 1 --retry-all-errors 127.0.0.1:$((P + 1))/readyz`);
-  const page = await open({base: `http://127.0.0.1:${Number(process.env.P) + 1}`, hash: 'directories'});
-  await has(page, '1 directory');
-  await button(page, 'Create directory').click();
-  await has(dialog(page), 'Until all nodes are upgraded');
-  await field(page, 'Name').fill('acme');
-  await button(page, 'Create the directory').click();
-  await has(page, '0 users');
-  await showMoreActions(page);
-  assert.equal(await button(page, 'Matching').count(), 0);
-  await act(page, 'Create set-up link', {}, 'Create the link');
-  const setup = await openLink(await copy(page, 'the link'));
-  await openStep(setup, 'Go live');
-  await has(setup, 'The connection is already live');
-  await choose(setup, 'Okta');
-  await button(setup, 'Create a token').click();
-  await send('POST', `${await copy(setup, 'SCIM connector base URL')}/Users`, {userName: 'ann'}, await copy(setup, 'Authorization'));
-  await openStep(setup, 'People and roles');
-  await has(setup, 'You are done');
-  await openStep(setup, 'Choose your provider');
-  await lacks(setup, 'When people leave');
-}

@@ -111,19 +111,6 @@ async function useConsole(support) {
   assert.deepEqual((await get(`${ACME}/rules`)).rules, []);
 }
 
-// An older worker lacks the new routes, and a newer one refuses them until the format has risen.
-async function mapsWithoutRules(page, status) {
-  await page.route(/acme\/(roles|rules|access-list|attribute-values)/, route =>
-    route.fulfill({status, json: {detail: status === 503 ? 'all nodes must be upgraded first' : 'no such route'}}));
-  await page.reload();
-  if (page.url().includes('/setup/'))
-    await openStep(page, 'Give roles');
-  await button(page, 'Choose roles of Night shift').click();
-  await has(dialog(page), '64 of 64 roles shown');
-  for (const text of ['Add a rule', 'by an attribute', REVIEW, 'Custom roles'])
-    await lacks(page, text);
-}
-
 export async function rules() {
   await populate();
   const support = await open({hash: 'directories/acme/roles'});
@@ -142,6 +129,4 @@ export async function rules() {
   await reviewInPages(page);
   await isForCustomers(page, 'setup-rules');
   await useConsole(support);
-  for (const status of [404, 503])
-    await Promise.all([page, support].map(it => mapsWithoutRules(it, status)));
 }

@@ -33,7 +33,7 @@ function summaryOf({connected, unconfirmed_since: since}) {
 }
 
 /**
- * Returns the section, which is empty below format 11.
+ * Returns the section, which is empty until the report has been read.
  * @param {string} directory @param {Report | undefined} report @param {() => unknown} reload
  */
 export function reportSection(directory, report, reload) {

@@ -125,8 +125,8 @@ export function mappingsPage(view) {
   const review = reviewButton(host), own = make('section');
   const groups = mappingEditor(host, choices => {
     rules.show(choices);
-    own.hidden = review.hidden = !choices.rulesTag;
-    if (own.hidden || own.firstChild)
+    review.hidden = false;
+    if (own.firstChild)
       return;
     const {element, create} = roleList(view, `/directories/${directory}/roles`,
       'This directory has no custom roles.', groups.reload);

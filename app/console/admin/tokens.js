@@ -150,7 +150,7 @@ function create(directory, reload) {
  */
 export function tokenList(view, directory) {
   const find = directory ? findInAll(`/tokens?directory=${directory}`, token => token.name, token => token.directory === directory)
-    : findInOverview('/tokens', findInAll('/tokens', token => `${token.name} ${token.directory ?? ''}`));
+    : findInOverview('/tokens');
   /** @param {string} verb @param {typeof rotate} action @param {Token} token */
   const act = (verb, action, token) => tokenButton(verb, token, () => action(token, tokens.reload));
   // On a directory's page, the search in the URL is that of the refusals.

@@ -78,11 +78,7 @@ export function stuckEvents() {
  * Returns no endpoints if they cannot be read, so that the pages of directories work without them.
  * @param {string} [directory] leaves out the backlogs of the others. @returns {Promise<Webhook[]>}
  */
-export const askWebhooks = directory => ask(`/webhooks${directory ? `?backlog_of=${directory}` : ''}`).then(({ok, body}) => ok ? body : []);
-
-/** Returns the names of the directories that fail, or that wait for a paused endpoint of their own. @param {Webhook[]} webhooks */
-export const heldUp = webhooks => new Set(webhooks.flatMap(({failing, paused, waiting, directory}) =>
-  paused && waiting > 0 && directory ? [directory] : failing.map(failure => failure.directory)));
+const askWebhooks = directory => ask(`/webhooks${directory ? `?backlog_of=${directory}` : ''}`).then(({ok, body}) => ok ? body : []);
 
 /**
  * Only staff can resume a paused endpoint, so they must see it. Returns a note on the paused endpoints that serve

@@ -72,7 +72,7 @@ export function roleHolders({directory, query, signal}, filter) {
     const read = await askOverview(directory);
     if (read.roles.ok)
       [info, roles] = [read.info, read.roles.body];
-    review.hidden = !read.offersReview;
+    review.hidden = !read.roles.ok;
     for (const option of filter.querySelectorAll('optgroup option'))
       option.textContent = titleOf(roles, `${option.getAttribute('value')}`.slice(BY_ROLE.length));
   }
