@@ -44,7 +44,7 @@ static struct state *history_of(uint64_t events, struct sizes *sizes)
     struct state *state = people_state(1);
     uint64_t users = events / (2 + UPDATES);
     char text[128];
-    state_skip(state, 2, FORMAT_BOUNDS);
+    state_skip(state, 2, FORMAT_NEWEST);
     apply(state, (struct users_scim){SCIM_CREATE, ITEM_GROUP,
                                      .change = bytes_of_text("{\"displayName\":\"all\"}")});
     for (uint64_t id = 1; id <= users; id++) {

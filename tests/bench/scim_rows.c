@@ -76,7 +76,7 @@ int main(int argc, char **argv)
     uint64_t users = argc > 1 ? number_option("USERS", argv[1], 1, 100000000) : 100000;
     struct state *state = people_state(1);
     if (argc > 2) /* With any second argument, each creation and membership has its event. */
-        state_skip(state, state_view(state)->index + 1, FORMAT_BOUNDS);
+        state_skip(state, state_view(state)->index + 1, FORMAT_NEWEST);
 
     double heap = heap_bytes();
     size_t json_bytes = 0;

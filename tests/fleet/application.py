@@ -1,4 +1,4 @@
-"""The unchanged example receiver of 0.5.0. Each cluster has one process, on a common database."""
+"""The example receiver. Each cluster has one process, on a common database."""
 import json
 import os
 import socket
@@ -15,16 +15,12 @@ from journal import PATIENCE_S, wait_until
 from scim import Object
 from stack import ROOT
 
-RECEIVER, RELEASE = ROOT / "tests/upgrade/receiver", "0e47e152"
+RECEIVER = ROOT / "deploy/examples/receiver.py"
 QUERY = """SELECT directory, id, json_object('email', email, 'active', active) FROM users
 UNION ALL SELECT directory, id, json_object('name', name) FROM groups
 UNION ALL SELECT directory, id, '{}' FROM members
 UNION ALL SELECT directory, 'roles of ' || user_id, json_object('names', names) FROM roles
           WHERE names IS NOT NULL"""
-
-
-def is_in_history() -> bool:
-    return subprocess.run([RECEIVER, "--check", RELEASE]).returncode == 0
 
 
 def columns_of(key: str, row: Object) -> Object:
@@ -48,7 +44,7 @@ class Application:
     def listen(self, port: int, secret: str) -> None:
         """Replaces the process at this port."""
         def listens() -> bool:
-            assert process.poll() is None, f"0.5.0's receiver has ended: see {self.log}"
+            assert process.poll() is None, f"the receiver has ended: see {self.log}"
             with socket.socket() as probe:
                 return probe.connect_ex(("127.0.0.1", port)) == 0
 
@@ -56,9 +52,9 @@ class Application:
             assert not self.is_down
             self.stop(port)
             process = self.processes[port] = subprocess.Popen(
-                [RECEIVER, RELEASE, self.database, str(port)], stdout=log, stderr=log,
+                [RECEIVER, self.database, str(port)], stdout=log, stderr=log,
                 env=os.environ | {"WEBHOOK_SECRET": secret})
-        wait_until(listens, "0.5.0's receiver")
+        wait_until(listens, "the receiver")
 
     def stop(self, port: int) -> None:
         if process := self.processes.pop(port, None):
@@ -93,5 +89,5 @@ class Application:
         for d in directories:
             model.check_rows(stored.pop(d.name, {}),
                              {key: columns_of(key, row) for key, row in d.rows.items()},
-                             f"{d.name} at 0.5.0's receiver")
-        assert not stored, f"0.5.0's receiver still has {list(stored)}"
+                             f"{d.name} at the receiver")
+        assert not stored, f"the receiver still has {list(stored)}"

@@ -76,7 +76,7 @@ class Cluster:
 
     def drain(self) -> None:
         wait_until(lambda: not any(map(self.ask_endpoint("GET").get, ("waiting", "syncing"))),
-                   lambda: f"an empty backlog of 0.5.0's receiver: {self.ask_endpoint('GET')}")
+                   lambda: f"an empty backlog of the receiver: {self.ask_endpoint('GET')}")
 
     def remove_copy(self, d: Directory) -> None:
         """Removes a copy of a directory that lives in the other cluster."""

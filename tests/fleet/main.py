@@ -18,7 +18,7 @@ os.environ["P"] = "0"  # scim.py wants a port, but only its types and bodies are
 import journal  # noqa: E402
 import later  # noqa: E402
 import remains  # noqa: E402
-from application import Application, is_in_history  # noqa: E402
+from application import Application  # noqa: E402
 from audit import ledger  # noqa: E402
 from client import Client  # noqa: E402
 from dns_server import DnsServer  # noqa: E402
@@ -124,7 +124,7 @@ def main(google: Google, slapd: Slapd) -> int:
     if journal.failures:
         (first.folder / "journal").write_text("\n".join(list(journal.lines)) + "\n")
         print(f"fleet failed with {outcome}; its journal, logs and data are in {first.folder}, "
-              f"those of the second cluster and of 0.5.0's receiver in {second.folder}, "
+              f"those of the second cluster and of the receiver in {second.folder}, "
               f"and those of the trial in {trial.folder}")
         print(journal.failures[0].replace("[FAIL] fleet", f"[FAIL] fleet SEED={options.seed}"))
         print("0 passed, 1 failed")
@@ -136,9 +136,5 @@ def main(google: Google, slapd: Slapd) -> int:
 
 
 if __name__ == "__main__":
-    if not is_in_history():
-        print("  SKIP  fleet/all: 0.5.0's receiver is not in this clone's history")
-        print("0 passed, 0 failed")
-        sys.exit()
     with Slapd() as server, Google(server.folder) as mock:
         sys.exit(main(mock, server))

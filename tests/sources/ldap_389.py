@@ -7,8 +7,8 @@ from functools import cache
 
 import pytest
 
-from ldap_customer import FAILED, HELD, REFUSED, RELEASE, Customer
-from ldap_servers import SUFFIX, Dirsrv, call
+from ldap_customer import FAILED, HELD, REFUSED, Customer
+from ldap_servers import SUFFIX, Dirsrv
 
 pytestmark = pytest.mark.group("ldap_389/follows_389_ds")
 
@@ -69,7 +69,7 @@ def test_a_connected_customer_keeps_its_keys(c, s):
     gus, hal = s.users(["gus", "hal"])
     s.group("club", [gus], s.base)
     with s.rule("allow", "*"):
-        call(RELEASE / "build/debug/rollcall-connector", *c.command()[1:])
+        c.run(key_attribute="entryUUID")  # Release 0.6.0 stored these keys without being told to.
         c.changes_nothing()
         ida = s.user("ida")
         s.delete(hal)

@@ -6,7 +6,8 @@ import subprocess
 import pytest
 
 from google_mock import Google
-from ldap_customer import CONNECTOR, OK, ROOT, USAGE
+from ldap_customer import CONNECTOR, OK, USAGE
+from world import ROOT
 
 pytestmark = [pytest.mark.group("ldap_conf/is_read_as_the_service_reads_it"), pytest.mark.cluster]
 

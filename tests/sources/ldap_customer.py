@@ -2,32 +2,14 @@
 import os
 import subprocess
 import sys
-import tempfile
-from contextlib import contextmanager
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "stories"))
 from ldap_servers import PASSWORD, SUFFIX  # noqa: E402
-from world import CTL, ROOT, World, reserve_ports  # noqa: E402
+from world import CTL  # noqa: E402
 
 CONNECTOR = Path(CTL).with_name("rollcall-connector")
-RELEASE = ROOT / "build/upgrade/0.6.0"
 OK, FAILED, USAGE, REFUSED, HELD = range(5)
-
-
-@contextmanager
-def cluster(tree=ROOT, programs=CONNECTOR.parent):
-    port, reservation = reserve_ports()
-    settings = dict(ROLLCALL_ALLOW_ROOT="yes", ROLLCALL_BIN=programs, ROLLCALL_UP_SECONDS="120")
-    with reservation, tempfile.TemporaryDirectory(prefix="rollcall-ldap-", dir="/tmp") as folder:
-        def deploy(*words):
-            subprocess.run([tree / "deploy/local", *words, "--dir", folder], check=True,
-                           env=os.environ | settings, stdout=subprocess.DEVNULL)
-        try:
-            deploy("up", "--nodes", "1", "--port", str(port))
-            yield World(port, folder)
-        finally:
-            deploy("down")
 
 
 class Customer:

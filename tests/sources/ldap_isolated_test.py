@@ -33,6 +33,6 @@ def test_follows_a_domain_controller() -> None:
 
 
 @pytest.mark.group("ldap_389/follows_389_ds")
-@pytest.mark.needs("dirsrv", "0.6.0")
+@pytest.mark.needs("dirsrv")
 def test_follows_389_ds() -> None:
     run_isolated("ldap_389.py")

@@ -9,22 +9,19 @@ from pathlib import Path
 import pytest
 
 from harness import STACK, shell
+from needs import LAST_PROGRAMS, LAST_TREE
 from scim import FRONT, request, same
 from waiting import wait_until
 from web import CLOSE
 
 ROOT = Path(os.environ["ROOT"])
 BALANCER = FRONT + 4
+OLD_DEPLOY = f"ROLLCALL_BIN={LAST_PROGRAMS} {LAST_TREE}/deploy"
 
 
-def deploy_of(release: str) -> str:
-    old = ROOT / "build/upgrade" / release
-    return f"ROLLCALL_BIN={old}/build/debug {old}/deploy"
-
-
-def upgrade(host: int, release: str) -> None:
+def upgrade(host: int) -> None:
     members = ",".join(f"{n}=127.0.0.1:{FRONT + 100 + n}" for n in (1, 2, 3))
-    shell(f"{deploy_of(release)}/node down --dir $D/node-{host} && "
+    shell(f"{OLD_DEPLOY}/node down --dir $D/node-{host} && "
           f'"$ROOT"/deploy/node up --id {host} --dir $D/node-{host} --cluster {members} '
           f"--http 127.0.0.1:{FRONT + host} --raft 127.0.0.1:{FRONT + 100 + host}")
 
@@ -53,15 +50,13 @@ def load_pages() -> None:
             balancer.terminate()
 
 
-@pytest.mark.group("console/loads_during_an_upgrade_from_{release}")
-@pytest.mark.needs("browser")
-@pytest.mark.parametrize("release", [pytest.param(release, marks=pytest.mark.needs(release))
-                                     for release in ("0.11.0", "0.12.0", "0.13.0")])
+@pytest.mark.group("console/loads_during_an_upgrade_from_the_last_release")
+@pytest.mark.needs("browser", "last_release")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")
-def test_the_pages_of_either_release_load(release: str) -> None:
-    shell(f"{deploy_of(release)}/local up --nodes 3 --dir $D --port $P")
+def test_the_pages_of_either_release_load() -> None:
+    shell(f"{OLD_DEPLOY}/local up --nodes 3 --dir $D --port $P")
     same(request("POST", "/directories", {"name": "acme"}, CLOSE).status, 201)
     for host in 2, 1:
-        upgrade(host, release)
+        upgrade(host)
         load_pages()

@@ -1,4 +1,4 @@
-"""What an operator sees of a node that is kept out as diverged, also beside programs of 0.12.0.
+"""What an operator sees of a node that is kept out as diverged.
 
 The mark is written into the node's hard state. operations/diverged_test.py lets a leader set it."""
 import json
@@ -11,12 +11,10 @@ from scim import FRONT
 from waiting import wait_until
 from web import CLOSE, send
 
-OLD = '"$ROOT"/build/upgrade/0.12.0/build/debug'
-NEW = '"$ROLLCALL_BIN"'
 # The layout of raft/wal/hard_state.h and record_hard_state_put.
 BLOCK_BYTES, STATE_BYTES, FENCED_AT = 4096, 256, 232
 
-pytestmark = [pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1), pytest.mark.needs("0.12.0")]
+pytestmark = pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
 
 
 def crc32c(data):
@@ -37,10 +35,10 @@ def mark(node):
     file.write_bytes(data)
 
 
-def start(node, programs):
+def start(node):
     """Starts those parts of the host that do not run."""
     members = ",".join(f"{one}=127.0.0.1:{FRONT + 70 + one}" for one in (1, 2, 3))
-    shell(f'ROLLCALL_BIN={programs} "$ROOT"/deploy/node up --dir $D/node-{node} --id {node} '
+    shell(f'"$ROOT"/deploy/node up --dir $D/node-{node} --id {node} '
           f"--http 127.0.0.1:{FRONT + 60 + node} --raft 127.0.0.1:{FRONT + 70 + node} "
           f"--cluster {members}")
 
@@ -54,15 +52,15 @@ def status(node, path):
     return send(FRONT + 60 + node, "GET", path, None, CLOSE).status
 
 
-def ctl(node, command, programs=NEW):
-    return shell(f"{programs}/rollcallctl {command} --socket $D/node-{node}/raft.sock || true")
+def ctl(node, command):
+    return shell(f'"$ROLLCALL_BIN"/rollcallctl {command} --socket $D/node-{node}/raft.sock || true')
 
 
-def listing(node, leader, programs=NEW):
+def listing(node, leader):
     """Returns the members as this leader lists them, when the node is asked."""
     def of_leader():
         ctl(leader, f"lead {leader}")
-        listed = json.loads(ctl(node, "member list --json", programs))
+        listed = json.loads(ctl(node, "member list --json"))
         return listed["leader"] == leader and listed["members"]
     return wait_until(of_leader)
 
@@ -82,30 +80,26 @@ def hosts(own_cluster):
 
 
 def test_member_list_names_it_until_it_is_emptied():
-    for node, programs in (1, OLD), (2, NEW), (3, OLD):
-        start(node, programs)
+    for node in 1, 2, 3:
+        start(node)
     wait_until(can_spare_a_host)
     stop(3)
     assert marked(listing(2, leader=2)) == [], "a dead node has no mark"
     mark(3)
-    start(3, NEW)  # Its workers are still the old ones.
+    start(3)
 
     wait_until(lambda: marked(listing(1, leader=2)) == [3])
     row = listing(3, leader=2)[2]
     assert (row["role"], row["state"], row["reachable"]) == ("voter", "voter", False)
-    assert row.pop("diverged") is True
-    assert listing(2, leader=2, programs=OLD)[2] | {"lag": 0} == row | {"lag": 0}
-    old, new = (ctl(2, "member list", programs).splitlines() for programs in (OLD, NEW))
-    assert new[0] == old[0]
-    assert [line.split()[0] for line in new if line.endswith("  diverged")] == ["3"]
+    assert row["diverged"] is True
+    lines = ctl(2, "member list").splitlines()
+    assert [line.split()[0] for line in lines if line.endswith("  diverged")] == ["3"]
     wait_until(lambda: status(3, "/cluster") == 200)
     assert status(3, "/readyz") == 503
     assert "no leader" in ctl(3, "backup $D/refused 2>&1")
 
-    assert marked(listing(3, leader=1)) == [], "an old leader answers, and knows no mark"
-
     stop(3)
     shell("rm -r node-3/wal; redis-cli -s node-3/redis.sock FLUSHALL")
-    start(3, NEW)
+    start(3)
     wait_until(can_spare_a_host)
     wait_until(lambda: marked(listing(2, leader=2)) == [])

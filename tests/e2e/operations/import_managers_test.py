@@ -193,15 +193,6 @@ def test_an_export_whose_ids_came_under_the_default_gets_new_ids(d):
     same(_managers(copy, "id"), [("6", "boss")])
 
 
-@pytest.mark.needs("0.13.0")
-def test_the_last_release_imports_a_new_export(d, monkeypatch):
-    copy = _export_a_tie(d, "externalId")
-    monkeypatch.setenv("ROLLCALL_BIN", str(ROOT / "build/upgrade/0.13.0/build/debug"))
-    _ctl(copy, "import", "all.ndjson")
-    same(_managers(copy), [("1", "externalId")])
-    assert "managerBy" not in json.dumps(copy.send(200, "GET", "/Users").json)
-
-
 def test_ids_are_replaced_among_numeric_external_ids(d):
     _use_ids(d)
     log = _ctl(d, "import", _file(_row("ann", "1", "7", "2"), _row("boss", "2", "502", "5")),

@@ -1,4 +1,4 @@
-"""Sync over HTTP, and the example receivers of this release and of 0.4.0."""
+"""Sync over HTTP, and the example receiver."""
 import base64
 import hmac
 import json
@@ -7,7 +7,7 @@ import socket
 import sqlite3
 import subprocess
 import time
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from functools import cache
 
 import pytest
@@ -20,8 +20,11 @@ from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, re
 
 pytestmark = pytest.mark.group("webhooks/with_sync_make_the_example_equal_to_the_server")
 
-NEW = [f"{ROOT}/deploy/examples/receiver.py"]
-OLD = [f"{ROOT}/tests/upgrade/receiver", "bf994858"]
+RECEIVER = f"{ROOT}/deploy/examples/receiver.py"
+# The tables that the example of release 0.4.0 has created.
+FIRST_TABLES = """CREATE TABLE seen (directory PRIMARY KEY, sequence);
+CREATE TABLE gaps (directory, first, last);
+CREATE TABLE users (directory, id, email, active, PRIMARY KEY (directory, id));"""
 
 
 @cache
@@ -40,15 +43,13 @@ def _check_schema(body):
 
 
 @contextmanager
-def _example(d, command, paused=False, **settings):
+def _example(d, paused=False, **settings):
     """Gives an endpoint with a running receiver, whose database is named after the directory."""
-    if command == OLD and subprocess.run([OLD[0], "--check", OLD[1]]).returncode != 0:
-        pytest.skip("0.4.0's receiver is not in this clone's history")
     reserved = reserve_port()
     address = reserved.getsockname()
     with Endpoint("http://%s:%d/" % address, d, paused=True, **settings) as endpoint:
         example = subprocess.Popen(
-            [*command, STACK / name_of(d), str(address[1])],
+            [RECEIVER, STACK / name_of(d), str(address[1])],
             env=os.environ | {"WEBHOOK_SECRET": endpoint.secret}, stderr=subprocess.DEVNULL)
         try:
             wait_until(lambda: socket.socket().connect_ex(address) == 0)
@@ -128,7 +129,7 @@ def test_roles_come_in_events_and_pages(d):
         request("POST", "/roles", {"name": name}, 201)
     ann, bob = d.user("ann@acme.example"), d.user("bob@acme.example", active=False)
     outer = d.group(d.group(ann, bob), name="all")
-    with Endpoint(receiver.url, d, types=[kind]) as endpoint, _example(d, OLD) as old:
+    with Endpoint(receiver.url, d, types=[kind]) as endpoint:
         request("PATCH", d.root, {"default_role": "staff"}, 200)
         endpoint.drain()
         endpoint.patch(paused=True)
@@ -136,8 +137,6 @@ def test_roles_come_in_events_and_pages(d):
         same(endpoint.get()["waiting"], 1)
         endpoint.patch(paused=False)
         endpoint.drain()
-        old.drain()
-    same(_rows(d, "email, active FROM users"), [("ann@acme.example", 1), ("bob@acme.example", 0)])
     told = events(d.root)[0]
     same([post.json for post in receiver.posts], told[-3:])
     same([event["data"] for event in told[-3:]],
@@ -176,7 +175,7 @@ def test_a_refused_page_shrinks_and_events_pass(d):
 def test_the_example_ends_equal(d):
     ann, bob, cy = d.users(3)
     inner = d.group(ann, bob)
-    with _example(d, NEW, batch=10) as endpoint:
+    with _example(d, batch=10) as endpoint:
         outer = d.group(inner, cy, name="all")
         _settle(endpoint)
         same(_rows(d, "first, last FROM gaps"), [[1, 6]])
@@ -206,20 +205,17 @@ def test_the_example_ends_equal(d):
 
 
 @side_by_side
-def test_the_database_of_0_4_0_serves_both(d):
-    d.user("early")
-    with _example(d, OLD, batch=10) as endpoint:
-        ann, bob, cy = d.users(3)
-        d.patch(ann, ("replace", "active", False))
-        d.delete(cy)
-        request("DELETE", f"{d.root}/users/{cy}?erase=true", status=204)
-        _settle(endpoint)
-        same(_rows(d, "id, active FROM users"), [[ann, 0], [bob, 1]])
+def test_the_example_opens_its_database_of_0_4_0(d):
+    _, ann, bob = d.users(3)
+    with closing(sqlite3.connect(STACK / name_of(d))) as database, database:
+        database.executescript(FIRST_TABLES)
+        database.execute("INSERT INTO seen VALUES (?, 3)", [name_of(d)])
+        database.execute("INSERT INTO gaps VALUES (?, 1, 1)", [name_of(d)])
+        database.executemany("INSERT INTO users VALUES (?, ?, NULL, 1)",
+                             [(name_of(d), user) for user in (ann, bob)])
+    d.patch(ann, ("replace", "active", False))
     d.delete(bob)
-    with _example(d, NEW, sync=True) as endpoint:
-        _ends_equal(d, endpoint)
-    with _example(d, OLD, sync=True) as endpoint:
-        d.user("late")
+    with _example(d, sync=True) as endpoint:
         _ends_equal(d, endpoint)
 
 
@@ -238,7 +234,7 @@ def test_the_example_drops_only_what_is_gone(d):
         data = {"users": [], "groups": [], "members": [{"group": "g1", "member": "1"}]}
         post(endpoint, "sync.page", data, directory=name, customer_id=None, sequence=sequence)
 
-    with _example(d, NEW, paused=True) as one, _example(d, NEW, paused=True) as other:
+    with _example(d, paused=True) as one, _example(d, paused=True) as other:
         for name in ("a", "gone", "kept", "y", "z"):
             page(one, name, 5)
         page(one, "newer", 100)

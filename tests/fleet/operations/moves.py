@@ -1,4 +1,4 @@
-"""What an operator does with two clusters. 0.5.0's receiver is compared after each operation."""
+"""What an operator does with two clusters. The receiver is compared after each operation."""
 import claims
 import reports
 from attention import Attention
