@@ -83,6 +83,8 @@ void state_begin_entry(struct state *state, uint64_t index, uint32_t format)
         view->counters.rise_13 = index;
     if (view->counters.format >= FORMAT_FILES && view->counters.rise_14 == 0)
         view->counters.rise_14 = index;
+    if (view->counters.format >= FORMAT_DEFAULTS && view->counters.rise_15 == 0)
+        view->counters.rise_15 = index;
     if (follows_restore && view->counters.format >= FORMAT_NOTICES)
         events_add_restored(view);
     if (follows_restore || view->counters.rise_7 == index || view->counters.rise_8 == index ||

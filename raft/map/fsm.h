@@ -103,9 +103,9 @@ struct fsm_cost {
 enum fsm_answered { FSM_UNANSWERED, FSM_ANSWERED, FSM_ID_REUSED /* by another command */ };
 
 /*
- * Reads a state that was stored before FORMAT_ROWS. It begins with nine numbers, such as the user
+ * Reads a state that was stored before format 4. It begins with nine numbers, such as the user
  * count and the digest. Its data follows as three Redis hashes in a snapshot, or as packed records
- * in a backup or transfer. The functions fill an empty state. After -EBADMSG the state can only be
+ * in a backup. The functions fill an empty state. After -EBADMSG the state can only be
  * destroyed, and `why` says what is wrong.
  */
 enum { FSM_LEGACY_NUMBERS = 9, FSM_LEGACY_TABLES = 3 };
@@ -117,8 +117,8 @@ struct fsm_legacy_ops {
     const char *table_name[FSM_LEGACY_TABLES];   /* the Redis hashes, in reading order */
 
     /*
-     * Starts a load. `format` is the format of the snapshot or backup, or 5 for a transfer. Returns
-     * NULL if that format is not supported.
+     * Starts a load. `format` is the format of the snapshot or backup. Returns NULL if that format
+     * is not supported.
      */
     struct fsm_legacy_load *(*begin)(struct fsm *fsm, uint32_t format, uint64_t index,
                                      const uint64_t numbers[FSM_LEGACY_NUMBERS]);
@@ -204,7 +204,7 @@ struct fsm_ops {
     int (*load_text)(struct fsm *fsm, unsigned table, struct bytes field, struct bytes value);
     /*
      * `is_packed` returns true if Redis stores the table in binary blocks (redis/blocks.h) in
-     * cluster format `format`, which is FORMAT_BLOCKS or later. Changing the result changes the
+     * cluster format `format`, which is 7 or later. Changing the result changes the
      * snapshot format. `load_packed` loads one row of such a table. Both pointers may be NULL.
      */
     bool (*is_packed)(unsigned table, uint64_t format);

@@ -95,10 +95,8 @@ void snapshots_meta_write(struct snapshots *snapshots, const struct snapshots_me
             word[count++] = snapshots_decimal(&texts, meta->fields[table]);
         }
     }
-    if (meta->format >= SNAPSHOTS_FORMAT_BLOCKS) {
-        word[count++] = bytes_of_text("layout");
-        word[count++] = snapshots_decimal(&texts, meta->layout);
-    }
+    word[count++] = bytes_of_text("layout");
+    word[count++] = snapshots_decimal(&texts, meta->layout);
     for (size_t i = 2; i < count; i += 2)
         checksum += field_crc(0, word[i], word[i + 1]);
     word[count++] = bytes_of_text("checksum");

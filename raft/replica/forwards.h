@@ -12,12 +12,10 @@
  *     write were refused; otherwise the outcome is unknown.
  *  5. A write is proposed only in the term for which it was sent. Terms never decrease along the
  *     log. So once the sender has applied an entry of a later term, without having applied the
- *     write, that ticket counts as refused. A leader older than FORMAT_FITNESS does not promise
- *     this, and the entries within an installed snapshot were not seen: in these two cases the
- *     outcome stays unknown.
+ *     write, that ticket counts as refused. The entries within an installed snapshot were not
+ *     seen, so after one the outcome stays unknown.
  *
- * This module implements rule 2, and writes.c implements the other rules. Before FORMAT_TICKETS,
- * tickets are zeros, and the promise relies on TCP, which repeats no frame.
+ * This module implements rule 2, and writes.c implements the other rules.
  */
 #ifndef ROLLCALL_REPLICA_FORWARDS_H
 #define ROLLCALL_REPLICA_FORWARDS_H

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 struct moment {
-    bool converts; /* The save replaces a snapshot without blocks; otherwise it is a difference. */
+    bool converts; /* The save replaces a snapshot of format 7; otherwise it is a difference. */
     bool tears;
     int step;
     bool is_past_end;
@@ -20,11 +20,11 @@ static void restart_store(struct snapshots_rig *rig)
 
 static bool recovers(struct snapshots_rig *rig, struct moment *moment)
 {
-    rig->format = moment->converts ? FORMAT_BLOCKS - 1 : FORMAT_BLOCKS;
+    rig->saves_format_7 = moment->converts;
     snapshots_rig_create(rig, BLOCK_ROWS + 2);
     bool good = snapshots_rig_save(rig);
     struct fsm_summary before = summary_of(rig->users);
-    rig->format = FORMAT_BLOCKS;
+    rig->saves_format_7 = false;
     snapshots_rig_create(rig, BLOCK_ROWS + 2);
 
     rig->store.tear = moment->tears ? moment->step : 0;

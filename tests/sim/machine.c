@@ -351,7 +351,6 @@ struct fsm *machine_new_state(const struct machine *machine)
 
 void machine_want_snapshot(struct machine *machine)
 {
-    machine->snapshots_wanted++;
     replica_want_snapshot(machine->replica);
 }
 

@@ -117,9 +117,6 @@ struct machine {
     bool failed;         /* the driver said that it must end */
     bool stopping, dying;
     bool ready;
-    /* Snapshots that were asked for and are not durable yet; those that the current save covers. */
-    uint32_t snapshots_wanted, snapshots_saving;
-    bool saves_received;     /* The snapshot that is being saved came from another node. */
     uint64_t undisturbed_us; /* since then nothing kept it from its work */
 
     /* The atlas: what this node may have lost, see faults.h. */

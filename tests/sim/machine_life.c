@@ -101,14 +101,7 @@ static void on_saved(void *context, const struct snapshots_saved *saved)
             machine->has_past = true;
         }
     }
-    machine->snapshots_wanted -= saved->durable ? machine->snapshots_saving : 0;
-    bool received = machine->saves_received && saved->durable;
-    uint64_t applied = replica_view(machine->replica)->index;
-    /* Unless a received snapshot is installed, the store must get the node's own state. */
-    machine->snapshots_wanted += received;
     replica_saved(machine->replica, saved->durable, saved->index);
-    if (received && applied < saved->index && replica_view(machine->replica)->index >= saved->index)
-        machine->snapshots_wanted--;
 }
 
 static void on_lost(void *context, const char *text)
@@ -257,7 +250,7 @@ void machine_start(struct machine *machine)
     machine->failed = machine->ready = machine->stopping = machine->load_asked = false;
     machine->joining = false;
     machine->turn_at_us = UINT64_MAX;
-    machine->poll_ms = machine->snapshots_wanted = 0;
+    machine->poll_ms = 0;
     machine->paused_until_us = machine->busy_until_us = 0;
     machine->runner = (struct sim_runner){.runner = machine_runner()};
     machine->started_us = world->now_us;

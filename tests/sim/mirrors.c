@@ -139,7 +139,7 @@ static bool read_page(struct world *world, uint32_t node, uint32_t name, uint64_
     struct directory_row row;
     /* A node that is alone may lose what it has shown, and the feed has no other past. */
     if (!world->clients.scim || world->nodes == 1 || world->may_diverge ||
-        view->counters.format < FORMAT_ROWS || view->index < mirror->cursor.after ||
+        view->counters.format < FORMAT_LIVE || view->index < mirror->cursor.after ||
         view->index < mirror->seen ||
         (name != MIRROR_OF_ALL && !directory_find(view, ledger_name(name), &row)))
         return false;

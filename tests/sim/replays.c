@@ -45,7 +45,7 @@ void replays_check_entry(struct world *world, const struct state_view *view)
             struct event event = get_event(&in);
             uint64_t *last = &world->rules.ledger.last_event[ledger_name_of(event.directory)];
             RULE(world,
-                 view->counters.format >= FORMAT_BOUNDS && event.sequence > *last &&
+                 event.sequence > *last &&
                      event.sequence == next_sequence(world, view, &event, *last),
                  "entry %" PRIu64 " has event %" PRIu64 ", and the last was %" PRIu64, view->index,
                  event.sequence, *last);
@@ -215,8 +215,7 @@ void replays_offer(struct world *world, const struct state_view *view, uint32_t 
 {
     const struct mirror *mirror = &world->mirrors.at[name];
     struct mirror *replay = &world->replays.at[name];
-    if (view->counters.format < FORMAT_BOUNDS ||
-        (replay->cursor.after != 0 && view->index % 4 != 0))
+    if (view->counters.format < FORMAT_LIVE || (replay->cursor.after != 0 && view->index % 4 != 0))
         return;
     mirror_begin_again(replay);
     *replay = (struct mirror){mirror->directory, cursor, .seen = view->index,
@@ -231,7 +230,7 @@ static bool read_page(struct world *world, uint32_t node, uint32_t name, uint64_
     const struct ledger *ledger = &world->rules.ledger;
     struct mirror *replay = &world->replays.at[name];
     struct directory_row row;
-    if (world->nodes == 1 || world->may_diverge || view->counters.format < FORMAT_BOUNDS ||
+    if (world->nodes == 1 || world->may_diverge || view->counters.format < FORMAT_LIVE ||
         view->index < replay->seen ||
         (name != MIRROR_OF_ALL && !directory_find(view, ledger_name(name), &row)))
         return false;

@@ -143,7 +143,7 @@ static bool users_are(struct scenario *scenario, struct words *words)
     return true;
 }
 
-enum index_kind { INDEX_COMMIT, INDEX_LAST, INDEX_START, INDEX_SNAPSHOT };
+enum index_kind { INDEX_COMMIT, INDEX_LAST, INDEX_START, INDEX_SNAPSHOT, INDEX_FORMAT };
 
 static uint64_t index_of(const struct machine *machine, enum index_kind kind)
 {
@@ -157,6 +157,8 @@ static uint64_t index_of(const struct machine *machine, enum index_kind kind)
         return raft->log.start.n;
     case INDEX_SNAPSHOT:
         return replica_status(machine->replica).snapshot_index;
+    case INDEX_FORMAT:
+        return replica_members(machine->replica)->format;
     }
     UNREACHABLE();
 }
@@ -357,7 +359,8 @@ static bool standing_is(struct scenario *scenario, struct words *words)
 static const char *const indexes[] = {[INDEX_COMMIT] = "commit",
                                       [INDEX_LAST] = "log",
                                       [INDEX_START] = "start",
-                                      [INDEX_SNAPSHOT] = "snapshot"};
+                                      [INDEX_SNAPSHOT] = "snapshot",
+                                      [INDEX_FORMAT] = "format"};
 
 static bool is_so(struct scenario *scenario, struct words words)
 {

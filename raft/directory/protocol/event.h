@@ -61,7 +61,7 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
  *
  * This struct also carries a user in a SYNC_PAGE and in the answer to a login. There is no log
  * index to report then, so `index` is reused as a flag: EVENT_UNCONFIRMED if JSON is to show
- * `confirmed` as false, and otherwise 0. Release 0.6.0 sends 0 there, and does not read it.
+ * `confirmed` as false, and otherwise 0.
  */
 #define EVENT_UNCONFIRMED 1u
 #define SCHEMA_TYPE_resource struct resource
@@ -75,8 +75,7 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 /* clang-format on */
 
 /* Selects the events of one actor in the interval [`from_ms`, `until_ms`). Zeros select all. The
- * struct has no padding, so memcmp can compare it. put_event_choice leaves the filter out, so that
- * an event_choice is still encoded as older workers encode it. */
+ * struct has no padding, so memcmp can compare it. put_event_choice leaves the filter out. */
 struct event_filter {
     uint64_t from_ms, until_ms;
     char actor[TOKEN_NAME_MAX + 8];

@@ -42,7 +42,7 @@ struct login_evidence {
 /* A group that a search found. `name` is plain text. `users` and `groups` count direct members. */
 #define GROUP_SUMMARY_FIELDS(F) \
     F(u64, ref) F(u64, users) F(u64, groups) F(bytes, name) F(bytes, roles)
-/* `key` is the externalId. It is encoded only if it is not empty, since 0.5.0 does not know it. */
+/* `key` is the externalId. It is encoded only if it is not empty. */
 #define GROUP_SUMMARY_ALL_FIELDS(F) GROUP_SUMMARY_FIELDS(F) F(bytes, key)
 /* clang-format on */
 SCHEMA_STRUCT(login_group, LOGIN_GROUP_FIELDS)

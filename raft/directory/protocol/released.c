@@ -17,7 +17,6 @@
 #define NARROW_u64
 #define NARROW_bytes
 #define COPY(type, name) .name = NARROW_##type from->name,
-#define PUT(type, name)  put_##type(out, NARROW_##type from->name);
 /* clang-format on */
 
 /* Maps each bit of `sets` in a USERS_WEBHOOK command to the tag of that field in an admin_object.
@@ -143,13 +142,13 @@ static struct directory_info to_directory_info(const struct admin_directory *fro
                    : (struct directory_info){DIRECTORY_INFO_FIELDS(COPY)};
 }
 
-static struct token_info to_token_info(const struct admin_token *from, bool details)
+static struct token_info to_token_info(const struct admin_token *from)
 {
-    return (struct token_info){.used_ms = details ? from->used_ms : 0, TOKEN_INFO_FIELDS(COPY)};
+    return (struct token_info){TOKEN_INFO_FIELDS(COPY)};
 }
 
 /* Converts an administrative request on a directory to an old command. The commands of release
- * 0.3.0 are preferred, because they also work in a cluster that is still at data format 4. */
+ * 0.3.0 are preferred, as they were when the stored digests were computed. */
 static void to_directory(struct users_command *c, uint8_t verb, const struct admin_object *wanted)
 {
     const struct admin_directory *from = &wanted->directory;
@@ -197,8 +196,7 @@ void released_downgrade(struct users_command *c)
         BECOME(c, USERS_REVOKE_TOKEN, revoke_token, from->id);
 }
 
-/* The answer to ADD_DIRECTORY omits the directory's details, because the rollcallctl of 0.3.0 sends
- * that command and cannot decode them. */
+/* The stored answer to ADD_DIRECTORY omits the directory's details. */
 void released_downgrade_answer(struct users_answer *answer, const struct users_command *sent,
                                uint64_t format)
 {
@@ -209,19 +207,7 @@ void released_downgrade_answer(struct users_answer *answer, const struct users_c
     if (sent->kind == USERS_LOAD)
         BECOME(answer, USERS_SCIM_DONE, scim_done, .ref = sent->load.load);
     else if (now.type == ADMIN_TOKEN)
-        BECOME(answer, USERS_TOKEN, token, to_token_info(&now.token, false));
+        BECOME(answer, USERS_TOKEN, token, to_token_info(&now.token));
     else if (now.type == ADMIN_DIRECTORY)
         BECOME(answer, USERS_DIRECTORY, directory, to_directory_info(&now.directory, details));
-}
-
-void released_item_put(struct writer *out, const struct admin_object *object, bool details)
-{
-    const struct webhook_endpoint *from = &object->webhook;
-    if (object->type == ADMIN_DIRECTORY) {
-        put_directory_info(out, to_directory_info(&object->directory, details));
-    } else if (object->type == ADMIN_TOKEN) {
-        put_token_info(out, to_token_info(&object->token, details));
-    } else {
-        ENDPOINT_FIELDS(PUT)
-    }
 }

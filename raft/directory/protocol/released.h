@@ -1,7 +1,7 @@
 /*
  * The encodings of administrative commands and answers in releases up to 0.4.0, called "released"
- * here. The logs, cached answers and programs of those releases use them, and so does every entry
- * before FORMAT_ADMIN. Add nothing to this file.
+ * here. Stored logs and cached answers have them, and the stored digest of a request is computed
+ * from them. Add nothing to this file.
  */
 #ifndef ROLLCALL_DIRECTORY_PROTOCOL_RELEASED_H
 #define ROLLCALL_DIRECTORY_PROTOCOL_RELEASED_H
@@ -75,9 +75,7 @@ void released_upgrade_answer(struct users_answer *answer);
 void released_downgrade_answer(struct users_answer *answer, const struct users_command *sent,
                                uint64_t format);
 
-/* Encodes a directory, token or webhook endpoint as a list item of release 0.4.0. With `details`
- * false, the fields that release 0.3.0 cannot decode are left out. */
-void released_item_put(struct writer *out, const struct admin_object *object, bool details);
+/* Decodes the short form in which a node of 0.14.0 lists a plain endpoint. */
 struct webhook_endpoint released_endpoint_get(struct reader *in);
 
 #endif

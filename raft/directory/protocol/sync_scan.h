@@ -34,8 +34,7 @@ void put_sync_scan(struct writer *out, struct sync_scan scan);
 struct sync_scan get_sync_scan(struct reader *in);
 void print_sync_scan(struct writer *out, const char *name, struct sync_scan scan);
 
-/* Returns true if no scan is due or has begun. Such a scan is left out of encoded messages, so that
- * release 0.4.0 can read them. */
+/* Returns true if no scan is due or has begun. Such a scan is left out of encoded messages. */
 bool sync_scan_is_empty(struct sync_scan scan);
 bool sync_is_names_lane(struct bytes name);
 /* Returns the name of an enum sync_type, such as "sync.page", or NULL for any other number. */

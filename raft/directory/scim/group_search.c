@@ -24,8 +24,7 @@ static void pack(const struct state_view *view, const struct group_row *group, s
     summary.users = links_count_members(view, group->directory, group->id) - summary.groups;
     summary.name = json_utf8_cut(summary.name, GROUP_NAME_BYTES_SHOWN);
     struct bytes key = document_text(document_member(group->document, "externalId"), &texts);
-    if (view->counters.format >= FORMAT_SUPPORT)
-        summary.key = json_utf8_cut(key, GROUP_KEY_BYTES_SHOWN);
+    summary.key = json_utf8_cut(key, GROUP_KEY_BYTES_SHOWN);
     put_group_summary(out, summary);
 }
 

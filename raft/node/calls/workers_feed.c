@@ -103,15 +103,6 @@ static void read_events(const struct open_call *open, const struct state_view *v
     open->connection->workers->measures.lost += reader.lost;
 }
 
-/* Tombstones begin with a format of the cluster, before any directory but `default` exists. */
-static bool has_begun(const struct state_view *view, const struct call_follow *ask)
-{
-    struct directory_row directory;
-    if (ask->events.order != 0)
-        return view->counters.format >= FORMAT_BOUNDS;
-    return directory_find(view, (struct bytes){0}, &directory) && directory.floor != 0;
-}
-
 /* So no event that follows a pause, a rotation or a change of leader is sent as before it. The
  * first connection that asks becomes the node's one sender. */
 static bool is_outdated(struct worker_connection *connection, const struct call_follow *ask)
@@ -160,8 +151,6 @@ void workers_follow(struct open_call *open, const struct directory_row *director
         call.changes.result = CALL_FEED_OTHER_CLUSTER;
     else if (is_outdated(open->connection, ask))
         call.changes.result = CALL_FEED_OUTDATED;
-    else if (!has_begun(view, ask))
-        call.changes.result = CALL_FEED_NOT_YET;
     else if (ask->events.order != 0)
         read_events(open, view, directory, &out, &call.changes);
     else

@@ -169,7 +169,6 @@ struct workers {
         uint64_t next_ms;   /* when the next entry may be proposed */
         uint64_t stages_ms; /* when there were last no parts of staged commands, or a SWEEP */
         uint64_t round_ms;  /* when the next round over the directories begins */
-        uint64_t lane;      /* the rank of the next position that the round checks */
         uint64_t rank;      /* of the directory that the round has reached */
         bool has_tried;     /* That one has had an EXPIRE. */
         uint64_t news_ms, news_rank; /* as `round_ms` and `rank`, for the round of warnings */

@@ -90,7 +90,7 @@ struct members membership_to_offer(const struct membership *membership,
 /* The one after the peer `*at`, in turn; there must be one. Changes `*at`. */
 raft_node_id membership_next_peer(const struct membership *membership, uint32_t *at);
 /* The newest format of entries that all read; or all but those who were not heard of since this
- * process began, when a majority was. */
+ * process began, when a majority was. It is never below FORMAT_LIVE. */
 uint32_t membership_common_format(const struct membership *membership, bool without_silent);
 /* Returns the cluster's format as of the last applied entry. */
 uint32_t membership_format(const struct driver *driver);

@@ -14,7 +14,7 @@
 
 struct attention_model {
     bool is_known, is_restored;
-    uint64_t number, held, lost; /* The last two are sets of roles. */
+    uint64_t number, lost; /* The second is a set of roles. */
     uint64_t from_ms[WARNING_KINDS], until_ms[WARNING_KINDS];
     uint64_t last_event, begun_ms[WARNING_KINDS], told_state;
     bool is_told[WARNING_KINDS];
@@ -92,18 +92,12 @@ static void check_unconfirmed(const struct state_view *view, const struct attent
 }
 
 /* Rule 3. */
-static void check_roles(const struct state_view *view, struct attention_model *model,
-                        const struct users_command *command, uint64_t held, uint64_t lost)
+static void check_roles(struct attention_model *model, const struct users_command *command,
+                        uint64_t held, uint64_t lost)
 {
-    bool is_scim = command != NULL && command->kind == USERS_SCIM;
     bool may_lose = !model->is_known || (command != NULL && command->kind != USERS_ADMIN);
-    uint64_t due = (model->lost | (is_scim ? model->held : 0)) & ~held;
-    due &= people_known(view, model->number);
-    RULE(world_now, (due & ~lost) == 0 || view->counters.format >= FORMAT_CAUSES,
-         "a lost role has no warning");
     RULE(world_now, (lost & held) == 0 && (may_lose || (lost & ~model->lost) == 0),
          "a role is wrongly called lost");
-    model->held = held;
     model->lost = lost;
 }
 
@@ -111,14 +105,13 @@ static void check_source(const struct state_view *view, const struct attention_m
                          const struct admin_directory *shown)
 {
     struct source_row source = sources_get(view, model->number);
-    bool is_new = view->counters.format >= FORMAT_EVIDENCE;
     bool is_connected =
         source.type == SOURCE_LDAP || source.type == SOURCE_FILE || source.workspace.len > 0;
     bool is_owed = source.type == SOURCE_FILE &&
                    (source.requested != 0 || source.life <= view->counters.id_base);
-    bool is_awaited = is_new && source.type != SOURCE_NONE && shown->rehearses == 0 &&
+    bool is_awaited = source.type != SOURCE_NONE && shown->rehearses == 0 &&
                       shown->active_users > shown->unclaimed_users;
-    bool has_skipped = is_new && source.refused > 0, fails = source.error.len > 0 && !has_skipped;
+    bool has_skipped = source.refused > 0, fails = source.error.len > 0 && !has_skipped;
     if (is_owed)
         RULE(world_now,
              WARNING_STANDS(*shown, WARNING_SOURCE,
@@ -146,7 +139,7 @@ static void check_token(const struct state_view *view, const struct attention_mo
             last = row.token;
     uint64_t type = sources_get(view, model->number).type;
     bool is_of_page = type == SOURCE_FILE && last.expires_ms <= last.created_ms + 24 * 3600 * 1000;
-    if (view->counters.format < FORMAT_EVIDENCE || type == SOURCE_GOOGLE || is_of_page)
+    if (type == SOURCE_GOOGLE || is_of_page)
         last.expires_ms = 0;
     RULE(world_now, warning_of(shown, WARNING_TOKEN, 0).values.expires_ms == last.expires_ms,
          "`token` is wrong");
@@ -161,7 +154,7 @@ static void follow_standing(struct attention_model *model, bool has_sign_ins)
         model->may_have_stood[kind] |= until_ms != 0 && from_ms <= latest_ms;
         if (until_ms != 0 && clock_ms < from_ms) /* This leader's clock is behind. */
             model->has_stood[kind] = false;
-        else if (world_now->service->before.counters.format >= FORMAT_CAUSES)
+        else
             model->has_stood[kind] |= latest_ms < until_ms;
     }
     /* One sign-in of an entry may end what another has begun. */
@@ -169,11 +162,10 @@ static void follow_standing(struct attention_model *model, bool has_sign_ins)
     model->may_have_stood[WARNING_SIGN_INS] |= has_sign_ins;
 }
 
-static void take_end(const struct state_view *view, struct attention_model *model, unsigned kind)
+static void take_end(struct attention_model *model, unsigned kind)
 {
-    bool is_owed = view->counters.format >= FORMAT_CAUSES && model->may_have_stood[kind];
-    RULE(world_now, model->is_told[kind] || is_owed, "`%s` ends without a beginning",
-         warning_traits(kind)->name);
+    RULE(world_now, model->is_told[kind] || model->may_have_stood[kind],
+         "`%s` ends without a beginning", warning_traits(kind)->name);
     world_now->counts.identities[COUNT_LONE_ENDS] += !model->is_told[kind];
     model->is_told[kind] = model->has_stood[kind] = model->may_have_stood[kind] = false;
 }
@@ -181,7 +173,7 @@ static void take_end(const struct state_view *view, struct attention_model *mode
 static void take_beginning(const struct state_view *view, struct attention_model *model,
                            struct warning told, uint64_t now_ms)
 {
-    bool is_loss = told.kind == WARNING_ROLES_LOST && view->counters.format >= FORMAT_CAUSES;
+    bool is_loss = told.kind == WARNING_ROLES_LOST;
     bool is_large = is_loss && directory_profile(view, model->number).lost_peak != 0;
     bool has_grown = is_large && !model->is_told_large;
     uint64_t *begun_ms = &model->begun_ms[told.kind];
@@ -203,12 +195,12 @@ static void take_beginning(const struct state_view *view, struct attention_model
     model->told_state = told.kind == WARNING_SOURCE ? told.values.cause : model->told_state;
 }
 
-static void check_announced(const struct state_view *view, const struct attention_model *model,
-                            const struct profile_row *profile, uint64_t now_ms)
+static void check_announced(const struct attention_model *model, const struct profile_row *profile,
+                            uint64_t now_ms)
 {
     for (unsigned kind = 0; kind < WARNING_KINDS; kind++) {
         struct warning_times times = WARNING_TIMES(*profile, kind);
-        bool is_loss = kind == WARNING_ROLES_LOST && view->counters.format >= FORMAT_CAUSES;
+        bool is_loss = kind == WARNING_ROLES_LOST;
         bool is_right = model->is_told[kind] || now_ms < model->begun_ms[kind] + HOUR_MS;
         if (!warning_stands(times, now_ms))
             is_right =
@@ -240,7 +232,7 @@ static void check_events(const struct state_view *view, struct attention_model *
         model->told_state =
             kind == WARNING_SOURCE ? state.values.announced_cause : model->told_state;
     }
-    if (!model->is_known || view->index == view->counters.rise_9)
+    if (!model->is_known)
         model->was_told_large = true; /* The model does not know. */
     map_seek(&cursor, &view->rows, view_range_after(view, &row, 1));
     while (model->is_known && view_next(&cursor, &row)) {
@@ -251,10 +243,10 @@ static void check_events(const struct state_view *view, struct attention_model *
         if (row.event.type == EVENT_WARNING)
             take_beginning(view, model, get_warning(&in), now_ms);
         else
-            take_end(view, model, get_warning(&in).kind);
+            take_end(model, get_warning(&in).kind);
     }
     if (announces)
-        check_announced(view, model, &profile, now_ms);
+        check_announced(model, &profile, now_ms);
 }
 
 /* `command` is NULL unless it is for this directory. Returns true if it has ended a warning. */
@@ -271,7 +263,7 @@ static bool check_directory(const struct state_view *view, const struct row *row
         check_unconfirmed(view, model);
     if (dismisses(command, answer, WARNING_ROLES_LOST))
         model->lost = 0;
-    check_roles(view, model, command, people_mapped_roles(name), people_set_of(shown.lost_roles));
+    check_roles(model, command, people_mapped_roles(name), people_set_of(shown.lost_roles));
     for (unsigned kind = 0; kind < WARNING_KINDS; kind++) {
         uint64_t until_ms = WARNING_TIMES(shown, kind).until_ms;
         stands[kind] = until_ms > view->counters.time_ms;
@@ -301,8 +293,6 @@ static bool check_directory(const struct state_view *view, const struct row *row
 bool attention_record(const struct state_view *view, const struct users_command *command,
                       const struct users_answer *answer)
 {
-    if (view->counters.format < FORMAT_WARNINGS)
-        return false;
     uint64_t now_ms = view->counters.time_ms + 1, counts[WARNING_KINDS] = {0}, warned = 0;
     struct users_command upgraded = {0};
     struct bytes target = {0};
@@ -326,7 +316,7 @@ bool attention_record(const struct state_view *view, const struct users_command 
         check_events(view, model, &row.directory, is_target ? &upgraded : NULL);
         if (is_target || !model->is_known ||
             (target.len > 0 && users_traits_of(&upgraded).global) ||
-            view->index == view->counters.rise_8 || view->index == view->counters.rise_9 ||
+
             world_now->service->before.counters.undated != 0)
             has_dismissed |=
                 check_directory(view, &row, name, is_target ? &upgraded : NULL, answer);

@@ -131,7 +131,7 @@ static unsigned check_directory(const struct state_view *view, uint64_t director
 unsigned choices_record(const struct state_view *view, const struct users_command *command,
                         const struct users_answer *answer)
 {
-    if (command == NULL || BEFORE->index == 0 || BEFORE->counters.format < FORMAT_EVIDENCE)
+    if (command == NULL || BEFORE->index == 0)
         return 0;
     const struct users_admin *admin = command->kind == USERS_ADMIN ? &command->admin : NULL;
     bool is_done = answer->kind == USERS_DONE || answer->kind == USERS_OBJECT;

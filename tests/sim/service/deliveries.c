@@ -57,7 +57,6 @@ struct deliveries {
     struct endpoint endpoint[SERVICE_ENDPOINTS + 1];
     uint64_t
         index; /* of the last recorded entry. The events of a restore lie in the gap after it. */
-    bool may_overstate; /* Events expired in a format that does not keep their types. */
 };
 
 struct deliveries *deliveries_new(void)
@@ -155,7 +154,6 @@ static void record_events(struct deliveries *all, const struct state_view *view)
         if (directory_find(view, service_name(name), &directory) &&
             events_find_lost(view, directory.number, &lost)) {
             all->history[name].expired = lost.sequence;
-            all->may_overstate |= view->counters.format < FORMAT_LANES;
         }
     }
 }
@@ -172,9 +170,8 @@ static void record_endpoint(struct deliveries *all, const struct state_view *vie
 {
     struct endpoint *endpoint = &all->endpoint[row->id];
     uint64_t types = row->types != 0 ? row->types : UINT64_MAX;
-    if (view->counters.format >= FORMAT_LANES)
-        types |= 1u << EVENT_DIRECTORY_DELETED | 1u << EVENT_DIRECTORY_LOADED |
-                 1u << EVENT_DIRECTORY_RESTORED;
+    types |= 1u << EVENT_DIRECTORY_DELETED | 1u << EVENT_DIRECTORY_LOADED |
+             1u << EVENT_DIRECTORY_RESTORED;
     if (endpoint->version == 0)
         *endpoint = (struct endpoint){number_in(row->url), row->since, .always = types,
                                       .bound = service_name_of(row->directory), .exists = true};
@@ -264,7 +261,7 @@ static const char *add_event(const struct deliveries *all, struct delivery *deli
         return "is of a successor";
     if (type >= SYNC_PAGE)
         return add_sync(all, delivery, name, last);
-    if (type == EVENT_LOST && (last > history->expired || !(is_wanted || all->may_overstate)))
+    if (type == EVENT_LOST && (last > history->expired || !is_wanted))
         return "is a false loss";
     if (type != EVENT_LOST && (!is_wanted || history->at[first].type != type))
         return "was not recorded for it";

@@ -33,8 +33,7 @@ static void check_keys(const struct state_view *view, const struct profile_row *
         names += has_arrived && person_key_is_name(row.user.document);
         missed += has_arrived && is_missed(view, profile, row.user.id);
     }
-    bool needs_two =
-        view->counters.format >= FORMAT_CAUSES && profile->rehearses == 0 && profile->found_ms != 0;
+    bool needs_two = profile->rehearses == 0 && profile->found_ms != 0;
     bool has_misses = missed >= (needs_two ? 2 : 1);
     if (2 * names <= keys || profile->names_dismissed != 0 ||
         sources_get(view, profile->directory).type == SOURCE_FILE)
@@ -88,8 +87,7 @@ static bool names_directory(const struct users_command *command, struct bytes na
 void evidence_check(const struct state_view *view, const struct users_command *command,
                     const struct users_answer *answer)
 {
-    if (view->counters.format < FORMAT_EVIDENCE || command == NULL || answer->replayed ||
-        answer->index != view->index)
+    if (command == NULL || answer->replayed || answer->index != view->index)
         return;
     for (uint32_t name = 0; name < world_now->service->names; name++) {
         struct directory_row home;

@@ -2,7 +2,7 @@
  * The rules for the warnings `keys` and `sign_ins`, checked against a walk over all users:
  *
  *  1. `keys` counts the active users with a key and a listed miss, unless a sign-in was found since
- *     or in the day before. From format 9 on, a live directory with a found sign-in needs two.
+ *     or in the day before. A live directory with a found sign-in needs two.
  *  2. Otherwise, and unless it was dismissed, it stands exactly while most keys are names.
  *  3. `sign_ins` stands only in a live directory, and counts active users that were reported since
  *     the last found sign-in or dismissal. It must stand if these are three, or all.

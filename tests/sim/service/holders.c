@@ -207,8 +207,7 @@ static bool follow_command(const struct state_view *view, const struct users_com
     struct claim *claim =
         &MODEL->directory[service_name_of(name)].claim[number_of(asked->wanted.domain.name)];
     struct claim old = *claim;
-    bool succeeds =
-        may && view->counters.format >= FORMAT_DOMAINS && home.frozen == 0 && change(claim, asked);
+    bool succeeds = may && home.frozen == 0 && change(claim, asked);
     RULE(world_now, succeeds == (answer->kind == USERS_OBJECT || answer->kind == USERS_DONE),
          "verb %u of a domain wrongly gets answer %u", asked->verb, answer->kind);
     old.is_checking = claim->is_checking;

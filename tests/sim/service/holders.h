@@ -5,7 +5,7 @@
  *  1. No lookup and no load gives a domain a second holder. Only an administrator does.
  *  2. No lookup ends a verification. One that was made for an earlier claim changes nothing.
  *  3. Support and the directory's set-up links may only claim, request a check, and delete. No
- *     other token writes, and nobody does before format 11 or in a frozen directory.
+ *     other token writes, and nobody does in a frozen directory.
  *  4. A deleted directory holds no domain, and neither does an unfinished load.
  *  5. A command has an audit record exactly if it creates or deletes the claim, or changes
  *     `verified` or `dns`.

@@ -282,8 +282,7 @@ static bool predict(struct customer_model *model, const struct users_command *co
     return true;
 }
 
-static void configure(struct customer_model *model, const struct users_admin *admin,
-                      uint64_t format)
+static void configure(struct customer_model *model, const struct users_admin *admin)
 {
     struct model_settings *settings = &model->settings;
     const struct admin_object *wanted = &admin->wanted;
@@ -302,7 +301,7 @@ static void configure(struct customer_model *model, const struct users_admin *ad
         settings->manager_by = wanted->directory.manager_by;
     if (admin->verb == ADMIN_RELEASE) {
         settings->rehearses = settings->was_released = true;
-        if (format >= FORMAT_RENUMBERED && settings->manager_by != MANAGER_BY_USER_NAME &&
+        if (settings->manager_by != MANAGER_BY_USER_NAME &&
             settings->manager_by != MANAGER_BY_EMAIL)
             settings->manager_by = MANAGER_BY_EXTERNAL_ID;
         for (size_t i = 0; i < model->users.count; i++)
@@ -360,15 +359,8 @@ static void check_settings(const struct state_view *view, const struct row *row,
              shown.manager_by == model->settings.manager_by &&
              hash_of(shown.provider) == model->settings.provider,
          "a directory's settings are not those that were written");
-    RULE(world_now, view->counters.format >= FORMAT_CAUSES || shown.provider.len == 0,
-         "`provider` is stored before format 9");
-    RULE(world_now,
-         view->counters.format >= FORMAT_CHECKS_SIGN_INS || !model->settings.skips_sign_ins,
-         "`checks_sign_ins` is accepted before format 10");
-    RULE(world_now, view->counters.format >= FORMAT_MANAGERS || model->settings.manager_by == 0,
-         "`manager_by` is accepted before format 12");
     size_t unclaimed = find(&model->users, ACTIVE, 1).unclaimed;
-    RULE(world_now, view->counters.format < FORMAT_PEOPLE || shown.unclaimed_users == unclaimed,
+    RULE(world_now, shown.unclaimed_users == unclaimed,
          "unclaimed_users is %" PRIu64 " instead of %zu", shown.unclaimed_users, unclaimed);
 }
 
@@ -386,7 +378,7 @@ static void check_directory(const struct state_view *view, const struct row *row
     struct customer_model now = {.settings = model->settings};
     read_rosters(view, &model->users, &now);
     if (command != NULL && answer->kind == USERS_OBJECT)
-        configure(model, &command->admin, view->counters.format);
+        configure(model, &command->admin);
     if (command != NULL && model->is_known && predict(model, command, answer))
         compare_users(&model->users, &now.users);
     free(model->users.at);

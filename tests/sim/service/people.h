@@ -5,12 +5,12 @@
  *  1. Each user has the model's roles. A mapping has a group, and only roles that the directory
  *     knows.
  *  2. Each user whose roles differ has one user.roles_changed, with the old and the new ones, after
- *     the entry's other events. Nobody else has one, and a load or a restore causes none. From
- *     format 7 on, a new user has one too. No roles apply until the directory has been live.
+ *     the entry's other events. Nobody else has one, and a load or a restore causes none. A new
+ *     user has one too. No roles apply until the directory has been live.
  *  3. `active_users` is the number of active users.
  *  4. A quick loss of over 20 % of them, and of at least ten, leaves the mark of a mass removal. A
  *     mark never counts more users than the directory has lost. Going live leaves none, nor does a
- *     withdrawal. From format 7 on, it ends when the users are back.
+ *     withdrawal. It ends when the users are back.
  *
  * The roles are also facts of truth.h, so the rules of copies.h hold for pages and receivers.
  */

@@ -365,7 +365,6 @@ static void on_changes(struct exchange *x, const struct call_changes *changes)
         take(x, changes);
         return;
     case CALL_FEED_OUTDATED: /* Only the sender gets this. */
-    case CALL_FEED_NOT_YET:
         fail(x, "the node's answer does not fit this request");
         return;
     case CALL_FEED_GONE:

@@ -1,7 +1,7 @@
 /*
  * The rules of the application's report, and of the warning `application`.
  *
- *  1. Only support and administrators report, from format 11 on, even in a frozen directory. A
+ *  1. Only support and administrators report, even in a frozen directory. A
  *     sequence number below the stored one, or above the directory's, is refused.
  *  2. A connected report needs the directory's sequence number at first, and then that of the last
  *     leaver. A leaver makes it unconfirmed. A withdrawn announcement is no leaver.
@@ -62,7 +62,7 @@ static void follow_admin(const struct step *step, struct report_row *report)
     enum users_answer_kind answer = step->answer->kind;
     if (asked->wanted.type == ADMIN_REPORT) {
         bool succeeds = step->command->scope.token.len == 0 &&
-                        step->view->counters.format >= FORMAT_APPLICATION &&
+
                         take_report(step, report);
         RULE(world_now, succeeds == (answer == USERS_DONE), "a report wrongly gets answer %u",
              answer);
@@ -100,8 +100,7 @@ static void compare(const struct step *step, const struct report_row *wanted)
     struct admin_object object = admin_empty(ADMIN_REPORT);
     const struct admin_report *shown = &object.report;
     bool is_served = admin_next(step->view, &walk, &object);
-    RULE(world_now, is_served == (step->view->counters.format >= FORMAT_APPLICATION),
-         "the report is served in the wrong formats");
+    RULE(world_now, is_served, "the report is not served");
     RULE(world_now,
          shown->connected == wanted->connected && shown->sequence == wanted->sequence &&
              shown->remaining == wanted->remaining && shown->unmanaged == wanted->unmanaged &&

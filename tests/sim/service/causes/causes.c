@@ -121,9 +121,8 @@ static void read_write(struct step *step, const struct users_command *command,
 static void check_link(const struct step *step, unsigned kind, bool is_done)
 {
     bool may =
-        step->has_new_rules && step->token.may_map != 0 &&
-        (kind == WARNING_SIGN_INS || kind == WARNING_ROLES_LOST || kind == WARNING_ROLES_KEPT ||
-         (kind == WARNING_GROUP_REPLACED && step->view->counters.format >= FORMAT_GROUP_KEYS));
+        step->token.may_map != 0 && (kind == WARNING_SIGN_INS || kind == WARNING_ROLES_LOST ||
+                                     kind == WARNING_ROLES_KEPT || kind == WARNING_GROUP_REPLACED);
     RULE(world_now, is_done == may, "a link's dismissal of `%s` is wrongly %s",
          warning_traits(kind)->name, is_done ? "accepted" : "refused");
     COUNT(COUNT_LINK_DISMISSALS) += is_done;
@@ -215,7 +214,6 @@ void causes_record(const struct state_view *view, const struct users_command *co
                         .view = view,
                         .clock_ms = service->clock_ms,
                         .now_ms = larger(service->clock_ms, view->counters.time_ms),
-                        .has_new_rules = view->counters.format >= FORMAT_CAUSES,
                         .is_admin = upgraded.kind == USERS_ADMIN,
                         .dismissed = WARNING_KINDS};
     for (; step.name < service->names; step.name++)

@@ -1,8 +1,8 @@
 /*
- * The rules of `cut_off`, from format 9 on:
+ * The rules of `cut_off`:
  *
  *  1. It stands only in an unfrozen directory without a source, which is or was live, and in which
- *     a provider or a source has succeeded. The upgrade raises none.
+ *     a provider or a source has succeeded.
  *  2. It begins an hour after the last working token is revoked, or the source is disconnected.
  *  3. It begins when a revoked token asks, or a bound one asks at a wrong URL, unless a valid token
  *     has succeeded within five minutes. A superseded token raises nothing.
@@ -144,25 +144,12 @@ static bool is_revoked(const struct step *step)
     return step->facts.secret.len > 0 && !view_get(step->view, &secret);
 }
 
-static uint64_t revoked_at(const struct step *step)
-{
-    struct row row = {.table = TABLE_REVOKED};
-    struct map_cursor cursor;
-    map_seek(&cursor, &step->view->rows, view_range(step->view, &row, 0));
-    while (view_next(&cursor, &row))
-        if (bytes_equal(row.revoked.hash, step->facts.secret))
-            return row.revoked.time_ms;
-    return 0;
-}
-
 bool causes_is_superseded(const struct step *step, const struct cause_model *model)
 {
     if (!is_revoked(step))
         return false;
     uint64_t token = value_of(&model->revoked, key_of(step->facts.secret));
-    /* Any later success supersedes a token that was revoked before the upgrade. */
-    struct fact last = last_success(step->view, step, model);
-    return token < model->writer || (token == 0 && last.ref != 0 && last.value >= revoked_at(step));
+    return token < model->writer;
 }
 
 static void follow_read(const struct step *step, struct cause_model *model, uint64_t time_ms)
@@ -202,23 +189,8 @@ static void follow_write(const struct step *step, struct cause_model *model)
         model->writer = writer;
 }
 
-/* Earlier formats know only when a token was used, which counts as its success. */
-static void follow_upgrade(const struct step *step, struct cause_model *model)
-{
-    struct row row = {.table = TABLE_TOKENS};
-    struct map_cursor cursor;
-    model->has_worked =
-        step->profile.request_ms != 0 && search_count(step->view, model->number) > 0;
-    map_seek(&cursor, &step->view->rows, view_range(step->view, &row, 0));
-    while (model->has_worked && view_next(&cursor, &row))
-        if (is_provider(step, &row.token) && row.token.used_ms != 0)
-            succeed(step, model, row.token.id, row.token.used_ms);
-}
-
 static void follow(const struct step *step, struct cause_model *model)
 {
-    if (step->view->index == step->view->counters.rise_9)
-        follow_upgrade(step, model);
     if (step->is_admin)
         follow_administration(step, model);
     if (step->has_note)
@@ -231,8 +203,7 @@ static void follow(const struct step *step, struct cause_model *model)
 
 void causes_check_cut_off(const struct step *step, struct cause_model *model)
 {
-    if (step->has_new_rules)
-        follow(step, model);
+    follow(step, model);
     struct warning_times shown = WARNING_TIMES(step->profile, WARNING_CUT_OFF);
     uint64_t cause = warning_states_get(step->profile.warning_states, WARNING_CUT_OFF).values.cause;
     bool waits = cause == CUT_NO_TOKEN || cause == CUT_NO_SOURCE;

@@ -5,7 +5,6 @@
  *  1. A lane is stuck only if the simulated receiver has refused or ignored its directory.
  *  2. The warning begins 15 minutes after the entry that gave the directory a stuck lane of a
  *     running endpoint, and ends with the entry that leaves it none.
- *  3. In format 8 it begins at once, and a paused endpoint counts. The upgrade keeps its time.
  */
 #include "tests/sim/service/causes/models.h"
 #include "tests/sim/service/deliveries.h"
@@ -40,7 +39,7 @@ static bool has_stuck_lane(const struct step *step)
             continue;
         RULE(world_now, deliveries_has_refused(id, step->name),
              "endpoint %" PRIu64 " is wrongly blamed for directory %u", id, step->name);
-        has_any |= !step->has_new_rules || !deliveries_is_paused(id);
+        has_any |= !deliveries_is_paused(id);
     }
     return has_any;
 }
@@ -48,16 +47,15 @@ static bool has_stuck_lane(const struct step *step)
 void causes_check_delivery(const struct step *step, struct cause_model *model)
 {
     struct warning_times shown = WARNING_TIMES(step->profile, WARNING_DELIVERY);
-    bool has_cause = step->view->counters.format >= FORMAT_EVIDENCE && has_stuck_lane(step);
+    bool has_cause = has_stuck_lane(step);
     bool stood = model->delivery_ms != 0;
     if (!has_cause) {
-        COUNT(COUNT_LATE_DELIVERIES) +=
-            stood && step->has_new_rules && model->delivery_ms <= step->now_ms;
+        COUNT(COUNT_LATE_DELIVERIES) += stood && model->delivery_ms <= step->now_ms;
         model->delivery_ms = 0;
     } else if (!stood) {
-        model->delivery_ms = step->has_new_rules ? step->clock_ms + WAIT_MS : step->now_ms;
-        RULE(world_now, warning_stands(shown, step->clock_ms) != step->has_new_rules,
-             "`delivery` of directory %u has the wait of another format", step->name);
+        model->delivery_ms = step->clock_ms + WAIT_MS;
+        RULE(world_now, !warning_stands(shown, step->clock_ms),
+             "`delivery` of directory %u does not wait", step->name);
     }
     RULE(world_now,
          shown.since_ms == model->delivery_ms &&

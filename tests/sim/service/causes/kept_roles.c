@@ -1,5 +1,5 @@
 /*
- * The rules of `roles_kept`. Before format 9, no simulated write causes it.
+ * The rules of `roles_kept`.
  *
  *  1. An `add` with Entra ID's type marks its user if it leaves a stored role unnamed.
  *  2. The mark ends when the roles are replaced, or a `remove` leaves at most one. A release of the
@@ -51,7 +51,7 @@ static bool has_rule(const struct step *step)
 void causes_check_kept_roles(const struct step *step, struct cause_model *model)
 {
     bool has_user = false;
-    if (step->has_new_rules && step->scim.verb != 0 && step->scim.type == ITEM_USER) {
+    if (step->scim.verb != 0 && step->scim.type == ITEM_USER) {
         struct item *user = causes_item(model, step->written);
         user->is_marked = is_marked_after(step, user->is_marked);
     }

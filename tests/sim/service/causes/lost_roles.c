@@ -1,7 +1,7 @@
 /*
- * The rules of `roles_lost` from format 9 on; attention.h has the earlier ones. The manual does not
- * say how long an old loss counts, or which of several new roles excuses one. So the model has two
- * bounds for each active user: the roles that it may lack, and those that it must.
+ * The rules of `roles_lost`. The manual does not say how long an old loss counts, or which of
+ * several new roles excuses one. So the model has two bounds for each active user: the roles that
+ * it may lack, and those that it must.
  *
  *  1. The warning needs an active user from whom a provider took a role that still exists. It has
  *     no more users than those, and only roles that they lack and that nobody holds.
@@ -77,9 +77,7 @@ static void follow_user(const struct step *step, struct cause_model *model, stru
     bool is_provider = step->scim.verb != 0 || (step->token.id != 0 && !step->is_admin);
     if (is_provider && loses)
         model->taken_ms = larger(model->taken_ms, step->now_ms);
-    if (!step->has_new_rules) {
-        user->may_lack |= loses ? PEOPLE_APPLY - 1 : 0; /* It outlives the role, in its slot. */
-    } else if (!is_active || !user->is_active) {
+    if (!is_active || !user->is_active) {
         user->may_lack = user->must_lack = 0;
         user->is_excused = false;
         if (is_active && is_provider)
@@ -109,8 +107,6 @@ void causes_check_lost_roles(const struct step *step, struct cause_model *model)
     for (size_t i = 0; i < roles->count; i++) {
         struct item *user = causes_item(model, roles->at[i].ref);
         follow_user(step, model, user, roles->at[i]);
-        if (!step->has_new_rules)
-            continue;
         user->may_lack &= known;
         user->must_lack &= known;
         may |= user->may_lack;
@@ -122,12 +118,11 @@ void causes_check_lost_roles(const struct step *step, struct cause_model *model)
     }
     uint64_t until_ms = WARNING_TIMES(step->profile, WARNING_ROLES_LOST).until_ms;
     bool stands = step->now_ms < until_ms;
-    /* The week may also begin with a deleted group, the end of a large loss, or the upgrade. */
-    if ((step->scim.verb == SCIM_DELETE && step->scim.type == ITEM_GROUP) || model->may_be_large ||
-        step->view->index == step->view->counters.rise_9)
+    /* The week may also begin with a deleted group, or the end of a large loss. */
+    if ((step->scim.verb == SCIM_DELETE && step->scim.type == ITEM_GROUP) || model->may_be_large)
         model->taken_ms = larger(model->taken_ms, step->now_ms);
     model->may_be_large = stands && (model->may_be_large || most_users >= LARGE_USERS);
-    if (!step->has_new_rules || (!stands && must == 0))
+    if (!stands && must == 0)
         return;
     uint64_t lost = people_set_of(step->profile.lost_roles), users = step->profile.lost_users;
     RULE(world_now, (must & ~lost) == 0 && users >= least_users,

@@ -18,7 +18,6 @@ struct step {
     struct directory_row directory;
     struct profile_row profile;
     uint64_t clock_ms, now_ms; /* the leader's clock, and the later of that and the log's time */
-    bool has_new_rules;        /* The cluster has FORMAT_CAUSES. */
 
     const struct users_command *command; /* NULL unless it is for this directory */
     const struct users_answer *answer;

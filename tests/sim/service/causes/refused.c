@@ -1,10 +1,10 @@
 /*
- * The rules of `refused`, from format 8 on:
+ * The rules of `refused`:
  *
  *  1. It counts the active users and mapped groups for which a provider was refused. A note that
  *     a write or a dismissal has overtaken may count or not.
  *  2. A write, a deactivation, a deletion or a dismissal settles a refusal. Another change may.
- *  3. From format 9 on, a write settles a refused removal only if it names `active` or gives a key.
+ *  3. A write settles a refused removal only if it names `active` or gives a key.
  *     The end of its mapping settles a group, and a superseded token does not count.
  */
 #include "raft/directory/protocol/document.h"
@@ -50,14 +50,14 @@ static void follow_note(const struct step *step, struct cause_model *model)
     uint64_t ref = note->refusal.ref;
     bool is_provider =
         note->token == NOTE_DENIED_TOKEN
-            ? !step->has_new_rules || !causes_is_superseded(step, model)
+            ? !causes_is_superseded(step, model)
             : view_get(step->view, &(struct row){TABLE_TOKENS, .token.id = note->token});
     if (ref == 0 || !is_provider || !is_at_stake(step, ref))
         return;
     struct item *item = causes_item(model, ref);
     bool removes =
         bytes_begin(note->refusal.method, "DELETE") || (step->facts.flags & NOTE_DEACTIVATES) != 0;
-    removes &= step->has_new_rules && ref_type(ref) == ITEM_USER;
+    removes &= ref_type(ref) == ITEM_USER;
     bool is_late = note->index < larger(item->written, version_of(step, ref)) ||
                    note->index < model->refusals_dismissed;
     item->is_refused |= !is_late || stored(step, ref).is_refused;
@@ -82,8 +82,7 @@ static bool decides(const struct step *step)
 
 static bool is_settled(const struct step *step, uint64_t ref, const struct item *item)
 {
-    bool needs_stake =
-        ref_type(ref) == ITEM_USER || (step->has_new_rules && is_mapped(step->before, step, ref));
+    bool needs_stake = ref_type(ref) == ITEM_USER || is_mapped(step->before, step, ref);
     uint64_t version = version_of(step, ref);
     if (step->dismissed == WARNING_REFUSED || version == 0 ||
         (needs_stake && !is_at_stake(step, ref)))
@@ -96,7 +95,7 @@ static bool is_settled(const struct step *step, uint64_t ref, const struct item 
 void causes_check_refused(const struct step *step, struct cause_model *model)
 {
     uint64_t counts[2] = {0};
-    if (step->has_note && step->view->counters.format >= FORMAT_EVIDENCE)
+    if (step->has_note)
         follow_note(step, model);
     if (step->written != 0)
         causes_item(model, step->written)->written = step->view->index;

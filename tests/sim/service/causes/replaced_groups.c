@@ -1,5 +1,5 @@
 /*
- * The rules of `group_replaced`, from format 11 on.
+ * The rules of `group_replaced`.
  *
  *  1. A mapped group is replaced when it gets another key in a live directory, even if it had none
  *     in between. Its first key does not count, nor does one while it awaits a takeover.
@@ -65,7 +65,7 @@ void causes_check_replaced_groups(const struct step *step, struct cause_model *m
 {
     struct warning_values wanted = {0};
     uint64_t roles = 0;
-    if (step->view->counters.format >= FORMAT_GROUP_KEYS && ref_type(step->written) == ITEM_GROUP)
+    if (ref_type(step->written) == ITEM_GROUP)
         follow_write(step, model);
     for (size_t i = 0; i < model->places.count; i++) {
         struct item *group = &model->item[model->places.at[i].value];

@@ -1,8 +1,8 @@
 /*
  * The rules of announcements, the users that an application may withdraw without causing a warning.
  *
- *  1. From format 11 on, a user that support creates is an announcement of that token's name. Loads
- *     and restores keep it, and so does the loss of its userName (identities.h).
+ *  1. A user that support creates is an announcement of that token's name. Loads and restores
+ *     keep it, and so does the loss of its userName (identities.h).
  *  2. Any write to it, a membership, and going live end that for good.
  *  3. A token lists exactly its own announcements, and withdraws no other user.
  *  4. A withdrawal has one event, a user.deleted that is marked and has no email.
@@ -23,7 +23,7 @@ struct bytes causes_announcer_name(enum announcer announcer)
 
 static enum announcer sender_of(const struct step *step)
 {
-    if (!step->command->is_of_support || step->view->counters.format < FORMAT_ANNOUNCEMENTS)
+    if (!step->command->is_of_support)
         return ANNOUNCER_NONE;
     for (enum announcer one = ANNOUNCER_APP; one <= ANNOUNCER_STAGING; one++)
         if (bytes_equal(step->command->actor, causes_announcer_name(one)))

@@ -1,5 +1,5 @@
 /* The operations of a vendor's application: reports, announcements and withdrawals. They are also
- * sent before format 11, and with tokens that must be denied. */
+ * sent with tokens that must be denied. */
 #include "raft/directory/protocol/program.h"
 #include "raft/directory/protocol/warning.h"
 #include "tests/sim/service/causes/causes.h"
@@ -50,9 +50,7 @@ void customer_report(struct customer *c)
 
 static void submit_as_application(struct customer *c, struct users_command command)
 {
-    /* The models lack rule 5 of scim/announced.h, so an older user gets no actor. */
-    bool is_early = command.kind == USERS_CREATE && c->view->counters.format < FORMAT_ANNOUNCEMENTS;
-    if (!CHANCE(8) && !is_early) {
+    if (!CHANCE(8)) {
         c->scope.token.len = 0;
         command.is_of_support = !CHANCE(10);
         command.actor = causes_announcer_name(CHANCE(8) ? ANNOUNCER_STAGING : ANNOUNCER_APP);

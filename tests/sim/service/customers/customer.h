@@ -29,7 +29,7 @@ struct customer {
     uint64_t announced;       /* the id to withdraw */
     struct bytes loaded_roles;
     uint64_t loaded_own; /* a set of roles */
-    bool loads_settings, loads_domains, loads_announcement;
+    bool loads_settings;
     struct users_load load;
     struct users_admin
         mapping; /* or a dismissal, a report, or a list of rules, which is in `rules` */

@@ -32,7 +32,7 @@ static void draw_manager_by(struct admin_object *wanted)
     wanted->sets |= ADMIN_BIT(ADMIN_DIRECTORY_manager_by);
 }
 
-/* It is also sent before format 7. `default` stays as it is, as in change_directory. */
+/* `default` stays as it is, as in change_directory. */
 void customer_change_settings(struct customer *c)
 {
     struct admin_object wanted = {ADMIN_DIRECTORY, .directory.name = service_name(c->name)};
@@ -62,10 +62,8 @@ static void finish_load(struct customer *c, const struct users_answer *answer)
         released_upgrade(&command);
         command.admin.wanted.directory.backup_ms = CHANCE(2) ? c->view->counters.time_ms : 0;
         draw_settings(&command.admin.wanted);
-        if (c->view->counters.format >= FORMAT_CHECKS_SIGN_INS)
-            draw_checks_sign_ins(&command.admin.wanted);
-        if (c->view->counters.format >= FORMAT_MANAGERS)
-            draw_manager_by(&command.admin.wanted);
+        draw_checks_sign_ins(&command.admin.wanted);
+        draw_manager_by(&command.admin.wanted);
         command.admin.wanted.directory.never_live =
             command.admin.wanted.directory.rehearses != 0 && CHANCE(2);
     }
@@ -134,7 +132,7 @@ static void load_rows(struct customer *c, const struct users_answer *answer)
     struct writer out = writer_of(rows, sizeof(rows));
     for (uint64_t id = 1; id <= LOADED_USERS; id++) {
         struct user_row user = {.id = id, .name = bytes_of_text(c->mark)};
-        if (id == LOADED_USERS && c->loads_announcement) {
+        if (id == LOADED_USERS) {
             user.name = bytes_of_text(CAUSES_LOADED_ANNOUNCEMENT);
             user.announcer = causes_announcer_name(ANNOUNCER_APP);
         }
@@ -143,7 +141,7 @@ static void load_rows(struct customer *c, const struct users_answer *answer)
     if (c->loaded_own != 0)
         pack_choices(c, &out);
     pack_groups(c, &out);
-    for (unsigned i = 0; i < HOLDERS_DOMAINS && c->loads_domains; i++)
+    for (unsigned i = 0; i < HOLDERS_DOMAINS; i++)
         if (CHANCE(2))
             pack_row(c, &out, customer_saved_domain(c, i));
     c->load.load = answer->scim_done.ref;
@@ -154,17 +152,14 @@ static void load_rows(struct customer *c, const struct users_answer *answer)
 void customer_add_directory(struct customer *c)
 {
     struct bytes name = service_name(c->name);
-    bool has_settings = c->view->counters.format >= FORMAT_PEOPLE && CHANCE(2);
+    bool has_settings = CHANCE(2);
     if (CHANCE(3)) {
         c->load = (struct users_load){.last_event = service_below(20),
                                       .info = {.name = name, .history_days = 1}};
-        bool has_own = c->view->counters.format >= FORMAT_EVIDENCE;
-        c->loaded_own = has_own ? service_below(PEOPLE_APPLY) & PEOPLE_OWN : 0;
+        c->loaded_own = service_below(PEOPLE_APPLY) & PEOPLE_OWN;
         c->loaded_roles =
             customer_some_roles((people_known(c->view, 0) & ~PEOPLE_OWN) | c->loaded_own);
         c->loads_settings = has_settings;
-        c->loads_domains = c->view->counters.format >= FORMAT_DOMAINS;
-        c->loads_announcement = c->view->counters.format >= FORMAT_ANNOUNCEMENTS;
         c->then = load_rows;
         customer_submit(c, COMMAND(USERS_LOAD, .load = c->load));
     } else if (has_settings) {
@@ -202,7 +197,7 @@ void customer_change_directory(struct customer *c)
         customer_submit(c, COMMAND(USERS_REMOVE_DIRECTORY, .remove_directory = {name}));
 }
 
-/* It is also sent before format 7, and for directories that are not frozen. */
+/* It is also sent for directories that are not frozen. */
 void customer_reclaim_directory(struct customer *c)
 {
     struct admin_object wanted = {ADMIN_DIRECTORY, .directory.name = service_name(c->name)};
@@ -215,7 +210,6 @@ static void renew_token(struct customer *c, const struct users_answer *answer)
     customer_change_token(c);
 }
 
-/* It is also sent before format 8. */
 void customer_release_keys(struct customer *c)
 {
     struct admin_object wanted = {ADMIN_DIRECTORY, .directory.name = service_name(c->name)};

@@ -1,5 +1,5 @@
 /* The operations on domains. The simulator has no DNS, so customers also send what a sender would:
- * any outcome of a lookup, at any time. They send all of this before format 11 too. */
+ * any outcome of a lookup, at any time. */
 #include "tests/sim/service/customers/customer.h"
 #include "tests/sim/service/holders.h"
 

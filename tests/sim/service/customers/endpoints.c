@@ -30,7 +30,7 @@ void customer_add_endpoint(struct customer *c)
     if (CHANCE(3))
         webhook.directory = service_name(c->name);
     struct users_command command = COMMAND(USERS_WEBHOOK, .webhook = webhook);
-    if (webhook.types == 0 && c->view->counters.format >= FORMAT_ADMIN && CHANCE(2)) {
+    if (webhook.types == 0 && CHANCE(2)) {
         released_upgrade(&command);
         command.admin.wanted.webhook.sync = 1;
     }

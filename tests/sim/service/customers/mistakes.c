@@ -73,7 +73,7 @@ void customer_note_request(struct customer *c)
     struct writer out = writer_of(packed, sizeof(packed));
     put_request(c, &out);
     struct bytes notes = writer_bytes(&out);
-    if (c->view->counters.format < FORMAT_EVIDENCE || CHANCE(3)) {
+    if (CHANCE(3)) {
         customer_submit(c, COMMAND(USERS_NOTES, .notes = {notes}));
         return;
     }
@@ -83,8 +83,7 @@ void customer_note_request(struct customer *c)
     put_sign_in(&out, (struct sign_in){service_name(c->name), c->view->index, time_ms * 1000, 1,
                                        missed, missed ? customer_any_id(c, ITEM_USER) : 0, 0,
                                        LOGIN_EXTERNAL_ID, bytes_of_text(c->mark)});
-    if (c->view->counters.format >= FORMAT_REPORTS)
-        put_reports(c, &out);
+    put_reports(c, &out);
     customer_submit(
         c, COMMAND(USERS_EVIDENCE, .evidence = {notes, bytes_from(writer_bytes(&out), notes.len)}));
 }

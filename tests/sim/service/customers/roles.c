@@ -29,7 +29,7 @@ void customer_change_catalogue(struct customer *c)
     customer_submit(c, COMMAND(USERS_ADMIN, .admin = admin));
 }
 
-/* All directories use the same names. It is also sent before format 8. */
+/* All directories use the same names. */
 void customer_change_own_role(struct customer *c)
 {
     uint64_t role = one_of(PEOPLE_OWN);

@@ -10,15 +10,10 @@ static void ask_source(struct customer *c, uint8_t verb, struct admin_source wan
     customer_submit(c, COMMAND(USERS_ADMIN, .admin = {verb, {ADMIN_SOURCE, .source = wanted}}));
 }
 
-/* Returns true for every nth entry of format 8. */
-static bool is_new(const struct customer *c, uint64_t nth)
+/* Returns true for every nth entry. */
+static bool is_nth(const struct customer *c, uint64_t nth)
 {
-    return c->view->counters.format >= FORMAT_EVIDENCE && c->view->index % nth == 0;
-}
-
-static bool knows_files(const struct customer *c)
-{
-    return c->view->counters.format >= FORMAT_FILES;
+    return c->view->index % nth == 0;
 }
 
 /* Returns a memo that only a file source may have. */
@@ -34,10 +29,10 @@ static void end_run(struct customer *c, uint64_t run, struct bytes code)
                                   .items = bytes_of_text("1 g1 g1:2")};
     source.error = bytes_of_text(CHANCE(3) ? c->mark : "");
     source.held = CHANCE(2) ? code : bytes_of_text("");
-    source.memo = is_new(c, 3) ? code : bytes_of_text("");
-    if (knows_files(c) && is_new(c, 7))
+    source.memo = is_nth(c, 3) ? code : bytes_of_text("");
+    if (is_nth(c, 7))
         source.memo = long_memo();
-    source.is_interim = knows_files(c) && is_new(c, 11);
+    source.is_interim = is_nth(c, 11);
     ask_source(c, ADMIN_END_RUN, source);
 }
 
@@ -57,7 +52,7 @@ static void continue_run(struct customer *c, struct source_row source, struct by
         customer_submit(
             c, COMMAND(USERS_SCIM, .run = run,
                        .scim = {SCIM_CREATE, ITEM_GROUP, .change = bytes_of_text(document)}));
-    else if (is_new(c, 5))
+    else if (is_nth(c, 5))
         ask_source(c, ADMIN_RENEW_RUN, (struct admin_source){.run = run});
     else
         end_run(c, run, code);
@@ -97,8 +92,7 @@ void customer_use_source(struct customer *c)
                                                           .by = CALL_BY_FIELDS,
                                                           .text = writer_bytes(&like),
                                                           .scope = c->scope}});
-    else if (knows_files(c) &&
-             CHANCE(source.type == SOURCE_NONE || source.type == SOURCE_FILE ? 3 : 20))
+    else if (CHANCE(source.type == SOURCE_NONE || source.type == SOURCE_FILE ? 3 : 20))
         send_file(c);
     else if (source.type == SOURCE_NONE ? !CHANCE(4) : CHANCE(5))
         manage_source(c, source, code);
@@ -108,8 +102,8 @@ void customer_use_source(struct customer *c)
         ask_source(
             c, ADMIN_BEGIN_RUN,
             (struct admin_source){.type = SOURCE_GOOGLE,
-                                  .follows = is_new(c, 2) ? source.run + 1 + is_new(c, 10) : 0,
-                                  .by_follower = is_new(c, 6),
+                                  .follows = is_nth(c, 2) ? source.run + 1 + is_nth(c, 10) : 0,
+                                  .by_follower = is_nth(c, 6),
                                   .hash = ledger_hash(++ALL->serial, c->fresh)});
     else
         ask_source(c, ADMIN_BEGIN_RUN, (struct admin_source){.type = SOURCE_LDAP, .every = 1});

@@ -25,7 +25,7 @@ void customer_write_plain(struct customer *c)
     uint64_t id = customer_any_id(c, ITEM_USER);
     static const uint8_t sets[] = {USERS_SETS_ALL, USERS_SETS_INACTIVE, USERS_SETS_ACTIVE,
                                    USERS_SETS_ALL | USERS_SETS_INACTIVE};
-    size_t choice = c->view->counters.format >= FORMAT_ACTIVE ? service_below(ARRAY_LEN(sets)) : 0;
+    size_t choice = service_below(ARRAY_LEN(sets));
     bool deactivates = sets[choice] == USERS_SETS_INACTIVE;
     const struct users_command commands[] = {
         COMMAND(USERS_CREATE, .create = {texts}),

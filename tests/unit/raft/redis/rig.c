@@ -1,5 +1,7 @@
 #include "tests/unit/raft/redis/rig.h"
 
+#include "raft/redis/state.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -78,7 +80,6 @@ struct snapshots_rig *snapshots_rig_new(const struct setting *setting)
     rig->users = state_new(SNAPSHOTS_RIG_ANSWERS);
     state_skip(rig->users, ++rig->index, FORMAT_ROWS);
     rig->snapshots = new_snapshots(rig);
-    rig->format = FORMAT_BLOCKS;
     return rig;
 }
 
@@ -118,11 +119,13 @@ void snapshots_rig_create(struct snapshots_rig *rig, uint64_t count)
 static void begin_save(struct snapshots_rig *rig, struct fsm_version take_version)
 {
     struct members members = {.cluster = {.high = 1},
-                              .format = rig->format,
+                              .format = FORMAT_LIVE,
                               .count = 1,
                               .member = {{.id = {1}, .roles = MEMBER_VOTER}}};
     rig->ended = false;
     snapshots_save(rig->snapshots, take_version, (raft_term){3}, &members);
+    if (rig->saves_format_7)
+        rig->snapshots->save.meta.format = SNAPSHOTS_FORMAT_BLOCKS;
 }
 
 void snapshots_rig_begin_save(struct snapshots_rig *rig)

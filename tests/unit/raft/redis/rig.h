@@ -66,7 +66,7 @@ struct snapshots_rig {
     struct snapshots *snapshots;
     struct state *users; /* what is saved */
     uint64_t index;      /* of the last entry applied */
-    uint32_t format;     /* of the cluster, which decides the layout of a save */
+    bool saves_format_7; /* A save leaves the memberships out of blocks, as 0.7.0 stored them. */
 
     bool ended; /* the last save or load */
     bool durable, full;

@@ -89,8 +89,6 @@ Test(file_source, nothing_of_it_exists_before_its_format)
     DOES(ADMIN_BEGIN_RUN, .type = SOURCE_LDAP);
     must(run(&s, SOURCE(ADMIN_END_RUN, stored().run, .memo = text_of(1025))).kind ==
          USERS_REJECTED);
-    struct admin_object object = listed(1);
-    must(admin_format_of(&object) < FORMAT_FILES);
 }
 
 Test(file_source, only_a_worker_that_asks_gets_the_settings_of_the_directory)

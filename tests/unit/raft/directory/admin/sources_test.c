@@ -260,7 +260,7 @@ Test(source_rules, a_memo_stays_until_a_report_replaces_it_and_older_programs_ne
     must(RUN(&s, USERS_ADMIN, admin, ADMIN_END_RUN, report).kind == USERS_REJECTED);
     report.source.memo.len = 0;
     must(RUN(&s, USERS_ADMIN, admin, ADMIN_RENEW_RUN, report).kind == USERS_REJECTED);
-    must(listed_at(1).sets == 0 && sources_get(s.view, shown().directory).renewed_ms == 0);
+    must(sources_get(s.view, shown().directory).renewed_ms == 0);
     rise();
     DOES(ADMIN_END_RUN, .run = begin_google(), .memo = T("unproven"));
     must(listed_at(1).source.memo.len == 0 && prove("C1") == SOURCE_ACCEPTED);

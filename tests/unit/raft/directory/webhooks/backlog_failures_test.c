@@ -88,7 +88,7 @@ Test(backlog_5, a_change_ends_a_saved_pause_from_format_6, IN_FORMAT_5)
     add(1);
     save("acme", 0, (struct webhook_failure){1, 429, .next_ms = DAY_MS});
     DO(WEBHOOK_CHANGE);
-    must(listed().lane.failure.next_ms == DAY_MS && listed().lane.failure.type == 0);
+    must(listed().lane.failure.next_ms == DAY_MS);
     raise_format();
     DO(WEBHOOK_CHANGE);
     must(listed().lane.failure.next_ms == s.time_ms);

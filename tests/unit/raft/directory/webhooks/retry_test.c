@@ -67,5 +67,5 @@ Test(webhook_retry, format_6_has_none_of_the_new_fields)
     begin_endpoint(FORMAT_LANES);
     DO(WEBHOOK_CHANGE, .id = 1);
     DO(WEBHOOK_SEEK, .id = 1, .directory = T("acme"), .sequence = 1);
-    must(endpoint.version == s.view->index && endpoint.retry_epoch == 0 && lane.sought == 0);
+    must(endpoint.version == s.view->index && endpoint.retry_epoch == 0);
 }

@@ -119,6 +119,25 @@ static bool has_metric(const char *line)
     return memmem(text.at, text.len, line, strlen(line)) != NULL;
 }
 
+/* Returns the call 3, which lists the objects that match. It is valid until the test ends. */
+static struct call_list objects_like(struct admin_object like)
+{
+    static uint8_t store[256];
+    static size_t used;
+    struct writer out = writer_of(store + used, sizeof(store) - used);
+    put_admin_object(&out, like);
+    must(!out.bad);
+    used += writer_len(&out);
+    return (struct call_list){.call = 3, .by = CALL_BY_FIELDS, .text = writer_bytes(&out)};
+}
+
+static struct call_list directories_named(struct bytes name)
+{
+    struct admin_object like = admin_empty(ADMIN_DIRECTORY);
+    like.directory.name = name;
+    return objects_like(like);
+}
+
 Test(workers_directories, a_token_is_granted_its_own_directory_and_role)
 {
     authorize(BOUND, TOKEN_WRITE);
@@ -129,7 +148,8 @@ Test(workers_directories, a_token_is_granted_its_own_directory_and_role)
     expect_denial(DENIAL_DIRECTORY);
     list(2, (struct scope){.token = SECRET}, 0);
     expect_denial(DENIAL_DIRECTORY);
-    struct call_list tokens = {.call = 3, .by = CALL_BY_TOKENS, .scope = {.token = SECRET}};
+    struct call_list tokens = objects_like(admin_empty(ADMIN_TOKEN));
+    tokens.scope.token = SECRET;
     worker_send(&worker, (struct call){.kind = CALL_LIST, .list = tokens});
     expect_denial(DENIAL_ROLE);
     cr_assert(has_metric("\nrollcall_denied_calls_total 4\n"));
@@ -453,9 +473,10 @@ Test(workers_directories, are_held_for_the_writes_of_others)
     cr_assert(page_is_charged());
 }
 
-static void list_globally(struct scope scope, enum call_by by)
+static void list_globally(struct scope scope, enum admin_type type)
 {
-    struct call_list ask = {.call = 3, .by = (uint8_t)by, .scope = scope};
+    struct call_list ask = objects_like(admin_empty(type));
+    ask.scope = scope;
     worker_send(&worker, (struct call){.kind = CALL_LIST, .list = ask});
 }
 
@@ -463,7 +484,7 @@ Test(workers_directories, a_held_default_holds_no_administration_and_no_check_of
 {
     workers_hold(rig, bytes_of_text(DIRECTORY_DEFAULT));
     list(1, (struct scope){0}, 1);
-    list_globally((struct scope){0}, CALL_BY_DIRECTORIES);
+    list_globally((struct scope){0}, ADMIN_DIRECTORY);
     cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 3));
     worker_send(&worker, (struct call){CALL_AUTHORIZE, .authorize = {4, TOKEN_READ, .fresh = 1}});
     (void)worker_expect(&worker, CALL_GRANTED);
@@ -475,7 +496,7 @@ Test(workers_directories, the_global_calls_of_a_link_count_for_its_directory)
     struct bytes link = bytes_of_text("the hash of a link has 32 bytes.");
     (void)add_token(link, TOKEN_SETUP, clock_wall_ms() + 3600000);
     workers_hold(rig, ACME);
-    list_globally((struct scope){.token = link}, CALL_BY_TOKENS);
+    list_globally((struct scope){.token = link}, ADMIN_TOKEN);
     expect_limit();
 }
 
@@ -491,7 +512,8 @@ Test(workers_directories, are_listed_in_chunks)
     }
     for (unsigned i = 0; i < MORE; i++)
         (void)worker_expect(&admin, CALL_WRITTEN);
-    struct call_list ask = {.call = 1, .by = CALL_BY_DIRECTORIES, .count = 1};
+    struct call_list ask = directories_named(bytes_of_text(""));
+    ask.call = ask.count = 1;
     ask.after_text = bytes_of_text(DIRECTORY_DEFAULT);
     worker_send(&worker, (struct call){.kind = CALL_LIST, .list = ask});
     unsigned listed = 0, chunks = 0;
@@ -499,7 +521,7 @@ Test(workers_directories, are_listed_in_chunks)
         struct call_users users = worker_expect(&worker, CALL_USERS).users;
         for (struct reader in = reader_of(users.users); reader_left(&in) > 0; listed++) {
             snprintf(name, sizeof(name), "z%062u", listed);
-            must(bytes_equal(get_directory_info(&in).name, bytes_of_text(name)));
+            must(bytes_equal(get_admin_object(&in).directory.name, bytes_of_text(name)));
         }
         must(users.total == MORE + 2);
         last = users.last != 0;
@@ -538,7 +560,7 @@ Test(workers_directories, only_a_read_that_names_one_existing_user_overtakes_a_c
         {{CALL_LIST, .list = {.after = 1, .limit = 1, .one = true, .scope = OPEN}}, true, true},
         {{CALL_LIST, .list = {.limit = 1, .scope = OPEN}}, true, true},
         {{CALL_LIST, .list = {.limit = 1}}, false, false},
-        {{CALL_LIST, .list = {.by = CALL_BY_DIRECTORIES}}, true, true},
+        {{CALL_LIST, .list = directories_named(bytes_of_text(""))}, true, true},
         {{CALL_QUERY, .query = {.ref = ref_of(ITEM_USER, 1), .scope = OPEN}}, false, true},
         {{CALL_QUERY, .query = {.ref = ref_of(ITEM_USER, 2), .scope = OPEN}}, true, true},
         {{CALL_QUERY, .query = {.limit = 1, .scope = OPEN}}, true, true},
@@ -555,8 +577,8 @@ Test(workers_directories, only_a_read_that_names_one_existing_user_overtakes_a_c
           .follow = {.events = {.order = 1, .webhook = 1, .revision = 1}, .scope = OPEN}},
          true,
          true},
-        {{CALL_LIST, .list = {.by = CALL_BY_DIRECTORIES, .text = other}}, false, false},
-        {{CALL_LIST, .list = {.by = CALL_BY_DIRECTORIES, .text = ACME}}, true, true},
+        {{CALL_LIST, .list = directories_named(other)}, false, false},
+        {{CALL_LIST, .list = directories_named(ACME)}, true, true},
         {{CALL_LIST, .list = {.by = CALL_BY_AUDIT, .text = other}}, false, false},
         {{CALL_LIST, .list = {.by = CALL_BY_AUDIT}}, true, true},
         {{CALL_AUTHORIZE, .authorize = {.fresh = 1}}, false, false},

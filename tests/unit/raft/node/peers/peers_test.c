@@ -406,6 +406,26 @@ Test(peers, end_what_was_removed)
     net_free(net);
 }
 
+Test(peers, refuse_a_node_before_the_last_release_even_in_a_cluster_of_its_format)
+{
+    struct members members = members_of((raft_node_id[]){{1}, {2}}, 2);
+    struct peer_hello hello = {.version = PEER_VERSION,
+                               .from = 2,
+                               .to = 1,
+                               .cluster = bytes_of_text("a"),
+                               .format_least = FORMAT_LIVE - 1,
+                               .format_most = FORMAT_LIVE - 1};
+    uint8_t bytes[PEER_CONTROL_BYTES_MAX];
+    struct writer out = writer_of(bytes, sizeof(bytes));
+    struct net *net = net_new();
+    net_open(net, 0, "a");
+    members.format = FORMAT_LIVE - 1;
+    net->side[0].members = &members;
+    peer_hello_frame(&out, &hello);
+    cr_assert(eq(int, refusal_of(net, writer_bytes(&out)), PEER_REFUSAL_VERSION));
+    net_free(net);
+}
+
 Test(peers, refuse_a_connected_node_when_the_format_rises_without_it)
 {
     struct members members = members_of((raft_node_id[]){{1}, {2}}, 2);
