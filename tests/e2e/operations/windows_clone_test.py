@@ -40,10 +40,9 @@ def test_no_file_would_lose_a_carriage_return_at_the_next_commit():
 
 @pytest.mark.parametrize("dockerfile", ["Dockerfile", "try/Dockerfile"])
 def test_an_image_restores_the_links_that_its_build_follows(index, dockerfile):
-    """Links in deploy/ and the mirror only keep released paths, and tests/ is in no image."""
-    released = Path("deploy"), Path("app/clients/mirror")
+    """tests/ is in no image."""
     steps = (ROOT / "deploy/container" / dockerfile).read_text()
     for path, (mode, blob, _) in index.items():
-        if mode == LINK_MODE and Path(path).parent not in released and path[:6] != "tests/":
+        if mode == LINK_MODE and path[:6] != "tests/":
             (target,) = git("cat-file", "blob", blob)
             assert f"ln -sfn {target} {path}" in steps
