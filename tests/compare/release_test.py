@@ -1,7 +1,4 @@
-"""Gives the last release and this tree the same inputs. Each difference must be in the list.
-
-COMPARE='0.12.0 0.13.0' compares two releases instead, without the list.
-"""
+"""Gives the last release and this tree the same inputs. Each difference must be in the list."""
 import os
 import re
 import tomllib
@@ -10,11 +7,9 @@ from pathlib import Path
 import pytest
 
 from local_stack import ROOT
-from needs import RELEASES
+from needs import LAST_PROGRAMS, LAST_RELEASE, LAST_TREE
 from twins import Difference, Side, Twins, differences
 
-LAST = [*RELEASES][-1]
-COMPARED = os.environ.get("COMPARE", LAST).split()
 LIST = tomllib.loads(Path(__file__).with_name("differences.toml").read_text())
 ENTRIES = LIST.get("difference", [])
 ATTRIBUTES = "title,department,manager,employeeNumber,costCenter,division,badge=Badge"
@@ -28,14 +23,8 @@ def faults_of(found, entries):
         if not any(re.match(entry["where"], one.where) for one in found)]
 
 
-def side_of(release, folder, port):
-    tree = ROOT / "build/upgrade" / release if release else ROOT
-    programs = tree / "build/debug" if release else Path(os.environ["ROLLCALL_BIN"])
-    return Side(tree, programs, os.environ[folder], os.environ[port])
-
-
 @pytest.mark.group("compare/with_the_last_release")
-@pytest.mark.needs(*COMPARED)
+@pytest.mark.needs("last_release")
 @pytest.mark.cluster(nodes=0, second=True, ROLLCALL_ATTRIBUTES=ATTRIBUTES, ROLLCALL_WORKERS=1)
 def test_the_same_inputs_give_the_same_results(own_cluster, dns):
     import compared_commands
@@ -43,10 +32,9 @@ def test_the_same_inputs_give_the_same_results(own_cluster, dns):
     import compared_routes
     from google_mock import Google
 
-    old, new = [*COMPARED, None][:2]
-    entries = ENTRIES if COMPARED == [LAST] else []
-    twins = Twins(side_of(old, "SECOND_DIR", "SECOND_PORT"), side_of(new, "D", "P"),
-                  lambda one: any(re.match(entry["where"], one.where) for entry in entries))
+    old = Side(LAST_TREE, LAST_PROGRAMS, os.environ["SECOND_DIR"], os.environ["SECOND_PORT"])
+    new = Side(ROOT, Path(os.environ["ROLLCALL_BIN"]), os.environ["D"], os.environ["P"])
+    twins = Twins(old, new, lambda one: any(re.match(it["where"], one.where) for it in ENTRIES))
     with Google(own_cluster) as google:
         for side in twins.sides:
             side.start(google.environment)
@@ -54,7 +42,7 @@ def test_the_same_inputs_give_the_same_results(own_cluster, dns):
         compared_commands.compare(twins)
         compared_connectors.compare(twins, google)
     assert twins.compared > 3000
-    if faults := faults_of(twins.found, entries):
+    if faults := faults_of(twins.found, ENTRIES):
         pytest.fail("\n".join([*faults, "If users are told, tests/compare/differences.toml "
                                         "can list a deliberate difference."]), pytrace=False)
 
@@ -62,10 +50,10 @@ def test_the_same_inputs_give_the_same_results(own_cluster, dns):
 @pytest.mark.group("compare/has_a_true_list")
 class TestTheList:
     def test_it_is_for_the_last_release(self):
-        assert LIST["release"] == LAST, "empty the list, and name the new release in it"
+        assert LIST["release"] == LAST_RELEASE, "empty the list, and name the new release in it"
 
     def test_users_are_told_of_each_entry(self):
-        pages = (ROOT / "CHANGELOG.md").read_text().split(f"\n## {LAST}\n")[0]
+        pages = (ROOT / "CHANGELOG.md").read_text().split(f"\n## {LAST_RELEASE}\n")[0]
         pages += (ROOT / "docs/operate/upgrade.md").read_text()
         for entry in ENTRIES:
             assert entry["reason"] and len(entry["told"]) > 20 and entry["told"] in pages, entry
