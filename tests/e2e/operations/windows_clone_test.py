@@ -1,6 +1,5 @@
 """A clone with Git for Windows' defaults has the same bytes. `make test-try` builds from one."""
 import subprocess
-from pathlib import Path
 
 import pytest
 
