@@ -1,13 +1,13 @@
 #!/usr/bin/env -S python3 -B
 """Writes to directories as providers do, while tests/e2e/storage/upgrade_test.c replaces hosts.
 
-    provider.py PORT FOLDER [webhooks] [roles] [warnings]
+    provider.py PORT FOLDER
 
 FOLDER/rounds counts the rounds. When FOLDER/stop exists, the script compares the directories with
-what it was told, and ends. Any unexpected answer ends it with an error. With `webhooks`, a round
-counts only when two endpoints have got all its events, in order. With `roles`, a group is mapped,
-so that each user is created without a role and then gets one. With `warnings`, the directories
-"warned" and "moved" keep theirs throughout, while those of others begin, end and are dismissed.
+what it was told, and ends. Any unexpected answer ends it with an error. A round counts only when
+two endpoints have got all its events, in order. A group is mapped, so that each user is created
+without a role and then gets one. The directories "warned" and "moved" keep their warnings
+throughout, while those of others begin, end and are dismissed.
 At the end, the PUT of each user in the other directories is repeated, and must change nothing.
 """
 import functools
@@ -27,7 +27,7 @@ from unusual import UNUSUAL_USERS  # noqa: E402
 CORE = "urn:ietf:params:scim:schemas:core:2.0:"
 PATCH = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 TRIES = 5
-ROLES = ["member"] if "roles" in sys.argv[3:] else []
+ROLES = ["member"]
 connection = http.client.HTTPConnection("127.0.0.1", int(sys.argv[1]), timeout=120)
 folder = pathlib.Path(sys.argv[2])
 
@@ -57,8 +57,7 @@ class Directory:
         self.path, self.bearer = f"/directories/{name}", f"Bearer {token['token']}"
         self.names: dict[str, str] = {}  # by id; each of these users is in the group
         self.group = self.create("Group", displayName="All")
-        if ROLES:
-            ask(200, "PUT", f"{self.path}/mappings/{self.group}", {"roles": ROLES})
+        ask(200, "PUT", f"{self.path}/mappings/{self.group}", {"roles": ROLES})
 
     def scim(self, status: int, method: str, path: str, body: Any = None) -> Any:
         return ask(status, method, f"{self.path}/scim/v2/{path}", body, Authorization=self.bearer)
@@ -81,7 +80,7 @@ class Directory:
         self.patch(400, f"Users/{user}", "replace", 'emails[value eq "none"].type', "home")
         self.rename(user, f"first {user}")
         self.names[user] = self.rename(user, f"second {user}")["name"]
-        # After 35 rounds these tombstones exceed what format 5 lets a small directory keep.
+        # After 35 rounds these tombstones exceed what a small directory may keep.
         leaver = self.create("User", userName=f"leaver{number}", externalId="x" * 30000)
         both = [{"value": user}, {"value": leaver}]
         self.patch(204, f"Groups/{self.group}", "add", "members", both)
@@ -89,8 +88,7 @@ class Directory:
         self.patch(204, f"Groups/{team}", "remove", "members", both[:1])
         self.scim(204, "DELETE", f"Users/{leaver}")
         self.scim(204, "DELETE", f"Groups/{team}")
-        if ROLES:
-            assert ask(200, "GET", f"{self.path}/access?id={user}")["roles"] == ROLES
+        assert ask(200, "GET", f"{self.path}/access?id={user}")["roles"] == ROLES
 
     def verify(self) -> None:
         users = ask(200, "GET", f"{self.path}/users", Authorization=self.bearer)
@@ -100,26 +98,18 @@ class Directory:
         last = list(self.names)[-1]
         assert self.rename(last, f"first {last}")["name"] == f"first {last}"
         assert self.scim(200, "GET", f"Users/{last}")["displayName"] == self.names[last]
-        self.repeat({user: self.merged(user) for user in self.names})
-
-    def merged(self, user: str) -> Any:
-        """Release 0.3.0 stored an added email twice. A later PUT merges them, which is a change."""
-        document = self.scim(200, "GET", f"Users/{user}")
-        if len(document["emails"]) == 1:
-            return document
-        return self.scim(200, "PUT", f"Users/{user}", document)
+        self.repeat({user: self.scim(200, "GET", f"Users/{user}") for user in self.names})
 
     def repeat(self, documents: dict[str, Any]) -> None:
         """Some providers write every user again at each sync."""
-        feed = "events" if "webhooks" in sys.argv[3:] else "changes"
-        since = ask(200, "GET", f"{self.path}/{feed}?since=now")["next"]
+        since = ask(200, "GET", f"{self.path}/events?since=now")["next"]
         users = ask(200, "GET", f"{self.path}/users")
         for user, document in documents.items():
             meta = self.scim(200, "GET", f"Users/{user}")["meta"]
             assert self.scim(200, "PUT", f"Users/{user}", document)["meta"] == meta, document
         assert ask(200, "GET", f"{self.path}/users") == users
-        found = ask(200, "GET", f"{self.path}/{feed}?since={since}")[feed]
-        assert [one for one in found if "warning" not in one.get("type", "")] == []
+        found = ask(200, "GET", f"{self.path}/events?since={since}")["events"]
+        assert [one for one in found if "warning" not in one["type"]] == []
 
 
 class UnusualDirectory(Directory):
@@ -175,7 +165,7 @@ class Warnings:
 
 
 class Receiver(ThreadingHTTPServer):
-    """An endpoint. All are bound to one directory, because 0.4.0 confuses those of its lanes."""
+    """An endpoint that is bound to one directory."""
 
     def __init__(self, directory: str, batch: int) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
@@ -212,10 +202,8 @@ class Handler(BaseHTTPRequestHandler):
 def main() -> None:
     for role in ROLES:
         ask(201, "POST", "/roles", {"name": role})
-    directories = [Directory("small", 2 << 20), Directory("large", 1 << 30)]
-    if "warnings" in sys.argv[3:]:
-        directories.append(Warnings())
-    receivers = [Receiver("large", batch) for batch in (1, 50) if "webhooks" in sys.argv[3:]]
+    directories = [Directory("small", 2 << 20), Directory("large", 1 << 30), Warnings()]
+    receivers = [Receiver("large", batch) for batch in (1, 50)]
     unusual = UnusualDirectory()
     rounds = delivered = 0
     last = sys.maxsize  # the rounds before the stop
@@ -226,7 +214,7 @@ def main() -> None:
             Directory("passing", 1 << 20).write(rounds)
             ask(204, "DELETE", "/directories/passing?confirm=passing")
         rounds += 1
-        delivered = min((receiver.rounds for receiver in receivers), default=rounds)
+        delivered = min(receiver.rounds for receiver in receivers)
         if (folder / "stop").exists():
             last = min(last, rounds)
         (folder / "rounds.new").write_text(str(delivered))
