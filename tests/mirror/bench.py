@@ -18,6 +18,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
+from unittest.mock import patch
 
 from job import JAVA_OPTIONS, ROOT, Job, build
 
@@ -105,7 +106,8 @@ def compare(folder, options):
             job = Job(command, *settings)
             with closing(job):
                 if options.customers:
-                    released = build(language.lower(), folder / "released", LAST_TREE)
+                    with patch.dict(os.environ, RELEASE=LAST_RELEASE):
+                        released = build(language.lower(), folder / "released", LAST_TREE)
                     with closing(Job(released, *settings)) as old:
                         cells = time_beside_release(customers, [old, job], options.rounds)
                 else:
