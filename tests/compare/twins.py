@@ -24,7 +24,8 @@ MASKED_TEXTS = re.compile("|".join([
     r"[0-9a-z]{26,}", r"\b[0-9a-f]{16}\b[-_\d]*", r'^(W/)?"\d+(-\w+)?"$', r"\baudit-\d+",
     r"\b(\w*index|\w+_ms|commit|applied|last|match|known|changed|rows|bytes|digest)[= ]\d+",
     r"\banswers_\w+=\d+", r":voter:\w+", r"\b0\.\d+\.0\b", r"(?<=127\.0\.0\.1:)\d+",
-    r"(?<=above the directory's )\d+", r"\bformat[= ]\d+"]))
+    r"(?<=above the directory's )\d+", r"\bformat[= ]\d+",
+    r"\d+(?= days  ca/)"]))  # A certificate has one day less from the second after its issue.
 #: Fields with a log index or a duration. The events of warnings follow no request and come at any
 #: time, so they are left out, together with the fields that count events.
 MASKED_FIELDS = re.compile(r"(\w+_)?(index|ms|seconds)|last|commit|applied|match|run"
