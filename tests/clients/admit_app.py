@@ -3,7 +3,6 @@ import itertools
 import json
 import os
 import re
-import shutil
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -15,7 +14,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from packages import LANGUAGES, RELEASED, admit_guide, install, tree_of
+from packages import LANGUAGES, admit_guide, install, tree_of
 from postgres import postgres, query
 from scim import FRONT, patch_body, same
 from vendor import ask, bearer
@@ -31,7 +30,6 @@ PLANS = {
     "guide": ("installed", ["installed"] * 4, "installed"),
     "upgraded": ("old", ["new"], "new"),
     "mixed": ("new", ["old", "new"], "old"),
-    "record": ("old", ["old"], "old"),
 }
 
 
@@ -39,17 +37,16 @@ class Sql(NamedTuple):
     """The names of an application's tables, and the beginning of the query for a team."""
     accounts: str
     teams: str
-    sessions: str
     notices: str
     memberships: str
     team_members: str
 
 
 SQL = {
-    "django": Sql("shop_member", "shop_team", "shop_visit", "shop_notice",
+    "django": Sql("shop_member", "shop_team", "shop_notice",
                   "shop_member_teams (member_id, team_id)",
                   "SELECT member_id FROM shop_member_teams WHERE team_id"),
-    "express": Sql("accounts", "teams", "sessions", "notices", "team_members",
+    "express": Sql("accounts", "teams", "notices", "team_members",
                    "SELECT account FROM team_members WHERE team"),
 }
 
@@ -77,14 +74,8 @@ class Application:
         self.host = HOSTS[framework]
         self.sql = SQL[framework]
         self.first_office, self.servers, self.last_office = PLANS[plan]
-        self.is_current = release is None
-        # The application of 0.7.0 is a copy, and does not provision. The others come from guides.
-        self.is_guide = release != "0.7.0"
-        tree = tree_of(release if self.is_guide else None)
-        if (tree / "docs/guides/admit.md").exists():
-            self.guide = admit_guide(framework.title(), tree)
-        else:
-            self.guide = (tree / f"docs/guides/{framework}.md").read_text()
+        tree = tree_of(release)
+        self.guide = admit_guide(framework.title(), tree)
         self.files = dict(re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", self.guide, re.S))
         self.files[self.host] = (tree / "tests/clients" / self.host).read_text()
         self.ports: list[int] = []
@@ -156,11 +147,8 @@ class Application:
         if self.framework == "django":
             Path(library, "shop").mkdir()
             Path(library, "shop/__init__.py").touch()
-        if self.is_guide:
-            for name, text in self.files.items():
-                Path(library, name).write_text(text)
-        else:
-            shutil.copytree(RELEASED / self.release / self.framework, library, dirs_exist_ok=True)
+        for name, text in self.files.items():
+            Path(library, name).write_text(text)
         return [runner, self.host]
 
     def office(self, library, *words):

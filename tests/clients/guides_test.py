@@ -1,6 +1,5 @@
 """Installs a package of `make clients` outside the checkout, and runs its guide's code on
 PostgreSQL. The steps follow one customer, so their order matters."""
-import os
 import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -9,7 +8,7 @@ import pytest
 
 from admit_app import ANN, BIRCH, BOB, KIM, running
 from harness import down
-from packages import record_tables
+from needs import LAST_RELEASE
 from postgres import query
 from scim import patch_body, same
 from vendor import ask
@@ -43,8 +42,6 @@ def going_live_keeps_the_assigned_and_the_guests(app):
     app.assign("ann")
     sessions = app.sign_in("ann"), app.sign_in("bob"), app.enter("/password", KIM)
     same(list(map(app.me, sessions)), [[ANN, []], [BOB, []], [KIM, []]])
-    if not app.is_guide:
-        ask(200, "PATCH", BIRCH, {"default_role": "editor"})
     ask(200, "PATCH", BIRCH, {"live": True})
     app.endpoint.drain()
     same(list(map(app.me, sessions)), [[ANN, ["editor"]], None, [KIM, []]])
@@ -161,11 +158,11 @@ def sign_ins_that_race_a_dismissal_leave_no_session(app):
             sessions[name].add(session)
 
     # A slow write lets the dismissal arrive between the decision and the commit.
-    table = "rollcall_accounts" if app.is_guide else app.sql.sessions
     query("CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS "
           "'BEGIN PERFORM pg_sleep(0.08); RETURN NEW; END'; "
-          f"CREATE TRIGGER slow BEFORE INSERT ON {table} FOR EACH ROW EXECUTE FUNCTION slow()")
-    sessions = {f"racer{number}": set() for number in range(10 if app.is_current else 3)}
+          "CREATE TRIGGER slow BEFORE INSERT ON rollcall_accounts "
+          "FOR EACH ROW EXECUTE FUNCTION slow()")
+    sessions = {f"racer{number}": set() for number in range(10)}
     users = []
     with ThreadPoolExecutor(4) as pool:
         for name in sessions:
@@ -178,7 +175,7 @@ def sign_ins_that_race_a_dismissal_leave_no_session(app):
             for racer in racers:
                 racer.result()
             sessions[name].update(first)
-    query(f"DROP TRIGGER slow ON {table}")
+    query("DROP TRIGGER slow ON rollcall_accounts")
 
     # A ticket that has survived shows only once its account is open again. racer0 stays a leaver.
     for user in users[1:]:
@@ -224,10 +221,10 @@ def a_customer_cancels_and_returns(app):
     app.endpoint.drain()
     same([app.me(session)[0], app.me(app.sign_in("ann"))[0], app.sign_in("racer0")],
          [ANN, ANN, None])
-    if app.is_current:  # The application now sets the roles itself.
-        query(f"UPDATE {app.sql.accounts} SET roles = %s WHERE id = %s",
-              '["own"]' if app.framework == "django" else ["own"], ANN)
-        same(app.me(session), [ANN, ["own"]])
+    # The application now sets the roles itself.
+    query(f"UPDATE {app.sql.accounts} SET roles = %s WHERE id = %s",
+          '["own"]' if app.framework == "django" else ["own"], ANN)
+    same(app.me(session), [ANN, ["own"]])
     app.connect(app.last_office)
     user = app.assign("ann")
     ask(200, "PATCH", BIRCH, {"live": True})
@@ -248,16 +245,14 @@ def _follow_a_customer(framework: str, plan: str, release: str | None = None) ->
         an_unsigned_webhook_is_refused(app)
         going_live_keeps_the_assigned_and_the_guests(app)
         a_deleted_person_returns_to_the_account_and_an_heir_gets_another(app)
-        if app.is_guide:
-            an_assigned_person_has_an_account_and_teams_before_signing_in(app)
-            a_sync_that_repeats_a_group_empties_no_team(app)
-            a_member_is_invited_and_removed_and_returns(app)
-            failing_callbacks_hold_up_no_leaver_and_are_repeated(app)
-            a_deferred_foreign_key_holds_up_no_leaver(app)
+        an_assigned_person_has_an_account_and_teams_before_signing_in(app)
+        a_sync_that_repeats_a_group_empties_no_team(app)
+        a_member_is_invited_and_removed_and_returns(app)
+        failing_callbacks_hold_up_no_leaver_and_are_repeated(app)
+        a_deferred_foreign_key_holds_up_no_leaver(app)
         sign_ins_that_race_a_dismissal_leave_no_session(app)
         a_warning_becomes_a_notice(app)
-        if app.is_current:
-            teams_keep_their_members_when_the_directory_goes(app)
+        teams_keep_their_members_when_the_directory_goes(app)
         a_customer_cancels_and_returns(app)
         without_rollcall_only_a_guest_enters(app)
 
@@ -272,48 +267,15 @@ def test_the_tarball_serves_four_processes_of_express() -> None:
     _follow_a_customer("express", "guide")
 
 
-@pytest.mark.group("clients/the_released_{framework}_application_runs_unchanged")
-@pytest.mark.needs("0.7.0")
+@pytest.mark.group("clients/admit_in_{framework}_runs_the_guide_of_the_last_release")
+@pytest.mark.needs("last_release")
 @in_both_frameworks
-def test_the_application_of_0_7_0_runs_unchanged(framework: str) -> None:
-    _follow_a_customer(framework, "upgraded", "0.7.0")
+def test_the_guide_of_the_last_release_runs_unchanged(framework: str) -> None:
+    _follow_a_customer(framework, "upgraded", LAST_RELEASE)
 
 
-@pytest.mark.group("clients/the_{framework}_guide_of_0_8_0_runs_unchanged")
-@pytest.mark.needs("0.8.0")
+@pytest.mark.group("clients/admit_in_{framework}_shares_the_tables_with_the_last_release")
+@pytest.mark.needs("last_release")
 @in_both_frameworks
-def test_the_guide_of_0_8_0_runs_unchanged(framework: str) -> None:
-    _follow_a_customer(framework, "upgraded", "0.8.0")
-
-
-@pytest.mark.group("clients/old_and_new_processes_of_{framework}_share_the_tables")
-@pytest.mark.needs("0.7.0")
-@in_both_frameworks
-def test_processes_share_the_tables_with_0_7_0(framework: str) -> None:
-    _follow_a_customer(framework, "mixed", "0.7.0")
-
-
-@pytest.mark.group("clients/processes_of_{framework}_share_the_tables_with_{release}")
-@pytest.mark.parametrize("release", [pytest.param(one, marks=pytest.mark.needs(one))
-                                     for one in ("0.8.0", "0.9.0", "0.10.0", "0.12.0", "0.13.0")])
-@in_both_frameworks
-def test_processes_share_the_tables_with_a_later_release(framework: str, release: str) -> None:
-    _follow_a_customer(framework, "mixed", release)
-
-
-@in_both_frameworks
-def write_released_tables(framework: str) -> None:
-    """Brings accounts into many states, and stores the tables. See released/README.md."""
-    with running(framework, "record", os.environ["RELEASE"]) as app:
-        going_live_keeps_the_assigned_and_the_guests(app)
-        a_deleted_person_returns_to_the_account_and_an_heir_gets_another(app)
-        if app.is_guide:
-            an_assigned_person_has_an_account_and_teams_before_signing_in(app)
-            a_member_is_invited_and_removed_and_returns(app)
-        users = {name: app.assign(name) for name in ("zoë", "leaver", "erased")}
-        assert all(map(app.sign_in, ["zoë", "leaver", "erased"]))
-        app.dismiss(users["leaver"])
-        ask(204, "DELETE", users["erased"].replace("scim/v2/Users", "users") + "?erase=true")
-        a_warning_becomes_a_notice(app)
-        app.endpoint.drain()
-        record_tables(app.language, app.release)
+def test_processes_share_the_tables_with_the_last_release(framework: str) -> None:
+    _follow_a_customer(framework, "mixed", LAST_RELEASE)

@@ -9,14 +9,14 @@ type Store = LoginStore<Db>;
 declare const database: Database<Db>;
 declare const logins: Store;
 declare const row: LoginRow;
-declare const older: MembersOptions<Db>;
-declare const newer: MembersOptionsWithLogins<Db>;
+declare const withCallbacks: MembersOptions<Db>;
+declare const withStore: MembersOptionsWithLogins<Db>;
 declare const incomplete: Omit<Store, 'endCredentials'>;
 
 const settings = { url: process.env.URL, token: process.env.TOKEN, database, roles: ['member'] };
 const members = new Members({ ...settings, logins, report: true, guest: 'contractor' });
 members satisfies Members<Db>;
-new Members(newer) satisfies Members<Db>;
+new Members(withStore) satisfies Members<Db>;
 new Members({ ...settings, logins: { ...logins, members: (db) => db.query('') } });
 checkLogins(members, { customers: ['maple', 7], signUp: async () => 1, signsIn: () => true });
 
@@ -31,7 +31,7 @@ new Members({ ...settings, logins: incomplete });
 // @ts-expect-error The roles are missing.
 new Members({ url: '', token: '', database, logins });
 // @ts-expect-error The store replaces the callbacks.
-new Members({ ...older, logins, roles: ['member'] });
+new Members({ ...withCallbacks, logins, roles: ['member'] });
 // @ts-expect-error The store needs verified domains.
 new Members({ ...settings, logins, domains: false });
 
@@ -45,7 +45,7 @@ export const wrong: Partial<Store>[] = [
   // @ts-expect-error Each customer has a list of roles.
   { login: () => ({ ...row, roles: { maple: 'admin' } }) },
   // @ts-expect-error The result has ids, not rows.
-  { holders: (db) => db.query('') },
+  { hwithCallbackss: (db) => db.query('') },
   // @ts-expect-error The new id is missing.
   { addLogin: async () => {} },
   // @ts-expect-error The customer comes before the id.

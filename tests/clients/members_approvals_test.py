@@ -32,7 +32,7 @@ def _list(db, org, ids):
 def guide(app, monkeypatch):
     """The job and the requests use different connections, so the job must commit."""
     import psycopg2  # pytest also imports this module on machines that lack the driver.
-    monkeypatch.syspath_prepend(DEPLOY / "clients/python")
+    monkeypatch.syspath_prepend(DEPLOY.parent / "app/clients/python")
     from rollcall_client import Members
 
     def copy(timeout=PATIENCE_S):

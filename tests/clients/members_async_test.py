@@ -19,7 +19,8 @@ pytestmark = [pytest.mark.group("clients/async_members_withstand_faults"),
 @pytest.fixture
 def shop(application_tokens, monkeypatch):
     """A connected customer. `forged` maps a part of a URL to the response that it gets."""
-    monkeypatch.syspath_prepend(Path(os.environ.get("LIBRARIES", DEPLOY / "clients"), "python"))
+    libraries = os.environ.get("LIBRARIES", DEPLOY.parent / "app/clients")
+    monkeypatch.syspath_prepend(Path(libraries, "python"))
     from rollcall_client.aio import AsyncMembers
     from rollcall_client.transport import HttpTransport
     from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine

@@ -1,11 +1,10 @@
 """With `domains`, callbacks get `owns`, and a new domain retries what they have skipped."""
 from contextlib import AbstractContextManager
-from http.server import BaseHTTPRequestHandler
 
 import pytest
 
 from company import Company, Gateway, attempts, sql
-from rig import Application, after, calls, failing, is_blocked, serve
+from rig import Application, after, calls, failing, is_blocked
 from scim import same
 from vendor import ask
 
@@ -102,16 +101,6 @@ def test_without_the_option_nothing_is_asked_or_passed(app, company):
     _begin(company, "ann")
     same([company.run_timer(), calls("create", "owned")], [["ann"], [None]])
     same([path for path in gateway.paths if "domains" in path], [])
-
-
-def test_connect_refuses_a_cluster_whose_upgrade_is_incomplete(app, company):
-    class Upgrading(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self.wfile.write(b'HTTP/1.0 503 X\r\n\r\n{"reason": "format"}')
-
-    early = Application(members=True, domains=True, url=serve(Upgrading), timeout=5)
-    assert "Upgrade the cluster" in early.fails("connect", company.name, provider="okta").message
-    same(company.library_rows(), [])
 
 
 def test_no_webhook_fetches_the_list_and_a_quiet_run_writes_nothing(app, company):

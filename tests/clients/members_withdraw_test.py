@@ -1,42 +1,26 @@
 """The list of who loses access follows corrections, and no withdrawal removes a member."""
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 
 from company import Company, Gateway, sql, undone
-from packages import install, tree_of
-from rig import Application, claims, tokens
+from rig import claims, tokens
 from rig_sender import Endpoint
 from scim import events, request, same
 from waiting import wait_until
 
 pytestmark = [
     pytest.mark.group("database/members_withdraw_in_{language}"),
-    pytest.mark.needs("clients", "0.10.0"),
+    pytest.mark.needs("clients"),
     pytest.mark.application(members=True, report=True),
 ]
 
 
-@pytest.fixture(params=["alone", "beside_0.10.0"])
-def job(request: pytest.FixtureRequest, company: Company, language: str, tmp_path: Path,
-        monkeypatch: pytest.MonkeyPatch) -> Callable[[], None]:
-    """Runs today's job. Beside 0.10.0, that release gets the webhooks and `company`'s calls."""
-    app = company.app
-    if request.param != "alone":
-        libraries = tree_of("0.10.0") / "app/clients"
-        with monkeypatch.context() as patch:
-            if language == "typescript":
-                patch.chdir(tmp_path)
-                install(language, "old", "0.10.0")
-                Path("typescript").symlink_to("old/node_modules/rollcall-client")
-                libraries = tmp_path
-            patch.setenv("LIBRARIES", str(libraries))
-            company.app = Application(members=True, token=tokens["support"])
-
+@pytest.fixture
+def job(company: Company) -> Callable[[], None]:
     def run() -> None:
-        app.call("catch_up")
-        same(app.call("failures"), [])
+        company.app.call("catch_up")
+        same(company.app.call("failures"), [])
         company.run_timer()  # It finds the events before their webhook.
         company.deliver()
 

@@ -374,7 +374,3 @@ def test_python_refuses_coroutines_as_callbacks():
             rollcall.migrate(db)
             rollcall.adopt(db, "acme", issuer="i", provider="okta")
             raises(TypeError, rollcall.admit, db, "acme", {"iss": "i", "sub": "k"})
-
-
-def test_python_is_also_at_its_released_path():
-    assert (DEPLOY / "clients/python/rollcall_client/__init__.py").samefile(library.__file__)

@@ -46,7 +46,6 @@ DJANGO_VIEWS = """
     CREATE VIEW logins AS SELECT * FROM shop_login;
     CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership"""
 DJANGO_STAFF = "ALTER TABLE shop_login ALTER is_staff SET DEFAULT false"
-DJANGO_DOMAINS = "CREATE VIEW domains AS SELECT domain, org FROM shop_domain"
 
 
 def _commands_of(page: str) -> list[str]:
@@ -61,22 +60,14 @@ class Guide:
         self.framework = framework
         self.release = release
         self.language = LANGUAGES[framework]
-        self.wakes_endpoint = release == "0.9.0"
-        self.has_table_of_domains = release in ("0.9.0", "0.10.0")
-        self.has_form = framework == "django" and release not in ("0.9.0", "0.10.0", "0.11.0")
         self.hosts = tree_of(release) / "tests/clients/one_page"
         guides = tree_of(release) / "docs/guides"
         self.page = for_installed_django((guides / f"{framework}.md").read_text())
         self.install, *commands = _commands_of(self.page)
-        if release in ("0.9.0", "0.10.0", "0.11.0"):  # The framework's page has all commands.
-            self.prepare, *self.migrate, self.assign, self.go_live, self.leave = commands
-        else:
-            shared = _commands_of((guides / "provisioning.md").read_text())
-            roles_and_token, self.assign, self.go_live, self.leave = shared
-            endpoint, *self.migrate = commands
-            self.prepare = roles_and_token + endpoint
-        if release == "0.11.0":  # The code that invites guests is on this page.
-            self.page += (guides / "domains.md").read_text()
+        shared = _commands_of((guides / "provisioning.md").read_text())
+        roles_and_token, self.assign, self.go_live, self.leave = shared
+        endpoint, *self.migrate = commands
+        self.prepare = roles_and_token + endpoint
         fences = "python" if framework == "django" else "js|sql"
         self.blocks = re.findall(rf"```(?:{fences})\n\S+ (\S+)\n(.*?)```", self.page, re.S)
 
@@ -121,22 +112,17 @@ def _deploy_django(guide: Guide, creates_tables: bool) -> None:
     shell(". venv/bin/activate; python manage.py migrate --run-syncdb")
     shell(*guide.migrate)
     query(DJANGO_VIEWS)
-    if guide.has_table_of_domains:
-        query(DJANGO_DOMAINS)
-    if "is_staff" in guide.page:
-        query(DJANGO_STAFF)
+    query(DJANGO_STAFF)
 
 
 class _NotYetRunning(BaseHTTPRequestHandler):
     """Refuses the first webhook, which comes while the reader still writes the application.
 
-    Its backoff outlasts the test, and must not delay a new customer. The guide of 0.9.0 has a step
-    that wakes the endpoint, which is therefore paused."""
+    Its backoff outlasts the test, and must not delay a new customer."""
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
-        answer = b"410 Gone" if self.server.pauses else b"404 Not Found\r\nRetry-After: 3600"
-        self.wfile.write(b"HTTP/1.0 %s\r\n\r\n" % answer)
+        self.wfile.write(b"HTTP/1.0 404 Not Found\r\nRetry-After: 3600\r\n\r\n")
 
 
 def _is_listening(server: subprocess.Popen[bytes]) -> bool:
@@ -165,9 +151,9 @@ def request(method: str, path: str, form: str | None = None, csrf_header: bool =
 
 
 def connect(guide: Guide, org: str) -> str:
-    """Returns the setup link. If the guide has a form, only its fields are sent."""
+    """Returns the setup link. Django's guide has a form, and only its fields are sent."""
     path = f"/orgs/{org}/provisioning"
-    if not guide.has_form:
+    if guide.framework != "django":
         return request("POST", path, "provider=okta")
     fields = re.findall(r'name="(.*?)" value="(.*?)"', request("GET", path)["form"])
     return request("POST", path, urlencode(fields), csrf_header=False)
@@ -201,10 +187,9 @@ def roles(org: str = "maple") -> dict[str, str]:
                       "WHERE org = %s", org))
 
 
-def deploy(guide: Guide, library: str, creates_tables: bool) -> None:
+def _deploy(guide: Guide, library: str, creates_tables: bool) -> None:
     """Gives the library a folder with the application."""
-    commands = guide.install.replace("../rollcall/build", '"$ROOT"/build')
-    install(guide.language, library, guide.release, commands)
+    install(guide.language, library, guide.release, guide.install)
     write = _deploy_django if guide.framework == "django" else _deploy_express
     with chdir(library):
         write(guide, creates_tables)
@@ -216,11 +201,10 @@ def deployed(guide: Guide, *libraries: str, **settings: str) -> Iterator[None]:
     with TemporaryDirectory() as folder, chdir(folder), postgres(**settings):
         os.environ["PYTHONPATH"] = ""
         with HTTPServer(("127.0.0.1", PORT), _NotYetRunning) as placeholder:
-            placeholder.pauses = guide.wakes_endpoint
             shell(guide.prepare)
             placeholder.handle_request()
         for library in libraries:
-            deploy(guide, library, creates_tables=library == libraries[0])
+            _deploy(guide, library, creates_tables=library == libraries[0])
         yield
 
 

@@ -2,31 +2,26 @@
 The steps follow one customer, so their order matters."""
 import pytest
 
+from needs import LAST_RELEASE
 from one_page_app import (Guide, add_login, connect, deployed, members, request, roles, serving,
                           shell, status)
 from postgres import query
 from scim import same
 from vendor import ask
-from waiting import wait_until
 
 
 def the_commands_take_a_customer_live(guide: Guide) -> None:
-    if guide.has_table_of_domains:
-        query("INSERT INTO domains VALUES ('maple.example', 'maple'), ('oak.example', 'oak')")
     add_login("owner@maple.example", maple="owner")
     add_login("bob@maple.example", maple="admin")
     add_login("forgotten@maple.example", maple="member")
     add_login("unverified@maple.example", verified=False, maple="member")
     before = roles()
     link = connect(guide, "maple")
-    assert ("/setup/#" if guide.has_table_of_domains else "/setup/?domains#") in link
+    assert "/setup/?domains#" in link
     same(ask(200, "GET", "/directories/maple")["display_name"], "Maple Ltd")
-    if guide.wakes_endpoint:
-        wait_until(lambda: ask(200, "GET", "/webhooks")[0]["paused"])
-    else:
-        secret = link.partition("#")[2]
-        shown = ask(200, "GET", "/whoami", headers={"Authorization": f"Bearer {secret}"})
-        assert shown["return_url"].startswith("http") and "@" in shown["contact"], shown
+    secret = link.partition("#")[2]
+    shown = ask(200, "GET", "/whoami", headers={"Authorization": f"Bearer {secret}"})
+    assert shown["return_url"].startswith("http") and "@" in shown["contact"], shown
     shell(guide.assign + "okta join bob bob@maple.example")
     same(members(), before)
 
@@ -113,24 +108,19 @@ def a_leaver_stays_a_member_of_another_customer() -> None:
 
 
 CURRENT = pytest.mark.group("clients/one_page_takes_{framework}_to_a_live_customer")
-RELEASED = pytest.mark.group("clients/the_{framework}_guide_of_{release}_runs_unchanged")
+RELEASED = pytest.mark.group("clients/members_in_{framework}_runs_the_guide_of_the_last_release")
 
 
 @pytest.mark.needs("clients")
 @pytest.mark.parametrize("release", [
     pytest.param(None, marks=CURRENT, id="current"),
-    pytest.param("0.9.0", marks=[RELEASED, pytest.mark.needs("0.9.0")]),
-    pytest.param("0.10.0", marks=[RELEASED, pytest.mark.needs("0.10.0")]),
-    pytest.param("0.11.0", marks=[RELEASED, pytest.mark.needs("0.11.0")]),
-    pytest.param("0.12.0", marks=[RELEASED, pytest.mark.needs("0.12.0")]),
-    pytest.param("0.13.0", marks=[RELEASED, pytest.mark.needs("0.13.0")]),
+    pytest.param(LAST_RELEASE, marks=[RELEASED, pytest.mark.needs("last_release")], id="last"),
 ])
 @pytest.mark.parametrize("framework", ["django", "express"])
 def test_the_guide_serves_a_customer(own_cluster, framework: str, release: str | None) -> None:
     guide = Guide(framework, release)
-    # The current guide's commands build the library, so tests/frameworks/package runs them.
-    library = "new" if release in (None, "0.9.0") else "documented"
-    with deployed(guide, library), serving(guide, library):
+    # The guide's commands for installing build the library, so tests/frameworks/package runs them.
+    with deployed(guide, "new"), serving(guide, "new"):
         the_commands_take_a_customer_live(guide)
         only_verified_logins_in_verified_domains_are_joined()
         waiting_people_are_invited_once()

@@ -26,9 +26,7 @@ TYPESCRIPT = """
     installed) npm install --offline --no-audit --cache cache "$ROOT"/build/clients/*.tgz ;;
     documented) export npm_config_{audit,update_notifier}=false && eval "$COMMANDS" ;;
     new) tar -xf "$ROOT"/build/clients/*.tgz && mv package node_modules/rollcall-client ;;
-    old) # tsc takes two packages of the same version for one, and would compare it with itself.
-        cp -r "$RELEASED"/typescript node_modules/rollcall-client
-        sed -i 's/^  "version": "[^"]*/&+released/' node_modules/rollcall-client/package.json ;;
+    old) cp -r "$RELEASED"/typescript node_modules/rollcall-client ;;
     esac
     if [ -e node_modules/rollcall-client/src ]; then
         tools=$ROOT/deploy/examples/app/node_modules
@@ -58,10 +56,16 @@ def admit_guide(framework: str, tree: Path = ROOT) -> str:
     return page.split(f"\n## {framework}\n")[1].split("\n## ")[0]
 
 
+def stored_releases(file: str) -> list[str]:
+    """Returns the releases whose stored tables include a file of this name."""
+    return sorted(path.parent.name for path in RELEASED.glob(f"*/{file}"))
+
+
 def record_tables(language: str, release: str) -> None:
     """Stores the library's tables among the release's files."""
     dump = subprocess.check_output(["pg_dump", "--inserts", "-O", "-t", "rollcall_*"], text=True)
     statements = re.findall(r"^(?:CREATE|INSERT|ALTER) .*?;\n", dump, re.M | re.S)
+    (RELEASED / release).mkdir(exist_ok=True)
     (RELEASED / release / f"{language}.sql").write_text("".join(statements))
 
 
@@ -87,7 +91,7 @@ def install(language: str, library: str, release: str | None = None,
     script = PYTHON if language == "python" else TYPESCRIPT
     variables = os.environ | {"LIBRARY": library, "COMMANDS": commands}
     if release:
-        old = tree_of(release) / "deploy/clients"
+        old = tree_of(release) / "app/clients"
         variables |= {"RELEASE": release, "RELEASED": str(old)}
     subprocess.check_output(["bash", "-ec", script], cwd=folder, env=variables)
     return folder / "venv/bin/python" if language == "python" else "node"

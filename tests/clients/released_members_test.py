@@ -1,13 +1,12 @@
-"""Upgrades the library under a released guide for `Members`, and goes back.
+"""Opens the stored tables of `Members`, and upgrades the library under the last release's guide.
 
 Cy, Dee and Eve each have a second login, whose email is their userName. A comparison has seen Cy's.
 Dee is deactivated and Eve is deleted before any has seen theirs, and then the library changes."""
-import os
-
 import pytest
 
+from needs import LAST_RELEASE
 from one_page_app import Guide, add_login, deployed, members, request, roles, serving, status
-from packages import RELEASED, record_tables
+from packages import RELEASED, record_tables, stored_releases
 from postgres import query
 from scim import patch_body, same
 from vendor import ask, bearer
@@ -15,7 +14,6 @@ from vendor import ask, bearer
 pytestmark = [pytest.mark.needs("clients"),
               pytest.mark.parametrize("framework", ["django", "express"])]
 
-RELEASES = ["0.9.0", "0.10.0", "0.11.0", "0.12.0", "0.13.0"]
 SETTLED = {"owner": "owner", "ann": "admin", "cy": "member", "cy2": "member", "joiner": "member"}
 UNSETTLED = SETTLED | {"dee2": "member", "eve2": "member"}
 APPLICATION_ROWS = """
@@ -55,18 +53,15 @@ class _Customer:
     def members(self):
         return _by_name(members(self.org))
 
-    def fill(self, guide):
+    def fill(self):
         domain = f"{self.org}.example"
         self.invite("owner", "owner")
         for name in "ann", "bob", "forgotten":
             self.invite(name)
         self.connect()
-        if guide.has_table_of_domains:
-            query("INSERT INTO domains VALUES (%s, %s)", domain, self.org)
-        else:
-            ask(201, "POST", f"{self.path}/domains", {"name": domain})
-            ask(200, "PATCH", f"{self.path}/domains/{domain}", {"verified": True})
-            request("POST", "/timer")
+        ask(201, "POST", f"{self.path}/domains", {"name": domain})
+        ask(200, "PATCH", f"{self.path}/domains/{domain}", {"verified": True})
+        request("POST", "/timer")
         self.provider = bearer(None, "write", directory=self.org)
         for name in "owner", "ann", "bob":
             self.assign(name)
@@ -121,7 +116,7 @@ def _hand_over(guide, org, first, second):
     customer = _Customer(org)
     with serving(guide, first):
         _deliver(True)
-        customer.fill(guide)
+        customer.fill()
     with serving(guide, second):
         _settle(guide, org)
         customer.connect()
@@ -152,7 +147,7 @@ def the_released_library_continues_on_the_new_rows(guide):
 def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide):
     customer = _Customer("ash")
     with serving(guide, "new"):
-        customer.fill(guide)
+        customer.fill()
         _settle(guide, "ash")
         _deliver(False)
         for name in "ann", "joiner":
@@ -167,38 +162,47 @@ def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed
         same(sorted(customer.members()), ["ann", "cy", "cy2", "owner"])
 
 
-def the_stored_databases_of_both_languages_open_without_their_directory(guide):
-    with serving(guide, "new"):
-        for writer in "python", "typescript":
-            query("DELETE FROM memberships; DELETE FROM logins; DROP TABLE rollcall_customers, "
-                  "rollcall_accounts, rollcall_items, rollcall_memberships")
-            for name in writer, "members":
-                query((RELEASED / guide.release / f"{name}.sql").read_text())
-            same(_by_name(roles("birch")), UNSETTLED)
-            if guide.release == "0.9.0":  # No later release writes such rows.
-                assert query("SELECT id FROM rollcall_items WHERE kind = 'departure'")
-            _settle(guide, "birch")
-
-
-@pytest.mark.group("clients/members_in_{framework}_shares_its_rows_with_{release}")
-@pytest.mark.parametrize("release", [pytest.param(release, marks=pytest.mark.needs(release))
-                                     for release in RELEASES])
-def test_both_libraries_share_the_rows(own_cluster, framework: str, release: str) -> None:
-    guide = Guide(framework, release)
+@pytest.mark.group("clients/members_in_{framework}_shares_the_tables_with_the_last_release")
+@pytest.mark.needs("last_release")
+def test_both_libraries_share_the_rows(own_cluster, framework: str) -> None:
+    guide = Guide(framework, LAST_RELEASE)
     with deployed(guide, "old", "new"):
         the_new_library_continues_on_the_released_rows(guide)
         the_released_library_continues_on_the_new_rows(guide)
         the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide)
-        the_stored_databases_of_both_languages_open_without_their_directory(guide)
 
 
+def _restore(release, writer):
+    query("DELETE FROM memberships; DELETE FROM logins; DROP TABLE rollcall_customers, "
+          "rollcall_accounts, rollcall_items, rollcall_memberships")
+    for name in writer, "members":
+        query((RELEASED / release / f"{name}.sql").read_text())
+
+
+@pytest.mark.group("clients/members_in_{framework}_opens_the_tables_of_every_release")
+def test_the_stored_tables_open_without_their_directory(own_cluster, framework: str) -> None:
+    guide = Guide(framework, None)
+    releases = stored_releases("members.sql")
+    assert LAST_RELEASE in releases, "released/README.md says how to store its tables."
+    with deployed(guide, "new"), serving(guide, "new"):
+        for release in releases:
+            for writer in "python", "typescript":
+                print("The tables of", release, "in", writer)
+                _restore(release, writer)
+                same(_by_name(roles("birch")), UNSETTLED)
+                if release == "0.9.0":  # No later release writes such rows.
+                    assert query("SELECT id FROM rollcall_items WHERE kind = 'departure'")
+                _settle(guide, "birch")
+
+
+@pytest.mark.needs("last_release")
 def write_released_tables(own_cluster, framework: str) -> None:
     """released/README.md shows how to run this for a new release."""
-    guide = Guide(framework, os.environ["RELEASE"])
+    guide = Guide(framework, LAST_RELEASE)
     with deployed(guide, "old"):
         with serving(guide, "old"):
             _deliver(True)
-            _Customer("birch").fill(guide)
-        record_tables(guide.language, guide.release)
+            _Customer("birch").fill()
+        record_tables(guide.language, LAST_RELEASE)
         rows = "\n".join([*query(APPLICATION_ROWS), ""])
-        (RELEASED / guide.release / "members.sql").write_text(rows)
+        (RELEASED / LAST_RELEASE / "members.sql").write_text(rows)

@@ -102,7 +102,7 @@ class Caller:
 def host_command():
     copy = os.environ.get("LIBRARIES")
     if language == "python":
-        library = Path(copy or DEPLOY / "clients", "python")
+        library = Path(copy or DEPLOY.parent / "app/clients", "python")
         return [sys.executable, "-B", HERE / "rig_host.py", library]
     compiled = DEPLOY / "examples/app/dist/rollcall-client"
     library = Path(copy, "typescript/dist") if copy else compiled

@@ -11,7 +11,7 @@ const settings = JSON.parse(process.argv[3]);
 const connections = new Map();
 const failures = [];
 
-/** An adapter that a vendor wrote for 0.7.0. */
+/** An adapter that a vendor wrote, with only the required methods. */
 function ownDatabase(pool) {
     return {
         async transaction(work) {

@@ -1,5 +1,4 @@
 """The claims of brokers and SAML, changes of the issuer, and the reports of missed sign-ins."""
-import os
 from http.server import BaseHTTPRequestHandler
 from urllib.parse import parse_qsl, urlsplit
 
@@ -188,8 +187,7 @@ def test_an_invalid_name_is_explained(app):
 
 def test_connect_stores_the_provider_with_a_support_token(app):
     def expect(name, provider):
-        stored = request("GET", f"/directories/{name}").json.get("provider")
-        same(stored, None if "RELEASED_SERVER" in os.environ else provider)
+        same(request("GET", f"/directories/{name}").json["provider"], provider)
 
     token = request("POST", "/tokens", {"name": "desk", "role": "support"}).json["token"]
     support = Application(token=token)

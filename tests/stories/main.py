@@ -82,7 +82,7 @@ def main():
     parser.add_argument("--brief", action="store_true",
                         help="sign in only the people whom a step has changed; faster")
     parser.add_argument("--unsafe", action="store_true",
-                        help="follow the recipe of 0.5.0, and fail unless a takeover is found")
+                        help="follow the recipe of unsafe.js, and fail unless a takeover is found")
     parser.add_argument("--library", choices=LIBRARIES, default=LIBRARIES[0],
                         help="the example application, or host.py")
     args = parser.parse_args()

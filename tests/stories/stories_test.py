@@ -22,9 +22,9 @@ def test_admits_the_right_people_from_google_and_ldap(script: Script) -> None:
            "--provider", "google", "ldap", "--direct")
 
 
-@pytest.mark.group("example/the_stories_find_the_takeover_with_the_recipe_of_0_5_0")
+@pytest.mark.group("example/the_stories_find_the_takeover_with_an_unsafe_recipe")
 @pytest.mark.needs("npm")
-def test_the_stories_find_the_takeover_with_the_recipe_of_0_5_0(script: Script) -> None:
+def test_the_stories_find_the_takeover_with_an_unsafe_recipe(script: Script) -> None:
     script("tests/stories/main.py", "--unsafe", "--runs", "10")
 
 
@@ -71,7 +71,7 @@ def test_the_django_guide_keeps_the_right_members(script: Script) -> None:
 
 
 @pytest.mark.group("clients/a_rehearsal_in_{library}_keeps_the_right_members")
-@pytest.mark.needs("clients", "0.10.0")
+@pytest.mark.needs("clients")
 @pytest.mark.parametrize("library", ["python", "typescript"])
 def test_a_rehearsal_keeps_the_right_members(script: Script, library: str) -> None:
     script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "rehearsal", "--runs", "3",

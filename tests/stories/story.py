@@ -380,7 +380,7 @@ class BriefStory(Story):
 
 
 class UnsafeStory(Story):
-    """The same steps, for a customer who was connected by the manual of release 0.5.0."""
+    """The same steps, for a customer who was connected by the recipe of unsafe.js."""
 
     def tell(self):
         self.oracle = TakeoverOracle()

@@ -1,4 +1,4 @@
-// The recipe of release 0.5.0, which gives a newcomer a leaver's account. Do not copy it.
+// A recipe that gives a newcomer a leaver's account. Do not copy it.
 import { Refusal, db, openSession } from '../../deploy/examples/app/dist/store.js';
 
 const firstKeys = new Map();

@@ -152,8 +152,8 @@ def running_node():
 
 
 @contextmanager
-def hosting(script, *options, program="node", **settings):
-    with subprocess.Popen([program, script, *options], env=os.environ | settings, text=True,
+def hosting(script, *options, **settings):
+    with subprocess.Popen(["node", script, *options], env=os.environ | settings, text=True,
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         try:
             yield Host(process)

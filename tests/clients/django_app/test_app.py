@@ -104,10 +104,11 @@ class AppTest(TransactionTestCase):
             account.save()
 
     def test_migrate_adopts_the_released_rows(self):
-        for name in ("0.9.0/python", "0.9.0/typescript", "0.10.0/python", "0.10.0/typescript",
-                     "0.12.0/python", "0.12.0/typescript", "0.13.0/python", "0.13.0/typescript"):
+        releases = [path.parent for path in RELEASED.glob("*/members.sql")]
+        self.assertTrue(releases)
+        for path in [one / name for one in releases for name in ("python.sql", "typescript.sql")]:
             drop_tables()
-            dump = (RELEASED / f"{name}.sql").read_text().replace("public.", "")
+            dump = path.read_text().replace("public.", "")
             inserts = re.findall("^INSERT .*", dump, re.M)
             if connection.vendor == "postgresql":
                 query(dump)

@@ -12,7 +12,7 @@ test('pnpm builds the committed library, for `import` and `require`', () => {
     process.chdir(mkdtempSync(`${D}/application-`));
     process.env.PATH = `${ROOT}/tests/frameworks/package/node_modules/.bin:${process.env.PATH}`;
     writeFileSync('package.json', '{}');
-    // Release 0.13.0 documented this URL without a commit. documented_test.py names one.
+    // Without a commit, pnpm takes the newest. documented_test.py names one.
     const documented = GUIDE.match(/pnpm add .*/)[0].replace('COMMIT&', '');
     const add = `${documented.replace('https://HOST/rollcall.git', `file://${ROOT}`)} --store-dir store`;
     assert.throws(() => run(add), ({ stdout }) => {

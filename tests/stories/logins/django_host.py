@@ -1,7 +1,5 @@
 """Runs the guide's members.py. express_host.js is the same in JavaScript."""
-import json
 import logging
-import sys
 from dataclasses import asdict
 from datetime import UTC, datetime
 from functools import partial
@@ -113,18 +111,3 @@ class DjangoHost(logging.Handler):
         except (ApiError, ValueError) as error:
             return str(error)
         return None
-
-
-def main() -> None:
-    """Serves in a process of its own, because a process can import only one release."""
-    host = DjangoHost(sys.argv[1])
-    for number, *command in map(json.loads, sys.stdin):
-        try:
-            answer = host(*command)
-        except Exception as error:
-            answer = None, [repr(error)]
-        print(json.dumps([number, answer]), flush=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,4 @@
 // Runs the guide's members.js, whose text is the argument. django_host.py is the same in Python.
-// A second argument is the folder of another library.
 // A line of the input has a number and a command. Its answer has the value and the logged errors.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { createInterface } from 'node:readline';
@@ -64,7 +63,7 @@ const copy = process.env.LIBRARIES;
 const library = copy ? `${copy}/typescript/dist` : '../../../deploy/examples/app/dist/rollcall-client';
 const locate = path => JSON.stringify(new URL(path, import.meta.url));
 const source = process.argv[2]
-    .replace("'rollcall-client'", locate(`${process.argv[3] ?? library}/index.js`))
+    .replace("'rollcall-client'", locate(`${library}/index.js`))
     .replace("'./db.js'", locate('db.js'));
 const { members } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
 

@@ -21,11 +21,3 @@ class Membership(models.Model):
 
     class Meta:
         db_table = "memberships"
-
-
-class Domain(models.Model):
-    domain = models.TextField(primary_key=True)
-    org = models.SlugField()
-
-    class Meta:
-        db_table = "domains"

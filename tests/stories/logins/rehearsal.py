@@ -1,13 +1,12 @@
-"""A rehearsal full of corrections, often while a process of 0.10.0 shares the tables.
+"""A rehearsal full of corrections.
 
-The provider deprovisions nobody before going live, so until then no library may remove a member.
+The provider deprovisions nobody before going live, so until then no member may be removed.
 """
 from contextlib import nullcontext
 from typing import Any, Callable
 
 from provider import Person
 
-from .application import Application
 from .customer import PROVIDERS
 from .plot import Plot
 
@@ -18,7 +17,7 @@ DOMAIN = "a.example"
 class RehearsalStory(Plot):
     def _take_steps(self) -> None:
         self._begin()
-        runs = {self.timer: 2, self.interrupt_timer: 2, self.overtake_deletion: 2, self.restore: .7}
+        runs = {self.timer: 4, self.interrupt_timer: 2, self.overtake_deletion: 2, self.restore: .7}
         for _ in range(STEPS):
             self.take(self._steps() | runs)
         listed = self.go_live()
@@ -28,7 +27,6 @@ class RehearsalStory(Plot):
     def _begin(self) -> None:
         self.org = f"rehearsal-{self.seed}"
         self.orgs.append(self.org)
-        self.clients = [self.app, self.app.released] if self.seed % 3 else [self.app]
         self.since = ""
         self.emails: list[str] = []  # Logins or people have had these.
         self.people: list[Person] = []
@@ -38,14 +36,14 @@ class RehearsalStory(Plot):
             self.add_member(self.new_email(), role)
         kind, variants = self.rng.choice(PROVIDERS)
         options = {"provider": kind, "settings": {"default_role": "member"}}
-        self.any_client("connect", kind, *variants)("connect", self.org, options)
+        self.note("connect", kind, *variants)
+        self.app("connect", self.org, options)
         self.verify(self.org, DOMAIN)
-        self.app.query("INSERT INTO domains VALUES (%s, %s)", DOMAIN, self.org)
         self.provider = self.world.provider(self.org, kind, variants)
 
     def _steps(self) -> dict[Callable, float]:
         return {self.invite: 3, self.switch_keep: 2, self.change_email: 3, self.remove: 2,
-                self.assign: 2.5, self.rename: 2.5, self.deliver: 5, self.other_timer: 2}
+                self.assign: 2.5, self.rename: 2.5, self.deliver: 5, self.timer: 2}
 
     def take(self, weights: dict[Callable, float]) -> None:
         self.rng.choices(list(weights), list(weights.values()))[0]()
@@ -76,7 +74,7 @@ class RehearsalStory(Plot):
     def emails_of_members(self) -> set[str]:
         return {self.tables.emails[login] for login in self.members}
 
-    # --- The application, which tells the libraries nothing ---
+    # --- The application, which tells the library nothing ---
 
     def read_tables(self) -> None:
         self.tables = self.app.tables()
@@ -130,12 +128,7 @@ class RehearsalStory(Plot):
             self.provisioned.add(email)
             self.provider.rename(person, email)
 
-    # --- The libraries ---
-
-    def any_client(self, step: str, *details: Any) -> Application:
-        client = self.rng.choice(self.clients)
-        self.note(step if client is self.app else f"released_{step}", *details)
-        return client
+    # --- The library ---
 
     def new_events(self) -> list[dict]:
         page = self.api("GET", f"/events?limit=1000{self.since}")
@@ -147,7 +140,7 @@ class RehearsalStory(Plot):
         return page["events"]
 
     def find_removed(self) -> set[str]:
-        """Returns the emails of the members whom the libraries have just removed."""
+        """Returns the emails of the members whom the library has just removed."""
         before = self.tables
         self.read_tables()
         self._log_changes(before, self.tables)
@@ -157,8 +150,12 @@ class RehearsalStory(Plot):
         removed = self.find_removed()
         assert not removed, f"{removed} were removed, although nobody has left"
 
+    def receive(self) -> None:
+        self.note("webhook")
+        self.app.receive(self.new_events())
+
     def deliver(self) -> None:
-        self.any_client("webhook").receive(self.new_events())
+        self.receive()
         self.check_all_stay()
 
     def timer(self) -> None:
@@ -166,14 +163,10 @@ class RehearsalStory(Plot):
         self.app("catch_up")
         self.check_all_stay()
 
-    def other_timer(self) -> None:
-        self.any_client("timer")("catch_up")
-        self.check_all_stay()
-
     def interrupt_timer(self) -> None:
         """While an answer of Rollcall is on its way to one job, life goes on."""
-        client = self.any_client("slow_timer")
-        while client("advance_timer"):
+        self.note("slow_timer")
+        while self.app("advance_timer"):
             self.check_all_stay()
             # A step would wait for the timer's lock.
             if self.rng.random() < .3 and not self.app.has_open_transaction():
@@ -193,22 +186,18 @@ class RehearsalStory(Plot):
                 self.add_member(email)
                 if email not in self.assigned and self.rng.random() < .3:
                     self.assign(email)
-            self.other_timer()
+            self.timer()
         self.log.append("the slow timer ends")
         self.check_all_stay()
 
     def restore(self) -> None:
-        """The tables lose a run, so only its events say which deletions were withdrawals.
-
-        The new library gets those, because the released one takes each deletion for a leaver's.
-        """
+        """The tables lose a run, so only its events say which deletions were withdrawals."""
         self.note("lose_run")
         with self.app.undone():
             self.app("catch_up")
         if self.rng.random() < .5:
             self.timer()
-        self.app.receive(self.new_events())
-        self.check_all_stay()
+        self.deliver()
 
     # --- Going live, and afterwards ---
 
@@ -218,12 +207,12 @@ class RehearsalStory(Plot):
         self.timer()
         self.check_confirmed(self.org)
         if self.rng.random() < .5:
-            self.take({self.deliver: 1, self.other_timer: 1})
+            self.take({self.deliver: 1, self.timer: 1})
         listed = self.listed(self.org)
         self.note("go_live", *listed)
         self.check_list(set(listed))
         self.api("PATCH", "", {"live": True})
-        self.any_client("webhook").receive(self.new_events())
+        self.receive()
         self.app("catch_up")
         removed = sorted(self.find_removed())
         assert removed == listed, f"going live has removed {removed}, but the page listed {listed}"
@@ -243,7 +232,7 @@ class RehearsalStory(Plot):
         """No withdrawn announcement may make its email look like a leaver's."""
         for email in sorted(set(self.emails) - listed - self.emails_of_members()):
             self.add_member(email)
-        self.other_timer()
+        self.timer()
         self.timer()
         self.check_confirmed(self.org)
 
@@ -259,9 +248,9 @@ class RehearsalStory(Plot):
         self.provider.leave(person)
         with fault():
             if self.rng.random() < .5:
-                self.any_client("webhook").receive(self.new_events())
-            for client in self.clients[-1], self.app:
-                client("catch_up")
+                self.receive()
+            for _ in range(2):
+                self.app("catch_up")
                 self.check_unconfirmed(self.org, {login} & set(self.app.tables().members(self.org)))
         self.app("catch_up")
         assert self.find_removed() == {email}, f"exactly {email} must be removed"
