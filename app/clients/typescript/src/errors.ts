@@ -20,24 +20,15 @@ export class Refused extends Error {
   readonly name = 'Refused';
 
   /**
-   * The cause, as a code for programs. It can also be a `MemberReason`, although the type omits
-   * those values. Test for them with `hasReason`.
-   */
-  readonly reason: Reason;
-
-  /**
    * @param reason The cause, as a code for programs.
    * @param detail Why a sign-in found no account. It is set only for causes that the application
    *   can act on.
    */
   constructor(
-    reason: Reason | MemberReason,
+    readonly reason: Reason | MemberReason,
     readonly detail?: Detail,
   ) {
     super(`You have no access, because ${REFUSALS[reason]}. Ask your administrator.`);
-    // Keep `MemberReason` out of the field's type, so that an application's exhaustive `switch`
-    // from release 0.7.0 still compiles.
-    this.reason = reason as Reason;
   }
 
   /** Returns true if the error has this reason. */

@@ -233,9 +233,9 @@ test('a single callback beside the store is named', () => {
   assert.throws(() => new Members({ ...new Player().options, changed() {} }), /Remove `changed`/);
 });
 
-test('an application with callbacks may have an unrelated setting named `logins`', async () => {
+test('`accept` needs a store', async () => {
   const callbacks = { list: () => [], create: () => null, changed() {} };
-  const members = new Members({ ...new Player().options, ...callbacks, logins: { login() {} } });
+  const members = new Members({ ...new Player().options, ...callbacks, logins: undefined });
   const accepting = members.accept('maple', 'ann@maple.example', { expires: new Date() });
   await assert.rejects(accepting, /`accept` needs a store/);
 });

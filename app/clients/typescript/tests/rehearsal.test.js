@@ -64,9 +64,3 @@ test('the job reports its counts, and `disconnect` ends them', async () => {
   await members.disconnect('acme');
   assert.equal((await get('report')).connected, false);
 });
-
-test("an older application's own `report` is not the option", async () => {
-  const { run, get } = await start(['ann'], { report() {} });
-  await run();
-  assert.equal((await get('report')).connected, null);
-});

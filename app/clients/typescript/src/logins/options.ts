@@ -25,16 +25,6 @@ export type LoginsOptions<C> = {
   domains?: true | undefined;
 };
 
-/**
- * Returns true if the application means to use `logins`. An application with callbacks may spread
- * an unrelated setting of that name into its options, so there only a complete store counts.
- */
-export function usesLogins<C>(options: object): options is LoginsOptions<C> {
-  const { logins } = Object(options);
-  if (logins === undefined) return false;
-  return givenCallbacks(options).length < CALLBACKS.length || missingMethods(logins).length === 0;
-}
-
 export function validateLoginsOptions<C>(options: LoginsOptions<C>): void {
   const { logins, roles, guest, domains } = options;
   const callbacks = givenCallbacks(options);

@@ -14,9 +14,7 @@ export type NodeRequest = Chunks & {
 export type NodeResponse = {
   statusCode: number;
   setHeader?(name: string, value: string): unknown;
-  // `text` is a string. But 0.11.0 passed no argument, so an application may have declared another.
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any
-  end(text?: any): unknown;
+  end(text?: string): unknown;
 };
 
 /** Reads the body. Stops reading and returns null once the body exceeds the size limit. */

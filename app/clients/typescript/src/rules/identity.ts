@@ -27,15 +27,11 @@ export const CLAIMS = {
 export const KEY_CLAIM = 'rollcall_key';
 
 /**
- * The name of an identity provider (IdP).
- *
- * A customer who sends CSV files has the provider `'file'`, which every `connect` accepts. This
- * type lacks that value, because released applications list all of its values. So write
- * `'file' as Provider` where the type is required. `Members.connect` needs no cast.
+ * The name of an identity provider (IdP). A customer who sends CSV files has the provider `'file'`.
  *
  * @useDeclaredType
  */
-export type Provider = Exclude<keyof typeof CLAIMS, 'file'>;
+export type Provider = keyof typeof CLAIMS;
 /** The verified claims of a sign-in, such as those of an ID token. */
 export type Claims = Readonly<Record<string, unknown>>;
 

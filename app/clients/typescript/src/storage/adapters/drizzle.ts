@@ -5,9 +5,7 @@ import { Fence, inSnakeCase, readFromPool, type PostgresJs, type Scope } from '.
 import { numberParameters, type Pool, type PostgresClient } from './postgres.js';
 
 interface Executor {
-  // The result depends on the driver. Applications of 0.10.0 may read `rows` from a derived type.
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any
-  execute(statement: string | { getSQL(): unknown }): PromiseLike<any>;
+  execute(statement: string | { getSQL(): unknown }): PromiseLike<unknown>;
 }
 
 interface DrizzleDatabase<Transaction> extends Executor {
