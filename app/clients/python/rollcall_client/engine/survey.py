@@ -1,7 +1,7 @@
 """Tracks when `catch_up` must run a survey: a full scan of a customer's records.
 
 Most pending work is stored in queues. A scan is needed only if a callback has failed, a user has
-lost its account, or release 0.8.0 has applied a webhook. The scan holds no lock, so another
+lost its account, or the record dates from release 0.8.0. The scan holds no lock, so another
 transaction may request a new scan while one is running. Requests are stored as a counter rather
 than a flag, so that finishing one scan does not cancel the next.
 """

@@ -165,7 +165,7 @@ def _forget_directory(draft: Draft) -> None:
     draft.customer.warnings = {}
     draft.customer.live = False
     for account in draft.accounts:
-        remember_lost_user(draft, account)
+        remember_lost_user(account)
         account.user_id = None
         account.namesake = None
         account.marked_hash = None

@@ -12,15 +12,10 @@ from .messages import Found, User
 from .records import Account
 
 
-def remember_lost_user(draft: Draft, account: Account) -> None:
-    """Stores the user's id in `lost_id` when the directory is deleted or lost.
-
-    Without the option `provision`, only erased accounts get this field. The reason is that an
-    application without that option may share its tables with release 0.7.0 of the library, which
-    rejects unknown fields.
-    """
+def remember_lost_user(account: Account) -> None:
+    """Stores the user's id in `lost_id` when the directory is deleted or lost."""
     user_id = account.user_id or (account.former_ids or [""])[-1]
-    if user_id and (draft.features.provision or account.erased):
+    if user_id:
         account.lost_id = user_id
 
 

@@ -377,12 +377,12 @@ export class Writer<C> {
   }
 
   /**
-   * Returns true if the customer's record should include the field `survey`. Release 0.7.0 cannot
-   * read that field, so it is stored only for applications that need `catchUp`.
+   * Returns true if the customer's record should include the field `survey`. Only a webhook or
+   * `catchUp` adds the field. Other calls must leave a blank record blank, and `forget` must not
+   * save the record that it has deleted.
    */
   #keepsSurvey(): boolean {
-    if (this.customer.survey || this.origin === 'catch_up') return true;
-    return this.origin === 'webhook' && Boolean(this.copy || this.app.failed);
+    return Boolean(this.customer.survey) || this.origin !== 'call';
   }
 
   async #noteSurvey(): Promise<void> {

@@ -168,7 +168,7 @@ function forgetDirectory(draft: Draft): void {
   customer.warnings = {};
   delete customer.live;
   for (const account of accounts) {
-    rememberLostUser(draft, account);
+    rememberLostUser(account);
     account.user_id = null;
     account.namesake = null;
     delete account.marked_hash;

@@ -61,14 +61,10 @@ export function receive(draft: Draft, message: Message): void {
  * advances the number only if it is the very next message, so that overtaken messages are not
  * dropped as outdated.
  */
-function advance({ customer, features }: Draft, { type, sequence }: Message): void {
+function advance({ customer }: Draft, { type, sequence }: Message): void {
   if (type === 'directory.warning' || type === 'directory.warning_ended') {
     if (sequence !== customer.sequence + 1) return;
-    // Store `trailing_warnings` only with `tickets` or `provision`. An application without these
-    // options may share its tables with release 0.7.0, which rejects unknown fields.
-    if (features.tickets || features.provision) {
-      customer.trailing_warnings = { first: sequenceBeforeWarnings(customer) + 1, last: sequence };
-    }
+    customer.trailing_warnings = { first: sequenceBeforeWarnings(customer) + 1, last: sequence };
     customer.sequence = sequence;
   } else if (sequence >= customer.sequence) {
     delete customer.trailing_warnings;

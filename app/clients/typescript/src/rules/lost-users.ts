@@ -10,14 +10,10 @@ import { hashEmail } from './logins.js';
 import type { Found, User } from './messages.js';
 import type { Account } from './records.js';
 
-/**
- * Stores the user's id in `lost_id` when the directory is deleted or lost. Without the option
- * `provision`, only erased accounts get this field. The reason is that an application without that
- * option may share its tables with release 0.7.0 of the library, which rejects unknown fields.
- */
-export function rememberLostUser(draft: Draft, account: Account): void {
+/** Stores the user's id in `lost_id` when the directory is deleted or lost. */
+export function rememberLostUser(account: Account): void {
   const userId = account.user_id ?? account.former_ids.at(-1);
-  if (userId && (draft.features.provision || account.erased)) account.lost_id = userId;
+  if (userId) account.lost_id = userId;
 }
 
 /** Gives a restored user the account that it had before its directory was deleted. */

@@ -145,8 +145,6 @@ type History = {
   lost_id?: string;
 };
 
-// Store an optional field only while a feature uses it, because release 0.7.0 of the library
-// rejects records with unknown fields.
 /**
  * An account, as the library returns it and passes it to your callbacks. {@link Member} lists the
  * fields that you may read.
