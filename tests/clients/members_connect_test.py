@@ -95,11 +95,12 @@ def test_the_setting_for_sign_ins_follows_the_issuer(app, company):
         same(request("GET", company.root).json["checks_sign_ins"], checks)
 
 
-def test_connecting_goes_on_if_the_cluster_refuses_the_setting(app, company):
-    class OlderCluster(BaseHTTPRequestHandler):
+@pytest.mark.parametrize("setting", ["checks_sign_ins", "provider"])
+def test_connecting_fails_if_a_setting_is_refused(app, company, setting):
+    class Refusing(BaseHTTPRequestHandler):
         def do_GET(self):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            if b"checks_sign_ins" in body:
+            if self.command == "PATCH" and setting.encode() in body and refusals:
                 status, content = refusals.pop(), b"{}"
             else:
                 headers = {name: self.headers[name] for name in ("Authorization", "Accept")}
@@ -109,10 +110,13 @@ def test_connecting_goes_on_if_the_cluster_refuses_the_setting(app, company):
 
         do_POST = do_PATCH = do_GET
 
-    refusals = [422, 503]
-    company.app = Application(members=True, url=serve(OlderCluster))
-    assert company.connect() and company.connect()
-    same(refusals, [])
+    refusals = [422]
+    company.connect(provider="entra")
+    company.app = Application(members=True, url=serve(Refusing))
+    assert "422" in company.app.fails("connect", company.name, **OKTA).message
+    company.connect(**OKTA)
+    directory = request("GET", company.root).json
+    same([directory["provider"], directory["checks_sign_ins"]], ["okta", True])
 
 
 def _assert_refused(company, provider="okta"):

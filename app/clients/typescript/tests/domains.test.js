@@ -21,7 +21,7 @@ async function start(options = {}) {
     async fetch(url, init) {
       if (url.endsWith('/domains')) {
         lists.requests += 1;
-        if (lists.status) return Response.json({ reason: lists.reason }, { status: lists.status });
+        if (lists.status) return Response.json({}, { status: lists.status });
       }
       return fake.options.fetch(url, init);
     },
@@ -81,18 +81,7 @@ test('a failed fetch holds up neither leavers nor joiners', async () => {
   assert.deepEqual([lists.requests, failures.length], [1, 1]);
 });
 
-test('`connect` refuses a cluster without domains, and creates nothing', async () => {
-  const { fake, members, lists } = await start();
-  for (const answer of [{ status: 404 }, { status: 503, reason: 'format' }]) {
-    Object.assign(lists, answer);
-    await assert.rejects(members.connect('oak', { provider: 'okta' }), /needs Rollcall 0.11.0/);
-  }
-  assert.throws(() => fake.customer('oak'), /`connect` first/);
-});
-
-// Only `true` enables the option, because an older application may spread an unrelated setting
-// named `domains` into the options.
-for (const domains of [undefined, false, ['own.example']]) {
+for (const domains of [undefined, false]) {
   test(`nothing changes if \`domains\` is ${domains}`, async (t) => {
     const callback = t.mock.fn(() => 'ann');
     const { link, lists } = await start({ domains, create: callback, changed: callback });

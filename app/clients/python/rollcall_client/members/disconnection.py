@@ -19,7 +19,6 @@ from ..rules.messages import Json
 from ..storage.items import NO_CUSTOMER, Items
 from ..storage.sql import Sql
 from ..storage.store import Store
-from .last_report import is_remembered
 
 #: The header `Date` has whole seconds.
 _DATE_STEP_MS = 1000
@@ -95,9 +94,6 @@ def _has_newer_report(engine: Engine, call: _Call) -> bool:
     if not report["received"]:
         return False
     received_ms = round(datetime.fromisoformat(report["received"]).timestamp() * 1000)
-    with engine.store.sql.committing():
-        if is_remembered(engine.store, received_ms):
-            return False
     called_ms = call.time_ms if call.database_ms is None else call.database_ms
     # A time in the future shows a wrong clock, and proves nothing.
     return called_ms < received_ms - _skew_ms(date_ms, asked_ms, answered_ms) <= answered_ms

@@ -81,10 +81,9 @@ export async function connect<C>(
     record(writer, step, directory, prepare),
   );
   if (!step.created && directory.provider !== step.provider) {
-    // Ignore a failure, because a 0.7.0 server may refuse this request. The setting preselects the
-    // provider on the set-up page, and `pocket-id` also adapts SCIM lists to that provider. A value
-    // that was set by hand is overwritten here.
-    await engine.api.tryRequest('PATCH', pathOf(customer), { provider: step.provider });
+    // The setting preselects the provider on the set-up page, and `pocket-id` also adapts SCIM
+    // lists to that provider. A value that was set by hand is overwritten here.
+    await engine.api.request('PATCH', pathOf(customer), { provider: step.provider });
   }
 
   const leftOut: Record<string, string> = {};

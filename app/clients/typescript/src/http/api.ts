@@ -53,9 +53,6 @@ type Reply = { kind: 'reply'; status: number; headers: FetchResponse['headers'];
 type Dated<T> = { answer: T; dateMs: number | null };
 type Failure = { kind: 'failure'; cause: unknown };
 
-/** Thrown if a request needs a new feature, and the Rollcall cluster is not yet fully upgraded. */
-export class OldFormat extends Unavailable {}
-
 /** Refuses a name that no directory can have, before anything is stored or sent. */
 export function validateName(customer: string): void {
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(customer)) return;
@@ -176,7 +173,7 @@ export class Api {
 
   /**
    * Tells Rollcall about a sign-in for which no user could be looked up. Errors are ignored,
-   * because a server of release 0.7.0 answers this request with 400.
+   * because the sign-in's result does not depend on this request.
    */
   async report(customer: string, query: Record<string, string>): Promise<void> {
     await this.tryRequest('GET', `${pathOf(customer)}/access?${new URLSearchParams(query)}`);
@@ -260,7 +257,7 @@ function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null 
     return longestMs === undefined ? null : longestMs * (0.5 + Math.random() / 2);
   }
   // After 429 or 503, retry even a write, because Rollcall has not carried out the request.
-  if ([429, 503].includes(result.status) && !needsNewerFormat(result)) {
+  if ([429, 503].includes(result.status)) {
     const seconds = Number(result.headers.get('Retry-After'));
     return 1000 * (seconds > 1 ? seconds : 1);
   }
@@ -270,9 +267,6 @@ function nextPauseMs(result: Reply | Failure, backoff: number[]): number | null 
 function interpret(reply: Reply, token: string): object {
   if (reply.status === 204 || (reply.status === 202 && !reply.body)) {
     return {};
-  }
-  if (needsNewerFormat(reply)) {
-    throw new OldFormat('Rollcall answered 503, because its upgrade is not complete.');
   }
   if (reply.status === 429 || reply.status >= 500) {
     throw new Unavailable(`Rollcall answered ${reply.status}.`);
@@ -287,10 +281,6 @@ function interpret(reply: Reply, token: string): object {
     throw new ApiError(reply.status, answer);
   }
   return answer;
-}
-
-function needsNewerFormat(reply: Reply): boolean {
-  return reply.status === 503 && Object(parseObject(reply.body)).reason === 'format';
 }
 
 function parseObject(body: string): object | null {

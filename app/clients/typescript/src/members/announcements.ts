@@ -5,16 +5,15 @@
 // A placeholder has no external ID. The API calls it an announcement, and calls its deletion a
 // withdrawal.
 //
-// Version 0.10.0 of the library may use the same tables during an upgrade. Its reconciliation job
-// removes any member who is linked to a deleted user. So before this module deletes a placeholder,
-// it links the placeholder to a dummy account. A user can have only one account, so no job can then
-// link a member to that placeholder.
+// Another job may run just before a placeholder is deleted, and link a member to it. That member
+// would be missing from the page's list until the deletion's webhook arrives. So this module first
+// links the placeholder to a dummy account. A user can have only one account, so no job can then
+// link a member.
 import { isUnknown } from '../customers/forget.js';
 import { vacatedId } from '../engine/creation.js';
 import type { Engine } from '../engine/engine.js';
 import { knownUsers } from '../engine/reconcile.js';
 import type { Writer } from '../engine/writer.js';
-import { ApiError } from '../errors.js';
 import { pathOf, unlessMissing, type Api } from '../http/api.js';
 import { keyOf, mayBeAnnounced } from '../rules/binding.js';
 import { fold, sameAddress } from '../rules/identity.js';
@@ -120,23 +119,16 @@ async function storeKey<C>(writer: Writer<C>, account: Account, event: UserEvent
   }
 }
 
-/**
- * Fetches the placeholder users (announcements) that the library has added. The list is empty if
- * the server is older than 0.11.0, or if the token is read-only.
- */
+/** Fetches the placeholder users (announcements) that the library has added. */
 async function listAnnouncements(api: Api, name: string): Promise<User[]> {
   const users: User[] = [];
   const first = `${pathOf(name)}/announcements?limit=${USERS_PER_PAGE}`;
   let page: { id: number; email: string }[];
-  try {
-    do {
-      const last = users.at(-1);
-      page = await api.hasty().request('GET', last ? `${first}&after=${last.id}` : first);
-      users.push(...page.map(({ id, email }) => ({ id: String(id), email })));
-    } while (page.length === USERS_PER_PAGE);
-  } catch (error) {
-    if (!(error instanceof ApiError) || ![403, 404].includes(error.status)) throw error;
-  }
+  do {
+    const last = users.at(-1);
+    page = await api.hasty().request('GET', last ? `${first}&after=${last.id}` : first);
+    users.push(...page.map(({ id, email }) => ({ id: String(id), email })));
+  } while (page.length === USERS_PER_PAGE);
   return users;
 }
 

@@ -13,7 +13,6 @@ import { pathOf, unlessMissing, type Api } from '../http/api.js';
 import { Items, NO_CUSTOMER } from '../storage/items.js';
 import type { Sql } from '../storage/sql.js';
 import { Store } from '../storage/store.js';
-import { isRemembered } from './last-report.js';
 
 /** The header `Date` has whole seconds. */
 const DATE_STEP_MS = 1000;
@@ -82,7 +81,6 @@ async function hasNewerReport<C>(engine: Engine<C>, call: Call): Promise<boolean
   if (answer.received === undefined) throw new Unavailable("The answer is not Rollcall's.");
   if (!answer.received) return false;
   const receivedMs = Date.parse(answer.received);
-  if (await isRemembered(engine, call.customer, receivedMs)) return false;
   const correctedMs = receivedMs - skewMs(dateMs, askedMs, answeredMs);
   // A time in the future shows a wrong clock, and proves nothing.
   return (call.database_ms ?? call.time_ms) < correctedMs && correctedMs <= answeredMs;

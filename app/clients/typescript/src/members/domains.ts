@@ -6,7 +6,7 @@ import { isUnknown } from '../customers/forget.js';
 import { catchUp } from '../engine/catch-up.js';
 import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
-import { OldFormat, pathOf, unlessMissing, type Api } from '../http/api.js';
+import { pathOf, type Api } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import { sameAddress } from '../rules/identity.js';
 import { waitingIds } from '../storage/backlog.js';
@@ -17,21 +17,6 @@ const FETCHES_MAX = 3;
 
 /** Rollcall sends an international domain's `unicode_name` only if that spelling is safe. */
 type Claim = { name: string; unicode_name?: string; verified: boolean };
-
-/**
- * Throws an error if the cluster is too old to verify domains. Without verified domains, no new
- * employee would get an account.
- */
-export async function requireDomains(api: Api): Promise<void> {
-  try {
-    if (await api.request('GET', '/domains').catch(unlessMissing)) return;
-  } catch (error) {
-    if (!(error instanceof OldFormat)) throw error;
-  }
-  throw new TypeError(
-    'The option `domains` needs Rollcall 0.11.0 or later. Upgrade the cluster first, on all nodes.',
-  );
-}
 
 /**
  * Fetches and stores the verified domains, in the transaction that connects the customer. People

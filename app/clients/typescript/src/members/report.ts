@@ -16,7 +16,6 @@ import { isMember, type Pair } from '../storage/rows.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
 import { deliverDisconnection, noteDisconnection } from './disconnection.js';
-import { dropLastReport } from './last-report.js';
 
 /** Limits a run's time for preparing and sending reports, so that the next run is not delayed. */
 const REPORTING_MS_PER_CALL = 60_000;
@@ -114,7 +113,6 @@ export class Reports<C> {
     if (isStored(counts, stored) || !comparison.customer.connected) return;
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
     const report = { connected: true, sequence: stored.newest, ...counts };
-    await dropLastReport(engine, name);
     await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report);
     // A concurrent `disconnect` may have told Rollcall that the customer is disconnected. The
     // request above may have overwritten that message, so send it again.
@@ -173,10 +171,7 @@ export class Reports<C> {
   }
 }
 
-/**
- * Fetches the application's last report from Rollcall. Returns null after any failure, such as a
- * 404 from a server older than 0.11.0.
- */
+/** Fetches the application's last report from Rollcall. Returns null after any failure. */
 export async function readReport(api: Api, name: string): Promise<StoredReport | null> {
   const stored = await api.tryRequest<StoredReport>('GET', `${pathOf(name)}/report`);
   return Number.isInteger(stored?.newest) ? stored : null;
