@@ -8,10 +8,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
-#: The commit of each release, oldest first.
-RELEASES = dict(line.split() for line in (ROOT / "tests/upgrade/releases").read_text().splitlines()
-                if not line.startswith("#"))
-LAST_RELEASE, LAST_COMMIT = [*RELEASES.items()][-1]
+LAST_RELEASE, LAST_COMMIT = (ROOT / "tests/upgrade/releases").read_text().splitlines()[-1].split()
 #: The need `last_release` builds that release here. For scripts, build/upgrade/last links to it.
 LAST_TREE = ROOT / "build/upgrade" / LAST_RELEASE
 LAST_PROGRAMS = LAST_TREE / "build/debug"
@@ -92,13 +89,9 @@ NEEDS = {
     "unshare": Need(f"{NAMESPACES} true", "namespaces need root"),
     "last_release": Need(f"grep -x {LAST_COMMIT} build/upgrade/last/commit",
                          f"tests/upgrade/build has not built release {LAST_RELEASE}",
-                         build=f"UPGRADE_ONLY={LAST_RELEASE} tests/upgrade/build"),
-} | {
-    release: Need(f"test -e build/upgrade/{release}/commit",
-                  f"tests/upgrade/build has not built release {release}",
-                  build=f"UPGRADE_ONLY={release} tests/upgrade/build")
-    for release in reversed(RELEASES)
+                         build="tests/upgrade/build"),
 }
+NEEDS[LAST_RELEASE] = NEEDS["last_release"]
 
 
 @cache

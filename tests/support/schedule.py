@@ -7,7 +7,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from groups import Group, matches
-from needs import RELEASES, ROOT
+from needs import LAST_COMMIT, ROOT
 
 TIMES = ["quick", "gate", "changed", "release"]
 
@@ -49,7 +49,7 @@ def git(*words: str) -> list[str]:
 def changed_files() -> list[str] | None:
     """Returns the files that differ from the last release, or None if git cannot tell."""
     try:
-        return (git("diff", "-z", "--name-only", "--no-renames", [*RELEASES.values()][-1], "--")
+        return (git("diff", "-z", "--name-only", "--no-renames", LAST_COMMIT, "--")
                 + git("ls-files", "-z", "--others", "--exclude-standard"))
     except (OSError, subprocess.CalledProcessError):
         return None

@@ -7,11 +7,9 @@ import pytest
 
 import schedule
 from groups import NEEDS_IN_C, PROGRAMS, groups_of, matches
-from needs import LAST_COMMIT, LAST_RELEASE, ROOT
+from needs import LAST_COMMIT, ROOT
 
 pytestmark = pytest.mark.group("ci/keeps_the_gate_whole")
-
-LAST = LAST_RELEASE.replace(".", "_")
 
 
 @pytest.fixture(scope="module")
@@ -71,10 +69,10 @@ def test_each_area_keeps_a_test_in_the_gate(groups):
 
 
 @pytest.mark.parametrize("pattern", [
-    f"upgrade/from_{LAST}_*",
-    f"clients/*typescript*_{LAST}",
-    f"clients/*python*_{LAST}",
-    *(f"mirror/*{language}*_{LAST}" for language in ("go", "ruby", "php")),
+    "upgrade/from_the_last_release_*",
+    *(f"{client}_*_{data}" for data in ("the_last_release", "of_every_release")
+      for client in ("clients/python", "clients/typescript", "mirror/go", "mirror/ruby",
+                     "mirror/php")),
     *(f"mirror/life_in_{language}_*" for language in ("go", "ruby", "php")),
     "clients/the_django_guide_locks_*",
     "console/leads_from_a_link_through_going_live_*",
