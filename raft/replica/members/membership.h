@@ -94,6 +94,9 @@ raft_node_id membership_next_peer(const struct membership *membership, uint32_t 
 uint32_t membership_common_format(const struct membership *membership, bool without_silent);
 /* Returns the cluster's format as of the last applied entry. */
 uint32_t membership_format(const struct driver *driver);
+/* Returns true if the cluster has a leader, but a format below FORMAT_LIVE. A leader of the last
+ * release keeps such a format for as long as an older node runs. */
+bool membership_awaits_rise(const struct driver *driver);
 /* Returns the newest format that a peer reads, or the cluster's if its greeting has not come. */
 uint32_t membership_format_of(const struct driver *driver, raft_node_id id);
 /* Those who vote are the same by the newest list and by the newest that is committed. */

@@ -183,3 +183,23 @@ Test(replica_older_store, is_not_ready_and_answers_no_read_before_the_rise)
     commit();
     cr_assert(member->readable == 1 && replica_status(member->replica).ready);
 }
+
+/* A leader of the last release does not raise the format while an older node runs. */
+Test(replica_older_leader, gets_no_write_and_requests_are_told_to_upgrade, .fini = end)
+{
+    member = member_sure();
+    replica_peer_reads(member->replica, (raft_node_id){2}, FORMAT_LIVE);
+    member_hear_format(member, REPLAYED);
+    must(write_creation() == 0);
+    for (int read = 0; read < 2; read++) {
+        for (uint64_t ms = 0; member->refused == 0; ms += 100) {
+            cr_assert(le(u64, ms, 2 * REPLICA_WAIT_MS));
+            member_hear_command(member, (struct users_command){.kind = USERS_CREATE});
+            pass(100);
+        }
+        cr_assert(eq(int, member->refused, CALL_FORMAT));
+        member->refused = 0;
+        replica_read(member->replica, (struct replica_client){.call = 1}, true, 0);
+    }
+    cr_assert(eq(u32, member->said[PEER_FORWARD], 0));
+}
