@@ -35,6 +35,12 @@ def test_a_missing_file_stops_the_upgrade_and_its_place_is_named(
     assert "dpkg --configure rollcall" in done.stderr
 
 
+def test_a_pattern_that_matches_nothing_stops_it_too(tmp_path: Path) -> None:
+    done = upgrade(tmp_path, "etc/prometheus/prometheus.yml", f"rule_files: [{DEPLOY}/*.yml]")
+    assert done.returncode == 1
+    assert f"there is no {DEPLOY}/*.yml; write {DEPLOY}/monitoring/alerts.yml" in done.stderr
+
+
 @pytest.mark.parametrize("line", [
     f"rule_files: [{DEPLOY}/monitoring/alerts.yml]",
     f"rule_files: [{DEPLOY}/monitoring/alerts.yml] # It was {DEPLOY}/alerts.yml.",
