@@ -240,7 +240,6 @@ static void on_lost(void *context, const char *text)
     node->snapshot_state = CALL_SNAPSHOT_NOT_DURABLE;
     log_event("snapshot_lost", "text=\"%s: the node writes a complete snapshot\"", text);
     replica_store_lost(node->replica);
-    replica_want_snapshot(node->replica); /* A save that is under way may build on the lost one. */
 }
 
 static const struct snapshots_hooks snapshots_hooks = {
