@@ -141,6 +141,15 @@ def test_a_failed_deletion_is_repeated(company, job):
     company.assert_going_live_removes("bob", "cy")
 
 
+@pytest.mark.parametrize("status", [403, 404])
+def test_a_refused_list_of_placeholders_is_reported(company, status):
+    company.rehearse("ann")
+    company.set_role("ann", "owner")
+    refused = Gateway(lambda path: status if "/announcements?" in path else None, report=True).app
+    refused.call("catch_up")
+    same([len(refused.call("failures")), company.listed()], [1, ["ann"]])
+
+
 def test_reconnecting_removes_nobody(company, job):
     company.rehearse("ann", "bob", "cy")
     company.set_role("ann", "owner")
