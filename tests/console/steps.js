@@ -9,8 +9,13 @@ export const ticks = page => entries(page).locator('.done span').allTextContents
 export const highlighted = page => page.locator('.primary:visible').allTextContents();
 export const isAt = (page, title) => has(entries(page).locator('[aria-current]'), title);
 export const isDone = (page, title) => entry(page, title).getByRole('img', {name: 'Done'}).waitFor();
-// A click could miss, because entries appear as people arrive.
-export const openStep = (page, title) => entry(page, title).press('Enter');
+
+// A click could miss, because entries appear as people arrive. But a key does not wait for a dialog to close, and would
+// go to the button that has opened the dialog.
+export async function openStep(page, title) {
+  await page.locator('dialog[open]').waitFor({state: 'detached'});
+  await entry(page, title).press('Enter');
+}
 
 // Chooses a provider, and goes on to its steps.
 export async function choose(page, name) {
