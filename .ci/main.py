@@ -44,6 +44,13 @@ def use_seed(default: str) -> str:
     return seed
 
 
+def path_argument(text: str) -> Path:
+    """An unset shell variable gives an empty argument, which would mean the current folder."""
+    if not text:
+        raise argparse.ArgumentTypeError("a path must not be empty")
+    return Path(text).resolve()
+
+
 def tests_covering(paths: list[Path]) -> dict[str, set[str]]:
     """Returns the folders and files of tests for each path. A wrong path ends the run at once."""
     found = {}
@@ -160,7 +167,7 @@ def main(script: str, *words: str) -> int:
                                      usage="%(prog)s [--list] [JOB…] [--covering PATH…]")
     parser.add_argument("jobs", nargs="*", metavar="JOB", help="run only these jobs")
     parser.add_argument("--covering", nargs="+", action="extend", default=[], metavar="PATH",
-                        type=lambda path: Path(path).resolve(),
+                        type=path_argument,
                         help="run the tests that cover these files or folders (tests/covers)")
     parser.add_argument("--list", action="store_true",
                         help="only print the jobs, or with --covering the selected groups")

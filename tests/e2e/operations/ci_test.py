@@ -243,6 +243,8 @@ def test_covering_takes_any_form_of_a_path_and_names_what_nothing_covers(ci, com
     ("'tests/*'", "does not exist"),
     ("..", "is outside"),
     ("", "expected at least one argument"),
+    ("''", "a path must not be empty"),
+    ("tests ''", "a path must not be empty"),
 ])
 def test_covering_a_wrong_path_starts_nothing(ci, path, message):
     assert message in ci.run(f".ci/run --covering {path}", 2)
