@@ -91,7 +91,6 @@ NEEDS = {
                          f"tests/upgrade/build has not built release {LAST_RELEASE}",
                          build="tests/upgrade/build"),
 }
-NEEDS[LAST_RELEASE] = NEEDS["last_release"]
 
 
 @cache
