@@ -145,9 +145,11 @@ def test_a_failed_deletion_is_repeated(company, job):
 def test_a_refused_list_of_placeholders_is_reported(company, status):
     company.rehearse("ann")
     company.set_role("ann", "owner")
+    company.invite("bob")
     refused = Gateway(lambda path: status if "/announcements?" in path else None, report=True).app
     refused.call("catch_up")
-    same([len(refused.call("failures")), company.listed()], [1, ["ann"]])
+    same([len(refused.call("failures")), company.listed(), company.report()["unmanaged"]],
+         [1, ["ann", "bob"], 2])
 
 
 def test_reconnecting_removes_nobody(company, job):

@@ -195,8 +195,13 @@ export class Timer<C> {
     // Check for the application's own changes to the members, unless this run has already done so.
     // The steps below need each member's current email and `keep` flag.
     if (!this.#unlisted.has(name)) await this.#compare(name);
-    const outdated = lacksEvents ? null : await this.#findOutdated(name, false);
-    if (outdated?.length === 0 && this.#unlisted.get(name)?.length === 0) return;
+    let outdated: Outdated[] = [];
+    if (!lacksEvents) {
+      await this.#attempt(name, async () => {
+        outdated = await this.#findOutdated(name, false);
+      });
+      if (outdated.length === 0 && this.#unlisted.get(name)?.length === 0) return;
+    }
     const directory = await findDirectory(engine.api, name);
     if (!directory) return;
     if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) return;
@@ -209,7 +214,8 @@ export class Timer<C> {
     if (lacksEvents && !this.#uncompared.has(name)) await this.#compare(name);
     if (!directory.was_live) {
       await this.#attempt(name, async () => {
-        await withdraw(engine, name, outdated ?? (await this.#findOutdated(name, true)));
+        if (lacksEvents) outdated = await this.#findOutdated(name, true);
+        await withdraw(engine, name, outdated);
       });
     }
     await enrolNewMembers(engine, name, this.#unlisted.get(name) ?? [], directory.was_live);
