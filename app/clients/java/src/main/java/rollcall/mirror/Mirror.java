@@ -64,7 +64,6 @@ public final class Mirror {
   public String connect(String org, Setup setup) {
     var directory = new Directory(http, org);
     directory.create(setup);
-    directory.domains(); // This throws if the cluster is too old to verify domains.
     Customer customer = Customer.readWithoutLimit(database, org);
     reportFor(org).repeatDisconnection(customer);
     adopt(directory, customer, setup.imported);
