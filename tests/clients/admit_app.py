@@ -30,6 +30,7 @@ PLANS = {
     "guide": ("installed", ["installed"] * 4, "installed"),
     "upgraded": ("old", ["new"], "new"),
     "mixed": ("new", ["old", "new"], "old"),
+    "record": ("old", ["old"], "old"),
 }
 
 

@@ -9,6 +9,7 @@ import pytest
 from admit_app import ANN, BIRCH, BOB, KIM, running
 from harness import down
 from needs import LAST_RELEASE
+from packages import record_tables
 from postgres import query
 from scim import patch_body, same
 from vendor import ask
@@ -279,3 +280,21 @@ def test_the_guide_of_the_last_release_runs_unchanged(framework: str) -> None:
 @in_both_frameworks
 def test_processes_share_the_tables_with_the_last_release(framework: str) -> None:
     _follow_a_customer(framework, "mixed", LAST_RELEASE)
+
+
+@pytest.mark.needs("last_release")
+@in_both_frameworks
+def write_released_tables(framework: str) -> None:
+    """Brings accounts into many states, and stores the tables. See released/README.md."""
+    with running(framework, "record", LAST_RELEASE) as app:
+        going_live_keeps_the_assigned_and_the_guests(app)
+        a_deleted_person_returns_to_the_account_and_an_heir_gets_another(app)
+        an_assigned_person_has_an_account_and_teams_before_signing_in(app)
+        a_member_is_invited_and_removed_and_returns(app)
+        users = {name: app.assign(name) for name in ("zoë", "leaver", "erased")}
+        assert all(map(app.sign_in, users))
+        app.dismiss(users["leaver"])
+        ask(204, "DELETE", users["erased"].replace("scim/v2/Users", "users") + "?erase=true")
+        a_warning_becomes_a_notice(app)
+        app.endpoint.drain()
+        record_tables(app.language, f"{LAST_RELEASE}-admit")

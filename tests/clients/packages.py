@@ -57,16 +57,16 @@ def admit_guide(framework: str, tree: Path = ROOT) -> str:
 
 
 def stored_releases(file: str) -> list[str]:
-    """Returns the releases whose stored tables include a file of this name."""
+    """Returns the folders of `released` that have a file of this name."""
     return sorted(path.parent.name for path in RELEASED.glob(f"*/{file}"))
 
 
-def record_tables(language: str, release: str) -> None:
-    """Stores the library's tables among the release's files."""
+def record_tables(language: str, folder: str) -> None:
+    """Stores the library's tables in a folder of `released`."""
     dump = subprocess.check_output(["pg_dump", "--inserts", "-O", "-t", "rollcall_*"], text=True)
     statements = re.findall(r"^(?:CREATE|INSERT|ALTER) .*?;\n", dump, re.M | re.S)
-    (RELEASED / release).mkdir(exist_ok=True)
-    (RELEASED / release / f"{language}.sql").write_text("".join(statements))
+    (RELEASED / folder).mkdir(exist_ok=True)
+    (RELEASED / folder / f"{language}.sql").write_text("".join(statements))
 
 
 def make_venv(folder: Path) -> None:

@@ -103,6 +103,13 @@ def test_the_stored_tables_open_whole_before_and_after_a_migration(run, language
     same(_tables(release), before)
 
 
+@opening
+def test_the_tables_of_admit_are_stored_for_the_last_release(run, language):
+    folder = f"{LAST_RELEASE}-admit"
+    assert folder in stored_releases(f"{language}.sql"), "See released/README.md."
+    assert any("ticket" in account for account in _restore(folder, language))
+
+
 @comparing
 @pytest.mark.needs("last_release")
 @for_each_release
