@@ -62,11 +62,11 @@ def _files_in(archive: Path) -> dict[str, bytes]:
 
 @pytest.fixture
 def tree(tmp_path: Path) -> Path:
-    """A copy of what `make java` reads."""
+    """A copy of what `make java` reads, and of two other packages."""
     copy = tmp_path / "source tree"
     copy.mkdir()
     _run('tar -c --exclude=target Makefile deploy/{install.mk,packages} '
-         'app/clients/{java,maven,mirror,pack} | tar -x -C "$COPY"', ROOT, COPY=str(copy))
+         'app/clients/{go,java,maven,mirror,pack,php} | tar -x -C "$COPY"', ROOT, COPY=str(copy))
     return copy
 
 
