@@ -123,10 +123,10 @@ Test(metrics, are_there_when_the_node_is_not, .timeout = 60)
     stack_stop(&stack);
 }
 
-/* Names in a file of deploy/ that the page does not have; and the other way round. */
+/* Names in a file of deploy/monitoring that the page does not have; and the other way round. */
 #define FAMILIES "sed -n 's/^# TYPE \\([a-z_]*\\) .*/\\1/p' $D/page | sort -u >$D/families; "
-#define NAMES(file)                                                                 \
-    "grep -oE '(rollcall|process)_[a-z_]+' $ROOT/deploy/" file " | grep -v '_$' | " \
+#define NAMES(file)                                                                            \
+    "grep -oE '(rollcall|process)_[a-z_]+' $ROOT/deploy/monitoring/" file " | grep -v '_$' | " \
     "sed -E 's/_(bucket|sum|count)$//' | sort -u >$D/names; comm -13 $D/families $D/names"
 
 Test(metrics, that_deploy_speaks_of_are_there, .timeout = 60)

@@ -17,8 +17,9 @@
 
 /* docs/operate/install.md, "Retry writes at another host"; its host is 127.0.0.9. */
 static const char other_host[] =
-    "F=$D/far; mkdir -p $F/log $F/tmp; cd \"$ROOT/deploy\" && cp {listen,errors,problems,log,guard,"
-    "watchers,headers,console}.conf $F && cp front.conf $F/nginx.conf && cd $F && "
+    "F=$D/far; mkdir -p $F/log $F/tmp; cd \"$ROOT/deploy/nginx\" && "
+    "cp {listen,errors,problems,log,guard,watchers,headers,console}.conf $F && "
+    "cp front.conf $F/nginx.conf && cd $F && "
     "sed -i \"s|/usr/local/share/rollcall|$ROOT|\" console.conf && "
     "sed -i \"s|/var/lib/rollcall|$F|; s|127.0.0.1:8080|127.0.0.1:$((P + 50))|; "
     "s|10.0.0.1:8080|127.0.0.1:$((P + 1))|; s|10.0.0.2:8080|127.0.0.1:$((P + 2))|; "
