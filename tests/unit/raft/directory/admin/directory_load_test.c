@@ -398,7 +398,7 @@ Test(directory_load, custom_roles_waiting_mappings_and_rules_need_format_8)
     struct writer list = room(128);
     put_role_rule(&list, (struct role_rule){T("title"), T("Nurse"), T("a")});
     expect_row_from(FORMAT_EVIDENCE,
-                    (struct row){TABLE_OWN_ROLES, .own_role = {7, T("_own"), ROLES_MAX}});
+                    (struct row){TABLE_OWN_ROLES, .own_role = {7, T("_own"), .slot = ROLES_MAX}});
     expect_row_from(FORMAT_EVIDENCE,
                     (struct row){TABLE_WAITING, .waiting = {7, 5, .time_ms = 1, .roles = T("a"),
                                                             T("Sales"), T("key")}});
@@ -460,7 +460,8 @@ Test(directory_load, a_loaded_namesake_blocks_each_write_of_a_group_before_forma
                            .group = {7, 3, .document = quoted("{'displayName':'Sales'}")}};
     struct users_command put = {
         .kind = USERS_SCIM,
-        .scim = {SCIM_REPLACE, ITEM_GROUP, 2, quoted("{'displayName':'Sales','externalId':'s'}")}};
+        .scim = {SCIM_REPLACE, ITEM_GROUP, 2,
+                 .change = quoted("{'displayName':'Sales','externalId':'s'}")}};
     state_skip(s.state, s.view->index + 1, FORMAT_EVIDENCE - 1);
     send_all();
     must(send_row(namesake) == USERS_SCIM_DONE && finish_load() == USERS_SCIM_DONE);

@@ -3,7 +3,7 @@
 
 static uint64_t stored_position(void)
 {
-    struct row row = {TABLE_POSITIONS, .position = {id, T("acme")}};
+    struct row row = {TABLE_POSITIONS, .position = {id, .name = T("acme")}};
     must(view_get(s.view, &row));
     return row.position.sequence;
 }
