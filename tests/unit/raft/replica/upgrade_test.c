@@ -203,3 +203,23 @@ Test(replica_older_leader, gets_no_write_and_requests_are_told_to_upgrade, .fini
     }
     cr_assert(eq(u32, member->said[PEER_FORWARD], 0));
 }
+
+Test(replica_older_leader, makes_no_node_ready_by_confirming_a_read, .fini = end)
+{
+    member = member_sure();
+    member_hear_format(member, REPLAYED);
+    replica_read(member->replica, (struct replica_client){.call = 1}, true, 0);
+    for (uint32_t format = REPLAYED; format <= FORMAT_LIVE; format++) {
+        member_hear_format(member, format);
+        for (int round = 0; round < 2; round++) {
+            struct raft_message confirm = {
+                .from = {2}, .term = {1}, .kind = RAFT_READ_INDEX_RESPONSE};
+            confirm.read_index_response =
+                (struct raft_read_index_response){member->replica->reads.token, 1, {2}};
+            must(member_hear(member, confirm) == 0);
+            pass(0);
+        }
+        cr_assert(eq(u32, member->readable, format == FORMAT_LIVE));
+        cr_assert(eq(int, member->replica->reads.ready, format == FORMAT_LIVE));
+    }
+}
