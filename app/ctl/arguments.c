@@ -80,7 +80,7 @@ const struct setting ctl_options[CTL_OPTIONS] = {
     [CUSTOMER_ID] = {"customer-id", "TEXT", NULL, NULL, SETTING_TEXT, AT(customer_id), 0,
                      DIRECTORY_TEXT_BYTES_MAX, "your own key for the customer; empty for none"},
     [MATCH] = {"match", "userName|externalId", NULL, NULL, SETTING_CHOICE, AT(match), 0, 0,
-               "what identifies a person; by default userName"},
+               "what identifies a person; a new directory has externalId"},
     [REHEARSE] = {"rehearse", NULL, NULL, NULL, SETTING_YES_NO, AT(rehearse), 0, 0,
                   "the directory is not live until `directory go-live`"},
     [LOSE_GROUPS] = {"leavers-lose-groups", NULL, NULL, NULL, SETTING_YES_NO,

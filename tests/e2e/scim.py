@@ -6,6 +6,7 @@ import json
 import os
 from typing import Any
 from urllib.parse import quote, urlencode
+from uuid import uuid4
 
 from waiting import wait_until
 from web import Answer, send
@@ -34,6 +35,11 @@ def request(method: str, path: str, body: Any = None, headers: Object | None = N
 
 def refs(*ids: str) -> list[Object]:
     return [{"value": one} for one in ids]
+
+
+def person(name: str = "noor", /, **attributes: Any) -> Object:
+    """Returns the body that creates a user. It has a new external ID, unless one is given."""
+    return {"schemas": [USER], "userName": name, "externalId": uuid4().hex} | attributes
 
 
 def path_of(resource_id: str) -> str:
@@ -73,8 +79,7 @@ class Directory:
         same(self.send(status, method, path, body).json.get("scimType"), scim_type)
 
     def user(self, name: str = "noor", /, **attributes: Any) -> str:
-        body = {"schemas": [USER], "userName": name} | attributes
-        return self.send(201, "POST", "/Users", body).json["id"]
+        return self.send(201, "POST", "/Users", person(name, **attributes)).json["id"]
 
     def users(self, count: int) -> list[str]:
         return [self.user(f"person{number}") for number in range(count)]

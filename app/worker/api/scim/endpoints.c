@@ -174,7 +174,8 @@ static void explain(const struct exchange *x, const struct users_scim_refused *r
     case SCIM_KEY_MISSING:
         scim_refuse(ret_fault, "invalidValue",
                     "externalId: it is required; map the provider's unchanging id of the person to "
-                    "it, such as objectId in Entra ID");
+                    "it, such as objectId in Entra ID. A conformance test that sends none needs a "
+                    "directory of its own, with the setting \"match\":\"userName\"");
         return;
     case SCIM_KEY_TAKEN:
     case SCIM_KEY_CHANGED:
