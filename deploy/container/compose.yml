@@ -28,7 +28,7 @@ x-settings: &settings
 
 services:
   # It writes the token file and a certificate into each node's volume, and ends. No node gets the authority's key.
-  prepare:
+  prepare: &prepare
     <<: *container
     command: prepare 1 2 3
     environment:
@@ -37,6 +37,12 @@ services:
     network_mode: none
     healthcheck: {disable: true}
     volumes: ['authority:/data', 'node1:/nodes/1', 'node2:/nodes/2', 'node3:/nodes/3']
+  # `docker compose run --rm token` creates the administrator's token and prints it, so this service has no log.
+  token:
+    <<: *prepare
+    command: token
+    profiles: [token]
+    logging: {driver: none}
   node1:
     <<: *node
     environment: {<<: *settings, ROLLCALL_ID: 1}

@@ -31,7 +31,7 @@ KEY = f"# created: 2026-01-01T00:00:00Z\n# public key: {RECIPIENT}\n{SECRET}\n"
 
 
 def make_root() -> None:
-    """The volumes /data, /backups and /far belong to root, and are folders of the test."""
+    """The volumes /data, /backups, /far and /nodes belong to root, and are folders of the test."""
     assert IS_INHERITED, "Call this in a test, because the mounts of a fixture stay on the host."
     shell("ip link set lo up && mkdir -p top && mount -t tmpfs top top")
     shared = {name: f"/{name}" for name in ("bin", "dev", "etc", "lib", "lib64", "proc", "usr")}
@@ -40,7 +40,7 @@ def make_root() -> None:
     for name, source in shared.items():
         if Path(os.path.expandvars(source)).exists():
             shell(f'umask 022 && mkdir -p top/{name} && mount --bind -o ro "{source}" top/{name}')
-    for volume in "data", "backups", "far":
+    for volume in "data", "backups", "far", "nodes":
         shell(f"mkdir -p -m 755 {volume} top/{volume} && mount --bind {volume} top/{volume}")
     (TOP / "passwd").write_text(f"root:x:0:0::/:\nrollcall:x:{USER}:{USER}::/data:\n")
     shell("chmod 644 top/passwd && mount --bind top/passwd top/etc/passwd")
@@ -78,7 +78,7 @@ def refused(variables: Variables, *texts: str) -> str:
     entry.terminate()
     code, log = entry.wait(), LOG.read_text()
     assert code == 1 and all(text in log for text in texts), log[-1500:]
-    assert not (STACK / "data/node/wal").exists() and "shown only now" not in log
+    assert not (STACK / "data/node/wal").exists()
     return log
 
 

@@ -585,8 +585,8 @@ enum ctl_exit ctl_setup(const struct ctl_arguments *arguments)
     if (arguments->check_start)
         return setup_check_start(path);
     if (arguments->token && strcmp(path, CTL_CONFIG) == 0 && setup_in_container())
-        return refuse_words("--token", "a container takes a new token from ROLLCALL_ADMIN_TOKEN: "
-                                       "set that, and create the container again");
+        return refuse_words("--token", "in a container, run `rollcall-container token`, or set "
+                                       "ROLLCALL_ADMIN_TOKEN and create the container again");
     bool nothing_said = answers.hosts == NULL && answers.join == NULL && answers.id == NULL &&
                         answers.http == NULL && answers.certificate == NULL &&
                         answers.cluster == NULL && !answers.token;

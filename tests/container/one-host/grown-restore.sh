@@ -2,6 +2,7 @@
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
 
 shrinking() { under 'Restore three hosts' typed "$@"; }
+recover_host() { under 'Restore three hosts' recovers "$home/recovered.backup"; }
 on_all_hosts() { "$@" && at 2 "$@" && at 3 "$@"; } # command…
 
 # The trial's latest events must name this user. It is removed afterwards.
@@ -40,7 +41,7 @@ restore_grown() {
     grow_again
 
     step 'all stop right after a write' eval "through 3 leaves acme $(id_of acme acme8) && on_all_hosts shrinking 'compose down'"
-    step 'each saves what it has' on_all_hosts shrinking 'recover -'
+    step 'each saves what it has' on_all_hosts recover_host
     cp "$work/homes/host-3/recovered.backup" "$home" || exit 1
     step "a trial shows that write in the third's file" try_file acme8
     step 'the settings of three hosts are refused for the file' refuses 'Restore three hosts' shrinking CLUSTER=restored

@@ -6,13 +6,15 @@ run_commands() { cat "$root"/docs/*/*.md | sed -E ':a; /\\$/ { N; s/\\\n *//; ba
 all_commands_have() { run_commands | grep -E -- "$1" >commands && ! grep -vF -- "$2" commands; } # which, option
 
 three_nodes_have() { # a condition for jq
-    compose --file "$root/deploy/container/compose.yml" config --format json | jq -e "[.services[] | $1] | all"
+    compose --file "$root/deploy/container/compose.yml" --profile token config --format json | jq -e "[.services[] | $1] | all"
 }
 
 check_pages() {
     step "the manual's lasting containers have a bounded log" all_commands_have 'run -d ' '--log-driver json-file --log-opt max-size='
     step 'those that print a key or a backup have none' all_commands_have 'age-keygen| cat | print ' '--log-driver none'
-    step 'the three nodes have a bounded log' three_nodes_have '.logging.options["max-size"]'
+    step 'and no service of Compose prints a backup' eval "! grep -E 'compose .*run [^&|]* (recover|backup|print) ' $root/docs/*/*.md"
+    step 'the three nodes have a bounded log' three_nodes_have 'select(.command != ["token"]) | .logging.options["max-size"]'
+    step 'the service that prints their token has none' three_nodes_have '.command != ["token"] or .logging.driver == "none"'
     step "and do not ask the host's resolver for each other" \
         three_nodes_have '.network_mode == "none" or (.dns_search == ["."] and .dns_opt == ["ndots:1"])'
     step "their page says how to replace Docker's public resolver" grep ROLLCALL_DNS_SERVERS "$root/docs/operate/container.md"

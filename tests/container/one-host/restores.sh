@@ -29,7 +29,7 @@ lost_host() {
     # podman may ignore a stop that falls between two restarts.
     step 'its container is removed' within 30 remove_container "$container"
     step 'one command restores it, with the key from a terminal' under 'Replace a lost host' at_terminal --from-remote
-    step 'it starts, and prints a new token' under 'Replace a lost host' start_new_host
+    step 'it starts, and gets a new token' under 'Replace a lost host' start_new_host
     step 'no setting has changed' cmp .env "$work/saved.env"
     step 'the container is replaced' eval 'docker compose up -d --force-recreate rollcall && is_serving'
     step "the report still has the page's four steps, and names the token" report_has_the_steps
@@ -76,7 +76,7 @@ paste_on() { # a new host
         'apt install '* | 'make image') section one-host 'Set it up' | grep -xF "    $command" ;;
         'cd '*) typed "$command" && adapt_copy ;;
         *--from-remote) with_key typed "$command" ;;
-        *'shown only now'*) is_serving && take_token "$command" ;;
+        *'container token') take_token "$command" && is_serving ;;
         *) typed "$command" SAVED "$work/saved.env" ;;
         esac || return 1
     done

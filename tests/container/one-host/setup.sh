@@ -37,8 +37,9 @@ set_up() {
     step 'a start without the settings says where they belong' eval 'typed "compose up" 2>&1 | grep "set it in .env"'
     step 'they are entered' typed 'editor .env'
     step 'the host starts' typed 'compose up'
-    step 'and prints a token' within 60 take_token 'shown only now'
+    step 'the next command, typed at once, prints a token' take_token 'container token'
     step 'it gets a certificate' is_serving
+    step 'the token works, and is not in the log' eval "call /tokens && logs_no_token $container"
     step 'plain HTTP is redirected' status_is 308 "http://$domain/users"
     step 'a request needs a token' eval 'answers_with 401 /users && answers_with 401 /metrics'
     step 'the container is read-only' docker exec "$container" sh -c '[ ! -w /tmp ] && grep " / [^ ]* ro," /proc/mounts'

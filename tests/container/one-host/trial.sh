@@ -6,7 +6,7 @@ trial='trial-rollcall-1'
 # The trial has no Caddy, so the clients ask within its container.
 in_trial() ( # command…
     container=$trial
-    token=$(printed "$trial" 'shown only now' | grep -o 'rc_[A-Za-z0-9_-]*')
+    token=$trial_token
     https() { docker exec "$trial" curl -sS --max-time 30 "${@:2}" "http://127.0.0.1:8080$1"; }
     "$@"
 )
@@ -14,10 +14,14 @@ in_trial() ( # command…
 try() { under 'Try a restore' typed "$@"; }
 bucket_lacks_trial() { bucket_files >files && grep -q "^$current/" files && ! grep "^$(in_trial cluster_name)/" files; }
 
+create_trial_token() { trial_token=$(docker exec "$trial" rollcall-container token); }
+
 trial_beside() {
+    local trial_token
     step 'a trial is restored beside the real cluster' with_key try --from-remote
     step 'it starts' try 'up -d'
     step 'and lists the customer' within 60 eval 'try "directory list" | grep acme'
+    step 'it gets a token of its own' create_trial_token
     start_receiver users
     in_trial start_receiver trial
     step 'its receiver listens' within 30 docker exec "$trial" curl -s 127.0.0.1:9000
