@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from harness import STACK, shell
-from scim import FRONT, Directory, request
+from scim import FRONT, Directory, person, request
 from waiting import wait_until
 
 NATIVE = Path(os.environ["ROLLCALL_BIN"])
@@ -61,14 +61,14 @@ def provision(directory, node, batch):
     def write(path, body):
         return directory.send(201, "POST", path, body, port=FRONT + node).json["id"]
 
-    users = [write("/Users", {"userName": f"{name}.{batch}.{number}", "displayName": name})
+    users = [write("/Users", person(f"{name}.{batch}.{number}", displayName=name))
              for name in NAMES for number in range(5)]
     group = write("/Groups", {"displayName": f"Bäcker {batch}",
                               "members": [{"value": user} for user in users]})
     directory.patch(users[0], ("replace", "active", False), port=FRONT + node)
     directory.patch(group, ("remove", f'members[value eq "{users[1]}"]'), port=FRONT + node)
     directory.send(204, "DELETE", f"/Users/{users[2]}", port=FRONT + node)
-    directory.send(409, "POST", "/Users", {"userName": f"JOSÉ.{batch}.0"}, port=FRONT + node)
+    directory.send(409, "POST", "/Users", person(f"JOSÉ.{batch}.1"), port=FRONT + node)
 
 
 def answers_of(directory, node):

@@ -78,7 +78,8 @@ def prepare() -> tuple[str, list[str]]:
     listed = f"{BASE}{endpoint}?attributes=id&count=1000"
     number = json.loads(send(admin, "GET", listed, None, writer)[1])["totalResults"]
     while number < connections * len(URLS):
-        status, text = send(admin, "POST", listed, encoded({name: f"n{number}"} | resource), writer)
+        body = {name: f"n{number}", "externalId": f"k{number}"} | resource
+        status, text = send(admin, "POST", listed, encoded(body), writer)
         assert status in (201, 429), text
         number += status == 201
     page = json.loads(send(admin, "GET", listed, None, writer)[1])

@@ -44,7 +44,7 @@ instructions_requests() {
         case $1 in
         plain) printf '%s\n' "url = $url/users" 'header = Content-Type:application/json' "data = {\"name\":\"$name\"}" ;;
         access) echo "url = $url/directories/acme/access?userName=s$name@example.org" ;;
-        directory) printf '%s\n' "url = $url/directories" "json = {\"name\":\"$name\"}" ;;
+        directory) printf '%s\n' "url = $url/directories" "json = {\"name\":\"$name\",\"match\":\"externalId\"}" ;;
         report) printf '%s\n' "url = $url/directories/$name/report" 'request = PUT' "json = $INSTRUCTIONS_REPORT" ;;
         leaver | leavers)
             printf '%s\n' "url = $url/directories/$directory/scim/v2/Users/$id" 'request = PATCH' "json = $INSTRUCTIONS_LEAVE"
@@ -105,7 +105,7 @@ instructions_side() {
     instructions_programs "$(realpath "$2")"
     ROLLCALL_BIN=$profiles ROLLCALL_WORKERS=0 ROLLCALL_ELECTION_MS=3000 ROLLCALL_HEARTBEAT_MS=300 \
         ROLLCALL_SCRUB_KIB_PER_S=0 three_up "instructions.$1" "$3" && instructions_nginx || return
-    wait_until 30 curl -sf "$url/directories" -H 'Content-Type: application/json' -d '{"name":"acme"}'
+    wait_until 30 curl -sf "$url/directories" -H 'Content-Type: application/json' -d '{"name":"acme","match":"externalId"}'
     scim_token=$(token_for_scim) began=$term
     counted=([nginx]=$(< "$dir/nginx.pid") [worker]=$(< "$dir/app.pid")
         [leader]=$(< "$dir/raft.pid") [follower]=$(< "$three/$follower/raft.pid"))

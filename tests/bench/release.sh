@@ -11,7 +11,7 @@ RELEASE_SCIM_USERS=1000 # that the filter looks for
 # release_up tree|released [TREE]: a cluster with ten users, and the directory `acme` for SCIM
 release_up() {
     three_up "$@" && users_ten || return
-    curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"acme"}'
+    curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"acme","match":"externalId"}'
     scim_import acme $RELEASE_SCIM_USERS || return
     scim_token=$(token_for_scim)
     release_remember "$1" $((10 + RELEASE_SCIM_USERS))

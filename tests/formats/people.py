@@ -60,7 +60,7 @@ def provision(path: str, token: str, role: str) -> None:
 def write(number: str) -> None:
     name = f"south{number}"
     path = f"/directories/{name}"
-    ask("POST", "/directories", {"name": name})
+    ask("POST", "/directories", {"name": name, "match": "userName"})
     token = ask("POST", "/tokens", {"name": "okta", "role": "write", "directory": name})["token"]
     provision(path, token, f"north{number}:admin")
 

@@ -15,7 +15,7 @@ async function integrate(baseUrl: string, headers: Record<string, string>): Prom
   const api = createClient<paths>({baseUrl}), path = {directory: 'acme'}, receiver = new Receiver();
   const provide = (kind: string, body: object) => fetch(`${baseUrl}/directories/acme/scim/v2/${kind}`,
     {method: 'POST', headers: {...headers, 'Content-Type': 'application/scim+json'}, body: JSON.stringify(body)});
-  await provide('Users', {userName: 'dee'});
+  await provide('Users', {userName: 'dee', externalId: '00u1'});
   await provide('Groups', {displayName: 'Sales', members: [{value: '2'}]});
 
   const found = await api.GET('/directories/{directory}/scim/v2/Users', {headers, params: {path, query: {filter: 'userName eq "Dee"'}}});

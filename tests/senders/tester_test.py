@@ -5,7 +5,7 @@ import os
 import subprocess
 
 from installed import environment, python_command
-from scim import FRONT
+from scim import FRONT, Directory
 
 # Removing `active` changes nothing in Rollcall, because no request may readmit a leaver without
 # saying so. The tester expects the attribute to disappear.
@@ -15,7 +15,8 @@ EXPECTED_FAILURES = {"check_remove_attribute[User][active]": "FAILED"}
 LEAST_CHECKS = 309
 
 
-def test_only_the_removal_of_active_fails(d, tmp_path):
+def test_only_the_removal_of_active_fails(cluster, tmp_path):
+    d = Directory("conformance", match="userName")  # The tester sends no external ID.
     url = f"http://127.0.0.1:{FRONT}{d.root}/scim/v2"
     token = d.bearer["Authorization"].removeprefix("Bearer ")
     command = [*python_command("tester"), url, token, os.environ.get("SEED", "1")]

@@ -385,7 +385,8 @@ class UnsafeStory(Story):
     def tell(self):
         self.oracle = TakeoverOracle()
         self.app.use_issuer(0)
-        self.world.api("POST", "/directories", {"name": self.name, "default_role": "member"})
+        self.world.api("POST", "/directories",
+                       {"name": self.name, "match": "userName", "default_role": "member"})
         self.provider = self.world.provider(
             self.name, self.kind, PROVIDERS[self.kind].VARIANTS.keys() & {UNSAFE_VARIANT})
         self.world.map_groups(self.name, self.provider)

@@ -51,6 +51,8 @@ def ask(status: int | None, method: str, path: str, body: Any = None, **headers:
 
 
 class Directory:
+    """The release that creates the directory decides how it matches people."""
+
     def __init__(self, name: str, quota_bytes: int) -> None:
         ask(201, "POST", "/directories", {"name": name, "quota_bytes": quota_bytes})
         token = ask(201, "POST", "/tokens", {"name": name, "role": "write", "directory": name})
@@ -75,7 +77,7 @@ class Directory:
 
     def write(self, number: int) -> None:
         email = {"type": "work", "value": f"u{number}@example.org"}
-        user = self.create("User", userName=f"u{number}", emails=[email])
+        user = self.create("User", userName=f"u{number}", externalId=f"key-{number}", emails=[email])
         self.patch(200, f"Users/{user}", "add", "emails", [{**email, "primary": True}])
         self.patch(400, f"Users/{user}", "replace", 'emails[value eq "none"].type', "home")
         self.rename(user, f"first {user}")
