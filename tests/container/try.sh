@@ -127,22 +127,27 @@ ended_cleanly() { # containers…
     for name; do [ "$(fact "$name" .State.ExitCode)" = 0 ] || return 1; done
 }
 
+readme_command() { sed -n 's/^    docker compose/docker compose/p' "$clone/README.md" | sed -n "$1p"; } # number
+
 # Starts Compose as a terminal does, in a process group of its own that takes Ctrl-C.
-start_run() {
+start_compose() { # the number of the README's command, what it prints last, the file of its terminal
     # The shell empties the file only in the background, so grep could find the last start in it.
-    : >"$work/terminal"
-    setsid env --default-signal=INT docker "${trial[@]}" up --build run >"$work/terminal" 2>&1 &
+    : >"$3"
+    # shellcheck disable=SC2046 # the command's words
+    setsid env --default-signal=INT $(readme_command "$1") >"$3" 2>&1 &
     foreground=$!
-    within 120 eval "grep 'Rollcall runs on' $work/terminal || ! kill -0 $foreground"
-    cat "$work/terminal" && kill -0 "$foreground"
+    within 120 eval "grep '$2' $3 || ! kill -0 $foreground"
+    cat "$3" && kill -0 "$foreground"
 }
+start_demo() { start_compose 1 'Ctrl-C stops the demo' "$work/demo-terminal"; }
+start_run() { start_compose 2 'Rollcall runs on' "$work/terminal"; }
 has_returned() { within 70 eval "! kill -0 $foreground"; }
 press_ctrl_c() { kill -INT -- "-$foreground" && has_returned; }
 
 # --- the demo ----------------------------------------------------------------------------------------
 
 tell_story() {
-    DEMO_COMMAND="docker ${trial[*]} up --build" DEMO_TERMINAL='docker exec -i rollcall-demo bash' \
+    DEMO_COMMAND=$(readme_command 1) DEMO_TERMINAL='docker exec -i rollcall-demo bash' \
         timeout $((300 * patience)) node "$root/tests/stories/demo.js" 8080 >"$work/story" 2>&1 &
     story=$!
     within 120 eval "printed rollcall-demo 'Ctrl-C stops' || ! kill -0 $story"
@@ -215,6 +220,7 @@ cluster() {
     step 'one command starts the cluster' start_run
     step 'its port is published on loopback only' publishes_only rollcall-run 8080
     step 'it says that it is a trial' says_it_is_a_trial rollcall-run
+    step 'in lines that can be pasted' grep '^    docker exec -it rollcall-run bash' "$work/terminal"
     step 'it serves the console' status_is 200 localhost:8080/console/
     step "the README's lines and tour print what they say" follows_readme in_container 'Rollcall|A tour'
     step 'all three nodes run again' docker exec rollcall-run deploy/local status

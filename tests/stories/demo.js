@@ -22,14 +22,14 @@ const demo = spawn(program, options, { detached: true, stdio: ['ignore', 'pipe',
 const ended = once(demo, 'exit');
 let printed = '';
 
-/** Returns the demo's steps, without the container's name that Compose puts before each line. */
+/** Returns the demo's steps as a terminal shows them. */
 function readSteps() {
     let output = '';
     return new Promise((resolve, reject) => {
         demo.stdout.on('data', chunk => {
             output += chunk;
             if (!output.includes('Ctrl-C stops the demo')) return;
-            resolve(stripVTControlCharacters(output).replace(/^rollcall-demo +\| /gm, ''));
+            resolve(stripVTControlCharacters(output));
         });
         demo.stdout.on('end', () => reject(new Error(`the demo has ended:\n${output}`)));
     });
@@ -57,7 +57,7 @@ async function signIn(page, name, ...accountAndRoles) {
 
 /** Runs commands with the function `okta` that the demo has printed. */
 function run(...commands) {
-    const input = ['set -e', printed.match(/okta\(\).*/)[0], ...commands].join('\n');
+    const input = ['set -e', printed.match(/.*okta\(\).*/)[0], ...commands].join('\n');
     execFileSync('bash', ['-c', process.env.DEMO_TERMINAL ?? 'bash'], { input });
 }
 

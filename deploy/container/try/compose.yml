@@ -1,8 +1,8 @@
 # A trial of Rollcall on any machine that has Docker. At the top of the source tree:
 #
-#     docker compose -f deploy/container/try/compose.yml up --build         shows what `make demo` shows
-#     docker compose -f deploy/container/try/compose.yml up --build run     starts what `make run` starts
-#     docker compose -f deploy/container/try/compose.yml --profile run down --volumes     deletes containers and data
+#     docker compose -f deploy/container/try/compose.yml up --build --no-log-prefix         shows what `make demo` shows
+#     docker compose -f deploy/container/try/compose.yml up --build --no-log-prefix run     starts what `make run` starts
+#     docker compose -f deploy/container/try/compose.yml --profile run down --volumes       deletes containers and data
 #
 # Requests need no token, so never publish the ports on another address than 127.0.0.1.
 # In the container, relay.py takes each published port at its number plus 10000.
