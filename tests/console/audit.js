@@ -6,7 +6,7 @@ export async function audit() {
   const page = await open({hash: 'audit'});
   await has(page, 'There are no records.');
   const {token} = await send('POST', '/tokens', {name: 'ann', role: 'admin'});
-  await send('POST', '/directories', {name: 'acme', display_name: 'Acme'}, token);
+  await send('POST', '/directories', {name: 'acme', display_name: 'Acme', match: 'userName'}, token);
   await send('PATCH', '/directories/acme', {display_name: 'Acme <b>Mills</b>'}, token);
   await send('POST', '/tokens', {name: 'okta', role: 'write', directory: 'acme'}, token);
   await send('POST', '/webhooks', {url: `${at}/${'copy'.repeat(30)}?key=hush`, headers: {Key: 'hush'}, paused: true}, token);

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import {
   act, at, button, copy, dialog, field, get, go, has, isAccessible, isIn, lacks, link, open, openLink, provider, rows, search, send, shell, showMoreActions, titled,
+  withKey,
 } from './browser.js';
 import {choose, isAt, openStep} from './steps.js';
 
@@ -67,7 +68,7 @@ export async function setupLink() {
   await refused(404, `${url}/Users/Users`, {userName: 'bob@acme.example'}, token);
   await has(status(page), 'Check the URL in your provider');
   await has(page, 'Your provider uses a wrong URL');
-  await send('POST', `${url}/Users`, {userName: 'bob@acme.example'}, token);
+  await send('POST', `${url}/Users`, withKey({userName: 'bob@acme.example'}), token);
   await send('POST', `${url}/Groups`, {displayName: 'Sales', members: [{value: '1'}, {value: '99'}]}, token);
   await has(status(page), 'Connected: 1 user, 1 group');
   await has(page, /The group “.Sales.” lacks some of its members/);
@@ -79,9 +80,9 @@ export async function setupLink() {
   await has(page, /cy@acme.example.” could not be added: an attribute is mapped wrongly/);
   await has(page, 'active must be true or false');
   await isForCustomers(page, 'setup-mapping');
-  await send('POST', `${url}/Users`, {userName: 'ann@acme.example', displayName: 'Ann Lee'}, token);
+  await send('POST', `${url}/Users`, withKey({userName: 'ann@acme.example', displayName: 'Ann Lee'}), token);
   await has(status(page), /2 users, 1 group. Nothing has arrived since for “.cy@acme.example.”\./);
-  await send('POST', `${url}/Users`, {userName: 'cy@acme.example'}, token);
+  await send('POST', `${url}/Users`, withKey({userName: 'cy@acme.example'}), token);
   await has(status(page), 'Connected: 3 users, 1 group');
 
   await send('PATCH', '/directories/acme', {frozen: true}, admin);
@@ -91,7 +92,7 @@ export async function setupLink() {
   await page.getByRole('button', {name: /^Rotate token \d+, okta/}).click();
   await has(page, 'Changes are paused for maintenance. Please try again later.');
   await send('PATCH', '/directories/acme', {frozen: false}, admin);
-  await send('POST', `${url}/Users`, {userName: 'eve@acme.example'}, token);
+  await send('POST', `${url}/Users`, withKey({userName: 'eve@acme.example'}), token);
   await has(status(page), 'Connected: 4 users, 1 group');
 
   await page.getByRole('button', {name: /^Revoke token \d+, okta/}).click();
@@ -115,7 +116,7 @@ export async function setupLink() {
   const body = new URLSearchParams({
     grant_type: 'client_credentials', client_id: await copy(page, 'Client ID'), client_secret: await copy(page, 'Client secret')});
   const {access_token} = await (await fetch(await copy(page, 'Token endpoint'), {method: 'POST', body})).json();
-  await send('POST', `${url}/Users`, {userName: 'dee'}, access_token);
+  await send('POST', `${url}/Users`, withKey({userName: 'dee'}), access_token);
   await has(status(page), 'Connected: 5 users, 1 group');
   await isForCustomers(page, 'setup-entra');
 
@@ -161,7 +162,7 @@ export async function credentials() {
   const page = await openLink(await copy(support, 'the link'));
   assert.ok((await get('/tokens')).some(token => token.token_days === 366));
   await refused(401, `${url}/Users`, {userName: 'ann'}, ended);
-  await send('POST', `${url}/Users`, {userName: 'ann'}, await accessBy(old.id, old.token));
+  await send('POST', `${url}/Users`, withKey({userName: 'ann'}), await accessBy(old.id, old.token));
   await has(status(page), 'Connected: 1 user');
   assert.ok(await page.locator('#failures').isHidden());
 
@@ -184,7 +185,7 @@ export async function credentials() {
   await has(status(page), 'Your provider uses a revoked token');
   await has(page, 'The token “entra-id” was revoked');
   await has(support.locator('.health'), 'The provider uses a revoked token');
-  await send('POST', `${url}/Users`, {userName: 'bob'}, access);
+  await send('POST', `${url}/Users`, withKey({userName: 'bob'}), access);
   await has(status(page), /Nothing has arrived since for “.ann.”/);
   await isForCustomers(page, 'setup-revoked');
   await send('DELETE', `${url}/Users/1`, undefined, access);

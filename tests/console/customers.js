@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, add, at, button, dialog, get, go, has, isAccessible, isIn, lacks, link, lookUp, open, rows, send, showMoreActions, titled,
+  act, add, at, button, dialog, field, get, go, has, isAccessible, isIn, lacks, link, lookUp, open, rows, send, showMoreActions, titled,
 } from './browser.js';
 import {openAs} from './warnings.js';
 
@@ -61,9 +61,17 @@ export async function tabs() {
 }
 
 export async function byUserName() {
-  await send('POST', '/directories', {name: 'birch'});
+  const page = await open({hash: 'directories'}), notice = page.getByRole('region', {name: 'People are matched by userName'});
+  await button(page, 'Create directory').click();
+  await page.getByLabel('Match people by externalId').uncheck();
+  await page.getByLabel('Begin with a rehearsal').uncheck();
+  await field(page, 'Name').fill('birch');
+  await button(page, 'Create the directory').click();
+  await has(page, 'cannot be shown again');
+  assert.equal((await get(BIRCH)).match, 'userName');
+  await send('DELETE', `/tokens/${(await get('/tokens'))[0].id}`);
   await newToken('it', 'setup');
-  const page = await open({hash: 'directories/birch'}), notice = page.getByRole('region', {name: 'People are matched by userName'});
+  await page.reload();
   await has(page, '0 users');
   assert.ok(await notice.isHidden());
   const {token} = await newToken('okta', 'write');

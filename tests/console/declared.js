@@ -89,7 +89,7 @@ export async function attributesArrive() {
 export async function manyManagers() {
   await send('POST', '/directories', {name: 'acme', live: false, checks_sign_ins: false, manager_by: 'email'});
   const people = Array.from({length: 3100}, (_, i) => JSON.stringify({
-    schemas: ['urn:ietf:params:scim:schemas:core:2.0:User'], id: `${i + 1}`, userName: `u${i}`, displayName: `Person ${i} ${'Longname '.repeat(20)}`,
+    schemas: ['urn:ietf:params:scim:schemas:core:2.0:User'], id: `${i + 1}`, externalId: `oid-${i}`, userName: `u${i}`, displayName: `Person ${i} ${'Longname '.repeat(20)}`,
     [CUSTOM]: {badge: 'B'}, [`${EXTENSION}:enterprise:2.0:User`]: {employeeNumber: `${[1, 3, 2][i] ?? i + 1}`, manager: {value: i < 3099 ? '1' : '2'}}}));
   writeFileSync(`${process.env.D}/people.ndjson`, `${people.join('\n')}\n`);
   shell('"$ROLLCALL_BIN/rollcallctl" import $D/people.ndjson --directory acme --socket $D/node-1/raft.sock');

@@ -112,7 +112,7 @@ export async function path() {
   assert.deepEqual((await get(`${ACME}/users?active=false`)).map(({id}) => id), [3, 4]);
   await isForCustomers(page, 'path-live');
 
-  await assert.rejects(scim('POST', '/Users', {userName: 'eve'}));
+  await assert.rejects(scim('POST', '/Users', {userName: 'eve', externalId: undefined}));
   await assert.rejects(scim('PATCH', '/Users/1', replace('externalId', 'other')));
   await has(page, /eve.” could not be added: externalId is missing/);
   await has(page, 'could not be changed: the external ID does not fit');
@@ -144,7 +144,7 @@ export async function otherLinks() {
   await (await provider('acme'))('GET', '/Users');
   await has(page.locator('#warnings'), 'In Entra ID, assign the people');
 
-  await send('POST', '/directories', {name: 'named', live: false});
+  await send('POST', '/directories', {name: 'named', match: 'userName', live: false});
   await (await provider('named'))('POST', '/Users', {userName: 'cy'});
   const named = await newLink({may_map: true}, 'named');
   await check(named, 'cy', 'cy has arrived');

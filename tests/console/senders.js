@@ -94,7 +94,7 @@ export async function unnamedProvider() {
   // A customer whose provider already sends requests is not asked.
   await send('POST', '/directories', {name: 'birch', provider: 'other'});
   const {token: own} = await send('POST', '/tokens', {name: 'sync', role: 'write', directory: 'birch'});
-  await send('POST', '/directories/birch/scim/v2/Users', {userName: 'bob'}, own);
+  await send('POST', '/directories/birch/scim/v2/Users', {userName: 'bob', externalId: '00u2'}, own);
   const connected = await openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'birch'})).url);
   await openStep(connected, 'Choose your provider');
   await connected.getByRole('radio', {name: 'Other', checked: true}).waitFor();
@@ -108,7 +108,7 @@ export async function clues() {
   await assert.rejects(scim('POST', '/Users', {userName, externalId: 'newcomer'}));
   await assert.rejects(scim('POST', '/Users', {userName: 'robert@acme.example', externalId: 'bob'}));
   for (const name of ['cy', 'dee', 'eve', 'fay'])
-    await assert.rejects(scim('POST', '/Users', {userName: name}));
+    await assert.rejects(scim('POST', '/Users', {userName: name, externalId: undefined}));
   assert.ok((await get(ACME)).live);
 
   const page = await newLink(), failures = page.locator('#failures');

@@ -25,10 +25,15 @@ export async function send(method, path, body, token) {
 }
 export const add = user => send('POST', '/users', user);
 
-// Returns a function that sends SCIM requests to a directory, as its provider would.
+// Gives a user a new external ID, unless it names one. That may be undefined.
+export const withKey = user => ({externalId: crypto.randomUUID(), ...user});
+
+// Returns a function that sends SCIM requests to a directory, as its provider would. A customer's users get external IDs.
 export async function provider(directory = 'default', admin) {
   const {token} = await send('POST', '/tokens', {name: 'idp', role: 'write', directory}, admin);
-  return (method, path, body) => send(method, `/directories/${directory}/scim/v2${path}`, body, token);
+  const needsKey = (method, path) => directory !== 'default' && method === 'POST' && path === '/Users';
+  return (method, path, body) =>
+    send(method, `/directories/${directory}/scim/v2${path}`, needsKey(method, path) ? withKey(body) : body, token);
 }
 
 // Looks a person up as the vendor's application does at a sign-in, and returns the answer.
