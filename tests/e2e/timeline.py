@@ -21,7 +21,7 @@ numbers = count()
 
 
 def new_directory(**settings: Any) -> Directory:
-    return Directory(f"customer-{next(numbers)}", **{"match": "externalId"} | settings)
+    return Directory(f"customer-{next(numbers)}", **settings)
 
 
 def hire(d: Directory, name: str, **attributes: Any) -> str:

@@ -67,7 +67,7 @@ def test_customers_map_and_erase(d):
     for _ in range(2):
         link = _ask(201, "POST", "/tokens", {"name": "link", "role": "setup", "directory": name,
                                              "may_map": True}, {"Idempotency-Key": '"link"'})
-    d.send(201, "POST", "/Users", {"userName": "hush"})
+    d.user("hush")
     d.send(201, "POST", "/Groups", {"displayName": "Admins", "externalId": "x1"})
     for status, roles in (422, ["none"]), (200, ["r"]), (200, ["r"]):
         _ask(status, "PUT", d.root + "/mappings/g1", {"roles": roles},

@@ -13,7 +13,7 @@ from urllib.request import urlopen
 import pytest
 
 from harness import down, shell
-from scim import FRONT, NODES, Answer, Directory, Object, events, patch_body, request, same
+from scim import FRONT, NODES, Answer, Directory, Object, events, patch_body, person, request, same
 from waiting import wait_until
 
 pytestmark = [
@@ -273,7 +273,7 @@ def test_a_customer_id_is_unique_and_comes_with_events(d: Directory) -> None:
 def test_refusals_are_counted_and_listed_at_every_node_newest_first(d: Directory) -> None:
     ann = d.user("ann")
     for node in NODES:
-        d.send(409, "POST", "/Users", {"userName": "Ann"}, port=FRONT + node)
+        d.send(409, "POST", "/Users", person("Ann"), port=FRONT + node)
     wait_until(lambda: _refusals(d, "Ann")[0]["count"] == 3)
     d.send(400, "PATCH", f"/Users/{ann}", patch_body(("replace", "active", "?")))
     _refusals(d, "ann")

@@ -24,7 +24,7 @@ import pytest
 
 import scim
 from clusters import FOLDER, NGINX, PATH, PROXY, proxy
-from scim import FRONT, Directory, events, patch_body, path_of, refs, request, same
+from scim import FRONT, Directory, events, patch_body, path_of, person, refs, request, same
 from scim import without_warnings
 from waiting import wait_until
 from web import PATIENCE_S, connections
@@ -152,7 +152,7 @@ def bring_back():
     same(get(neighbour.root)["users"], 2)
     d.holds(outer, inner, ann)
     d.finds('userName eq "person1"', bob)
-    d.refuses(409, "uniqueness", "POST", "/Users", {"userName": "person0"})
+    d.refuses(409, "uniqueness", "POST", "/Users", person("person0"))
     for secret, status in ((access, 200), (exchange(client).json["access_token"], 200),
                            (later[2]["token"], 401)):
         same(request("GET", places[0], headers=bearer(secret)).status, status)
@@ -361,7 +361,7 @@ class Provider:
         for name in (f"{prefix}{i}" for i in itertools.count()):
             if self.stops:
                 return
-            user = self.send(201, "POST", "/Users", {"userName": name})["id"]
+            user = self.send(201, "POST", "/Users", person(name))["id"]
             self.send(200, "PATCH", path_of(user), patch_body(("replace", "active", False)))
             self.send(204, "PATCH", "/Groups/g1", patch_body(("add", "members", refs(user))))
             self.done[name] = user

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 import costly
-from scim import FRONT, Directory, patch_body, request, same
+from scim import FRONT, Directory, patch_body, person, request, same
 from web import PATIENCE_S
 
 pytestmark = [
@@ -40,7 +40,7 @@ def _begin(d: Directory, method: str, path: str, body: bytes) -> http.client.HTT
 
 def test_concurrent_creations_have_their_own_indexes(d: Directory) -> None:
     def create(number: int) -> None:
-        headers = d.send(201, "POST", "/Users", {"userName": str(number)}).headers
+        headers = d.send(201, "POST", "/Users", person(str(number))).headers
         same(headers["ETag"], f'W/"{headers["Raft-Index"]}"')
 
     with ThreadPoolExecutor(8) as pool:

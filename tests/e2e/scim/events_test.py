@@ -101,7 +101,7 @@ def test_the_largest_documents_pass_by_page_and_stream(d):
         return {"userName": letter * 8000} | {f"{letter}{n}": 1 for n in range(2400)}
 
     stream = _stream(f"{d.root}/events?since=now")
-    user = d.send(201, "POST", "/Users", document("a")).json["id"]
+    user = d.send(201, "POST", "/Users", document("a") | {"externalId": "k"}).json["id"]
     same(next(stream)["type"], "user.created")
     d.put(user, document("b"))
     updated = next(stream)

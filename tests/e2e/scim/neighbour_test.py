@@ -19,7 +19,7 @@ from typing import Any, Iterator
 import pytest
 
 import costly
-from scim import FRONT, NODES, Answer, Directory, Object, patch_body, path_of, request, same
+from scim import FRONT, NODES, Answer, Directory, Object, patch_body, path_of, person, request, same
 from waiting import wait_until
 from web import PATIENCE_S, connections
 
@@ -65,7 +65,7 @@ def _insist(d: Directory, status: int, *sent: Any) -> Any:
 
 def _users(d: Directory, count: int, attributes: Object) -> list[str]:
     return [path_of(_insist(d, 201, "POST", "/Users?attributes=id",
-                            {"userName": f"u{number}"} | attributes)["id"])
+                            person(f"u{number}") | attributes)["id"])
             for number in range(count)]
 
 

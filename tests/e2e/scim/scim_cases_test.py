@@ -8,7 +8,8 @@ from urllib.parse import quote
 
 import pytest
 
-from scim import ENTERPRISE, GROUP, MESSAGES, USER, Directory, patch_body, path_of, refs, same
+from scim import (ENTERPRISE, GROUP, MESSAGES, USER, Directory, patch_body, path_of, person, refs,
+                  request, same)
 
 pytestmark = [
     pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
@@ -22,7 +23,7 @@ HOME = {"type": "home", "value": "noor@cottage.example"}
 
 def _one_name(d: Directory, first: str, second: str) -> None:
     user = d.user(first)
-    d.refuses(409, "uniqueness", "POST", "/Users", {"userName": second})
+    d.refuses(409, "uniqueness", "POST", "/Users", person(second))
     d.finds(f'userName eq "{first}"', user)
     d.finds(f'userName eq "{second}"', user)
     d.shows(user, userName=first)
@@ -41,7 +42,7 @@ def test_e02_meta_empty_roles_and_unused_extension(d: Directory) -> None:
 
 def test_e03_null_is_unset(d: Directory) -> None:
     user = d.get(d.user(title=None, addresses=None, manager=None))
-    same(sorted(user), ["active", "id", "meta", "schemas", "userName"])
+    same(sorted(user), ["active", "externalId", "id", "meta", "schemas", "userName"])
 
 
 def test_e04_operations_with_capitals(d: Directory) -> None:
@@ -62,9 +63,11 @@ def test_e06_active_as_text_in_a_post(d: Directory) -> None:
         d.shows(d.user(f"is{active}", active=str(active)), active=active)
 
 
-def test_e07_disabled_user_is_found(d: Directory) -> None:
-    user = d.user()
+def test_e07_disabled_user_is_found_by_what_the_directory_matches(d: Directory) -> None:
+    user = d.user(externalId="hr-4")
     d.patch(user, ("Replace", "active", False))
+    d.finds('externalId eq "hr-4"', user)
+    same(request("PATCH", d.root, {"match": "userName"}).status, 200)
     d.finds('userName eq "noor"', user)
 
 
@@ -223,7 +226,7 @@ def test_e32_filter_on_members(d: Directory) -> None:
 
 
 def test_e33_flag_of_the_tenant_url_is_ignored(d: Directory) -> None:
-    user = d.send(201, "POST", "/Users?aadOptscim062020", {"userName": "noor"}).json
+    user = d.send(201, "POST", "/Users?aadOptscim062020", person()).json
     same(d.read("/Users?aadOptscim062020&filter=userName%20pr")["Resources"], [user])
 
 
@@ -241,9 +244,9 @@ def test_o01_paging_fields_are_numbers(d: Directory) -> None:
 
 def test_o02_create_with_password_and_groups(d: Directory) -> None:
     d.finds('userName eq "noor"')
-    sent = {"schemas": [USER], "userName": "noor", "password": "sourdough", "groups": []}
+    sent = person(password="sourdough", groups=[])
     created = d.send(201, "POST", "/Users", sent)
-    same(sorted(created.json), ["active", "id", "meta", "schemas", "userName"])
+    same(sorted(created.json), ["active", "externalId", "id", "meta", "schemas", "userName"])
     same(created.headers["Location"], created.json["meta"]["location"])
     same(d.get(created.json["id"]), created.json)
 

@@ -12,7 +12,7 @@ from urllib.parse import quote
 import pytest
 
 from harness import down, shell
-from scim import ENTERPRISE, USER, Directory, patch_body, path_of, refs, request, same
+from scim import ENTERPRISE, USER, Directory, patch_body, path_of, person, refs, request, same
 from waiting import wait_until
 
 pytestmark = [
@@ -118,7 +118,7 @@ def test_old_schema_and_a_single_email_are_accepted(d: Directory) -> None:
 def test_both_media_types_work(d: Directory) -> None:
     for media in "application/scim+json", "application/json":
         headers = {"Content-Type": media + "; charset=UTF-8", "Accept": media}
-        answer = d.send(201, "POST", "/Users", {"userName": media}, headers)
+        answer = d.send(201, "POST", "/Users", person(media), headers)
         same(answer.headers.get_content_type(), media)
 
 
@@ -166,7 +166,7 @@ def test_token_may_be_bare_doubled_or_a_password(d: Directory) -> None:
 
 
 def test_names_of_endpoints_ignore_case(d: Directory) -> None:
-    user = d.send(201, "POST", "/users", {"userName": "noor"}).json
+    user = d.send(201, "POST", "/users", person()).json
     assert user["meta"]["location"].endswith("/Users/1")
     same(d.read("/USERS/1"), user)
     d.send(201, "POST", "/gROUPS/", b'{"displayName":"bakers"}'.ljust(70000))
@@ -207,7 +207,7 @@ def test_eq_does_not_match_similar_group_names(d: Directory) -> None:
 def test_escapes_mean_the_same_as_their_characters(d: Directory) -> None:
     name = "j\u00f6rg/\U0001f35e\U0002000b\U0010fffd"
     escaped = r"j\u00f6rg\/\ud83c\udf5e\uD840\uDC0B\udbff\udffd"
-    body = f'{{"user\\u004eame":"{escaped}","{escaped}":"{escaped}"}}'.encode()
+    body = f'{{"user\\u004eame":"{escaped}","externalId":"k","{escaped}":"{escaped}"}}'.encode()
     user = d.send(201, "POST", "/Users", body).json["id"]
     patch = json.dumps(patch_body(("add", "roles", refs("@")),
                                   ("add", 'roles[value eq "@"].display', "@")))
@@ -215,7 +215,7 @@ def test_escapes_mean_the_same_as_their_characters(d: Directory) -> None:
     d.shows(user, userName=name, roles=[{"value": name, "display": name}], **{name: name})
     for text in name, escaped:
         d.finds(f'userName eq "{text}"', user)
-    d.refuses(409, "uniqueness", "POST", "/Users", {"userName": name})
+    d.refuses(409, "uniqueness", "POST", "/Users", person(name))
     d.send(400, "POST", "/Users", rb'{"userName":"half \ud83c"}')
     same(request("GET", f"{d.root}/users/{user}").json["name"], name)
 
@@ -229,7 +229,7 @@ def test_password_is_stored_nowhere(d: Directory) -> None:
             ("replace", None, {"password": password, "locale": "nl"}))
     d.send(400, "POST", "/Users", {"password": password})
     d.send(400, "POST", "/Users", f'{{"userName":"nora","password":"{password}'.encode())
-    d.send(409, "POST", "/Users", {"userName": "noor", "password": password})
+    d.send(409, "POST", "/Users", person(password=password))
     d.send(400, "GET", "/Users?filter=" + quote(f'password like "{password}"'))
     places = {"answer": json.dumps(d.get(user)).encode(), "wal": _files("node-*/wal/*.wal")}
 

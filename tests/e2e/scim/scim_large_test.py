@@ -69,7 +69,7 @@ def test_user_in_5000_groups_is_written_back(d: Directory) -> None:
         read["active"] = not read["active"]
         written = d.send(200, "PUT", path_of(user), read, port=port).json
         same(written | {"meta": None}, read | {"meta": None})
-    copy = d.send(201, "POST", "/Users", read | {"userName": "nora"}).json
+    copy = d.send(201, "POST", "/Users", read | {"userName": "nora", "externalId": "n"}).json
     same(copy.get("groups"), None)
 
     # These `groups` are longer than the compiler's budget, and their length is not announced.

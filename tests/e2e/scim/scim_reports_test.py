@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 import pytest
 
-from scim import ENTERPRISE, USER, Directory, patch_body, path_of, refs, same
+from scim import ENTERPRISE, USER, Directory, patch_body, path_of, person, refs, same
 
 pytestmark = [
     pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
@@ -226,7 +226,7 @@ def test_empty_group_has_members(d: Directory) -> None:
 
 
 def test_equal_elements_are_stored_once(d: Directory) -> None:
-    user = d.send(201, "POST", "/Users", {"userName": "noor", "emails": [WORK, WORK]}).json
+    user = d.send(201, "POST", "/Users", person(emails=[WORK, WORK])).json
     same(user["emails"], [WORK])
     twice = [WORK, HOME, WORK | {"value": "INES@example.org"}]
     same(d.put(user["id"], {"userName": "noor", "emails": twice})["emails"], [WORK, HOME])

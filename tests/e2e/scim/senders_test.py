@@ -17,7 +17,7 @@ pytestmark = [
 
 @pytest.fixture
 def d():
-    return new_directory(match="userName")
+    return new_directory()
 
 
 # --- Pocket ID ---
