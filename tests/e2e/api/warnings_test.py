@@ -135,6 +135,7 @@ def test_a_mass_removal_ends_when_the_people_are_back(d):
 
 
 def test_unclaimed_users_warn_while_they_can_be_claimed_live(d):
+    configure(d, match="userName")
     account(d, "ann@x.example")
     same(_warnings(d), {})
     same(configure(d, match="externalId")["warnings"][0]["users"], 1)
@@ -174,7 +175,7 @@ def test_a_load_lists_the_users_to_review(d):
     _reload(d)
     same(_unconfirmed(d), [ann, bob, plain, new])
     ask(204, "DELETE", d.root + "/warnings/restored")
-    same([_warnings(d), _unconfirmed(d)], [{}, []])
+    same([_warnings(d), _unconfirmed(d)], [{"unclaimed": [1]}, []])
 
 
 def test_lookups_and_pages_tell_who_was_written_since_a_load(d):
@@ -222,7 +223,8 @@ def test_a_frozen_directory_moves_with_exactly_its_warnings(d):
         _reload(d)
         same([*shown(d, "warnings"), _unconfirmed(d)], before)
 
-    users = d.users(24)
+    configure(d, match="userName")
+    users = [d.user(f"person{number}", externalId=None) for number in range(24)]
     group = map_group(d, d.group(*users), "member")
     move()
     _reload(d)

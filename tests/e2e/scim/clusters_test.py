@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from clusters import PROXY, proxy
-from scim import FRONT, patch_body, refs, request, same
+from scim import FRONT, patch_body, person, refs, request, same
 from waiting import wait_until
 
 pytestmark = [
@@ -38,7 +38,7 @@ def test_each_directory_reaches_its_cluster(nginx):
                         port=port).json["token"]
         bearers[name] = bearer = {"Authorization": f"Bearer {token}"}
         scim = f"/directories/{name}/scim/v2"
-        same(request("POST", f"{scim}/Users", {"userName": name}, bearer, PROXY).status, 201)
+        same(request("POST", f"{scim}/Users", person(name), bearer, PROXY).status, 201)
         large = {"displayName": "all", "members": refs(*["1"] * 20000)}
         same(request("POST", f"{scim}/Groups", large, bearer, PROXY).status, 201)
         feed = request("GET", f"/directories/{name}/changes?view=scim", None, bearer, PROXY).json
