@@ -11,7 +11,7 @@ import pytest
 
 from local_stack import ROOT
 
-CONTAINER = "docker compose -f deploy/container/try/compose.yml up --build"
+CONTAINER = "docker compose -f deploy/container/try/compose.yml up --build --no-log-prefix"
 
 
 class System:
@@ -136,26 +136,67 @@ def test_the_printed_command_is_this_script_with_its_path_and_compiler(system):
     assert shlex.split(command) == ["sudo", "env", "CC=gcc-99", str(script), "build", "examples"]
 
 
-@pytest.mark.needs("mounts")
-@pytest.mark.parametrize("can_finish", [True, False])
-def test_an_interrupted_installation_is_finished_without_its_services(system, can_finish):
-    """The script sees empty folders in place of the system's, and apt ends after unpacking."""
-    state, link = system.folder / "state", "/etc/systemd/system/multi-user.target.wants/a.service"
-    state.write_text("")
-    system.has("dpkg-query", f"cat {state}")
-    system.has("apt-get", f"[ -s {state} ] || {{ echo unpacked a >{state}; kill $PPID; }}")
-    system.has("dpkg", f"""{str(can_finish).lower()} || exit
-        ! /usr/sbin/policy-rc.d a start || touch /etc/started
-        mkdir -p {os.path.dirname(link)} && ln -s a {link} && echo installed a >{state}""")
+def install(system, apt, then):
+    """Runs the script on empty folders in place of the system's. apt installs the package `a`."""
+    system.has("dpkg-deb", "echo a")
+    system.has("dpkg-query", f"""[ $1 = -L ] || exec cat {system.folder}/state
+        [ $2 != a ] || printf '/usr/lib/systemd/%s\\n' system/a.service user/a.socket""")
+    (system.folder / "state").write_text("")
+    system.has("apt-get", f"""for word; do
+            case $word in DPkg::Pre-Install-Pkgs::=*) echo a.deb | sh -c "${{word#*=}}" ;; esac
+        done
+        {apt}""")
     script = f"""for folder in /etc /run /usr/sbin /var/lib; do
             mount -t tmpfs empty $folder || exit
         done
         mkdir /var/lib/dpkg && deploy/packages calc 2>&1
-        find /etc /usr/sbin ! -type d | sed 's/^/left /'; cat {state}"""
-    said = subprocess.check_output(["unshare", "-rm", "sh", "-c", script], env=system.variables,
+        {then}"""
+    return subprocess.check_output(["unshare", "-rm", "sh", "-c", script], env=system.variables,
                                    cwd=ROOT, text=True)
+
+
+def enable(unit):
+    """Returns the command that enables a unit such as system/a.service."""
+    folder = f"/etc/systemd/{os.path.dirname(unit)}/default.target.wants"
+    return f"mkdir -p {folder} && ln -s /lib/systemd/{unit} {folder}"
+
+
+LEFT = "find /etc /usr/sbin ! -type d | sort | sed 's/^/left /'"
+
+
+@pytest.mark.needs("mounts")
+@pytest.mark.parametrize("can_finish", [True, False])
+def test_an_interrupted_installation_is_finished_without_its_services(system, can_finish):
+    """apt ends after unpacking."""
+    state = system.folder / "state"
+    system.has("dpkg", f"""{str(can_finish).lower()} || exit
+        ! /usr/sbin/policy-rc.d a start || touch /etc/started
+        {enable("system/a.service")} && echo installed a >{state}""")
+    said = install(system, f"[ -s {state} ] || {{ echo unpacked a >{state}; kill $PPID; }}",
+                   f"{LEFT}; cat {state}")
     assert "left " not in said
     if can_finish:
         assert said.endswith("sudo systemctl enable --now a\ninstalled a\n")
     else:
         assert "may start and enable their services: a\n" in said
+
+
+@pytest.mark.needs("mounts")
+def test_only_the_units_of_its_own_packages_are_disabled(system):
+    """Somebody else enables the units named `b` meanwhile."""
+    units = "system/a.service", "system/b.service", "user/a.socket", "user/b.socket"
+    said = install(system, " && ".join(map(enable, units)), LEFT)
+    assert said.splitlines()[-4:] == ["    sudo systemctl enable --now a",
+                                      "    sudo systemctl --global enable a.socket",
+                                      "left /etc/systemd/system/default.target.wants/b.service",
+                                      "left /etc/systemd/user/default.target.wants/b.socket"]
+
+
+@pytest.mark.needs("mounts")
+def test_its_policy_lets_no_other_installation_start_a_disabled_service(system):
+    """invoke-rc.d puts the action in brackets if the service is disabled."""
+    said = install(system, "cp /usr/sbin/policy-rc.d /run", """
+        for action in start '(start)' '(restart)' stop; do
+            /run/policy-rc.d --quiet nginx "$action" 5; echo $?
+        done""")
+    assert said.split()[-4:] == ["0", "101", "101", "0"]
