@@ -191,6 +191,45 @@ nginx_command() { # option…
     (become nginx -p "$dir" -c "$dir/nginx.conf" -e "$dir/log/nginx.log" ${as:+-g "$as"} "$@")
 }
 
+# Into `serving` the workers of an nginx that accept connections, each between blanks. It fails if there is none.
+find_nginx_workers() { # the master's pid
+    local file line
+    serving=
+    for file in $(grep -lsE "\) [^Z] $1 " /proc/[0-9]*/stat); do
+        read_command_line "${file//[!0-9]/}"
+        [[ $line != 'nginx: worker process'* || $line == *'shutting down'* ]] || serving+=" ${file//[!0-9]/} "
+    done
+    [ -n "$serving" ]
+}
+
+# Whether a reload is decided: nginx has replaced all workers of `before`, or has put its reason into `error`.
+is_reload_decided() { # the master's pid
+    local serving worker
+    error=$(tail -c "+$((logged + 1))" "$log" 2>/dev/null | grep -aF "[emerg] $1#")
+    # nginx tries a port five times.
+    ! grep -qv '^$\|Address already in use' <<<"$error" || return 0
+    error=
+    find_nginx_workers "$1" || return 1
+    for worker in $before; do
+        [[ $serving != *" $worker "* ]] || return 1
+    done
+}
+
+# Has nginx load its configuration, and returns once that is in effect. The signal alone proves nothing: an nginx that
+# cannot open a port, as after a change from 0.0.0.0 to 127.0.0.1, goes on with all of its old configuration.
+reload_nginx() { # the master's pid, its error log, what restarts it
+    local started=$1 log=$2 logged before serving error=''
+    # An nginx that has no workers yet may not handle the signal either.
+    if wait_until "find_nginx_workers $1" nginx; then
+        before=$serving
+        logged=$(stat -c %s -- "$log" 2>/dev/null) || logged=0
+        kill -HUP "$1" && wait_until "is_reload_decided $1" nginx && [ -z "$error" ] && return
+    fi
+    [ -z "$error" ] || say "${error%%$'\n'*}"
+    say "the reload has not taken effect, so nginx keeps its old addresses, certificate and settings. Restart it: $3"
+    return 1
+}
+
 # --- nginx.conf and what it includes ---------------------------------------------------------------
 
 # Validates ROLLCALL_READ_LOG. Sets `log_edits`, a sed script that divides the access log in two.
@@ -655,13 +694,14 @@ answers() { # address:port, path
 # --- ports ---------------------------------------------------------------------------------------
 
 # Fails when something listens there already, and says who, where that can be known.
-port_free() { # address:port, the option that chooses it
+port_free() { # address:port, the option that chooses it, a process whose listeners do not count
     local host=${1%:*} hex table words who line
     printf -v hex %04X "${1##*:}"
     for table in /proc/self/net/tcp /proc/self/net/tcp6; do # /proc/net is hidden from units
         # Listeners (state 0A) come first. The connections after them, many on a busy host, are not read.
         while read -r -a words; do
             same_host "$host" "${words[1]%:*}" "${1##*:}" || continue
+            [[ -z ${3-} || -z $(find "/proc/$3/fd" -lname "socket:\[${words[9]}\]" 2>/dev/null) ]] || continue
             who=$(find /proc/[0-9]*/fd -lname "socket:\[${words[9]}\]" 2>/dev/null | head -n 1 | cut -d/ -f3)
             read_command_line "${who:-none}"
             fail "$1 is taken${who:+" by pid $who (${line:0:80})"}; choose another with $2"

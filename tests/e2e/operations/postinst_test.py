@@ -1,4 +1,5 @@
-"""The package's upgrade must not take a file from under the host's nginx, Prometheus or Grafana."""
+"""The package's upgrade must not take a file from under the host's nginx, Prometheus or Grafana,
+and must not leave nginx on its old configuration without a word."""
 import os
 import subprocess
 from pathlib import Path
@@ -49,3 +50,32 @@ def test_a_pattern_that_matches_nothing_stops_it_too(tmp_path: Path) -> None:
 def test_other_lines_let_it_pass(tmp_path: Path, line: str) -> None:
     done = upgrade(tmp_path, "etc/prometheus/prometheus.yml", line)
     assert (done.returncode, done.stderr) == (0, "")
+
+
+NOT_TAKEN = "touch /run/rollcall-edge/needs-restart; false"
+
+
+@pytest.mark.needs("mounts")
+@pytest.mark.parametrize("runs, reload, actions, has_error", [
+    (True, "true", ["reload"], False),
+    (True, NOT_TAKEN, ["reload", "restart"], False),
+    (True, "false", ["reload"], True),
+    (False, NOT_TAKEN, [], False)], ids=["taken", "not_taken", "invalid", "stopped"])
+def test_nginx_is_restarted_only_if_it_runs_and_has_not_taken_a_valid_configuration(
+        tmp_path: Path, runs: bool, reload: str, actions: list[str], has_error: bool) -> None:
+    """The script sees empty folders in place of the system's, and stand-ins for systemd."""
+    stand_ins = {"systemctl": str(runs).lower(), "journalctl": "echo the cause",
+                 "deb-systemd-invoke": f"""[ $2 = rollcall-nginx.service ] || exit 0
+                     echo $1 >>/run/actions; [ $1 != reload ] || {{ {reload}; }}"""}
+    for program, text in stand_ins.items():
+        (tmp_path / program).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / program).chmod(0o755)
+    script = """mount -t tmpfs empty /etc && mount -t tmpfs empty /run &&
+        mkdir -p /run/systemd/system /run/rollcall-edge &&
+        touch /run/actions /run/rollcall-edge/needs-restart &&
+        sh deploy/debian/rollcall.postinst configure 1 && cat /run/actions"""
+    done = subprocess.run(["unshare", "-rm", "sh", "-c", script], cwd=ROOT, text=True, check=True,
+                          env={"PATH": f"{tmp_path}:{os.environ['PATH']}"}, capture_output=True)
+    assert done.stdout.split() == actions
+    for words in "the cause", "systemctl restart rollcall-nginx":
+        assert (words in done.stderr) == has_error
