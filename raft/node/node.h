@@ -19,6 +19,9 @@
 
 enum node_phase { NODE_LOADING, NODE_RUNNING, NODE_STOPPING };
 
+/* What this process has done about the record of a lone node: boot_served.c. */
+enum node_record { NODE_RECORD_UNTOUCHED, NODE_RECORD_WRITTEN, NODE_RECORD_REMOVED };
+
 /* A first start from a backup: boot_restore.c. */
 struct restore {
     struct fsm *fsm;          /* what the file holds; NULL: there is none, or Redis holds it too */
@@ -35,6 +38,7 @@ struct node {
     bool members_kept;    /* the newest list was written, or tried to be */
     uint32_t members_crc; /* of the members that were last logged */
     struct members moved; /* the new addresses while the cluster moves; else it is empty */
+    enum node_record record;
     enum node_phase phase;
     uint64_t started_ms;
     uint64_t awaits_since_ms; /* when the wait for Redis began; 0 before the first turn */
@@ -126,6 +130,13 @@ void boot_members_warn(struct node *node);
 void boot_removed(void *context, raft_node_id by);
 /* That was so at an earlier start, which is said. */
 bool boot_was_removed(const struct node *node);
+
+/* --- boot_served.c */
+
+/* Before anything is created: returns true, and says why, if a lone node has lost its log. */
+bool boot_has_lost_log(const struct node *node);
+/* Each turn: keeps the record while the node is alone, and removes it while there are others. */
+void boot_served_keep(struct node *node);
 
 /* --- boot_peers.c */
 

@@ -288,6 +288,7 @@ void boot_tick(struct node *node)
 {
     uint64_t now_ms = clock_ms();
     boot_members_keep(node);
+    boot_served_keep(node);
     boot_move_tick(node);
     boot_judge_clock(node);
     renew_redis(node, now_ms);
