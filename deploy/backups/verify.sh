@@ -30,9 +30,10 @@ export_settings() { # file
 enter_service() { # the script's arguments…
     local owner group
     if [ -z "$folder" ]; then
+        [[ -n ${ROLLCALL_DIR-} || ! -e /etc/rollcall/rollcall.conf ]] || export DEPLOY_BACKUP_DIR=/var/lib/rollcall/backups
         export_settings /etc/rollcall/rollcall.conf
         export_settings /etc/rollcall/backup-copy.env
-        [[ ${ROLLCALL_BACKUP_DIR-} != /* ]] || exec "$here/backup" "$@"
+        [[ ${ROLLCALL_BACKUP_DIR-${DEPLOY_BACKUP_DIR-}} != /* ]] || exec "$here/backup" "$@"
     elif [[ $EUID -eq 0 && -d $log && ! -O $log ]]; then
         read -r owner group < <(stat -Lc '%u %g' -- "$log")
         exec env -C / -u XDG_CONFIG_HOME "HOME=$(getent passwd "$owner" | cut -d: -f6)" \
@@ -88,6 +89,7 @@ check_key() {
 
 # For the same reason, an attempt takes no backup while the waiting ones cannot be copied.
 check_copying() {
+    ! lacks_recipients || (check_remote) || exit
     if is_copying_on && [ -d "$folder" ]; then (copy 1) || exit; fi
 }
 

@@ -315,6 +315,14 @@ groups:
           summary: "{{ $labels.job }}: no host takes scheduled backups any more"
           description: "A restore or an upgrade has lost the setting, or the hosts that have it are gone."
           action: "Set `ROLLCALL_BACKUP_DIR` again, or the chart's `backup`."
+      - alert: RollcallBackupsOnOneDisk
+        expr: rollcall_backups_off == 1
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: the only host has no backups outside the disk of its data"
+          description: "If that disk is lost, so are all directories."
+          action: "[Copy the backups](docs/operate/backup.md#copy-backups-to-another-site), or set `ROLLCALL_BACKUP_DIR` to another disk."
       # The timestamp is 0 until the first success. The 600 s cover the timer's period.
       - alert: RollcallBackupOverdue
         expr: abs(time() - rollcall_backup_last_success_timestamp_seconds) > (rollcall_backup_interval_seconds > 0) + 600

@@ -5,6 +5,7 @@
  */
 #include "raft/base/crc32c.h"
 #include "raft/node/backup.h"
+#include "raft/node/backup_plan.h"
 #include "raft/node/node.h"
 #include "raft/directory/protocol/fold.h"
 #include "raft/sys/clock.h"
@@ -391,6 +392,7 @@ static struct doctor_host host_facts(void *context)
     const struct node *node = context;
     /* The container's entry passes on only this fact, and not the key. */
     const char *key_is_set = getenv("DEPLOY_RESTORE_KEY_IS_SET");
+    const struct backup_plan plan = backup_plan_read(node->config.backup_dir);
     struct statvfs disk;
     if (fstatvfs(node->disk.directory, &disk) != 0)
         disk = (struct statvfs){0};
@@ -401,8 +403,10 @@ static struct doctor_host host_facts(void *context)
         .disk_size_bytes = (uint64_t)disk.f_blocks * disk.f_frsize,
         .certificate_end_s = node->security.keys != NULL ? tls_keys_end_s(node->security.keys) : 0,
         .certificate_refused = node->tls_refused,
-        .backup_interval_s =
-            node->config.backup_dir[0] != '\0' ? node->config.backup_interval_s : 0,
+        .backup_interval_s = plan.is_on ? node->config.backup_interval_s : 0,
+        .backups_stay_with_data = plan.stays_with_data,
+        .backups_lack_recipients = plan.lacks_recipients,
+        .copied_s = backup_last_copy_s(node->disk.directory),
         .backed_up_s = backup_last_success_s(node->disk.directory),
         .uncopied_since_s = backup_uncopied_since_s(node->disk.directory),
         .copy = copy_findings_read(node->disk.directory),
@@ -434,6 +438,7 @@ static void put_metrics(void *context, struct writer *out)
         .backup_interval_s = host.backup_interval_s,
         .backed_up_s = host.backed_up_s,
         .uncopied_since_s = host.uncopied_since_s,
+        .backups_off = workers_has_problem(node->workers, DOCTOR_BACKUPS_OFF),
     };
     metrics_put(out, &source);
 }

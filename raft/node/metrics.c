@@ -300,6 +300,9 @@ static void put_backups(struct writer *out, const struct metrics_source *source)
     metric_gauge(out, "rollcall_backup_uncopied_timestamp_seconds",
                  "Since when backups have waited for the copy command, or 0.",
                  source->uncopied_since_s);
+    metric_gauge(out, "rollcall_backups_off",
+                 "1 if this is the only host, and it has no backups outside the disk of its data.",
+                 source->backups_off);
 }
 
 static uint64_t count_garbage(const struct state_view *view)

@@ -37,6 +37,7 @@ struct metrics_source {
     uint32_t backup_interval_s;  /* 0: scheduled backups are off */
     uint64_t backed_up_s;        /* when the last one succeeded; 0: never */
     uint64_t uncopied_since_s;   /* since when backups wait for their copy; 0: none waits */
+    bool backups_off;            /* The doctor has the problem of that name. */
 };
 
 /* Less than CALL_METRICS_BYTES_MAX, whatever there is to say. */

@@ -39,3 +39,18 @@ tests:
               description: "They would be lost with this site. Read journalctl -u rollcall-backup-copy, or the container's log."
               action: "Correct the [copy command](docs/operate/backup.md#copy-backups-to-another-site) or its destination. The next run tries again."
       - {eval_time: 3h, alertname: RollcallBackupNotCopied, exp_alerts: []}
+  - name: a lone host whose backups would be lost with its data is reported
+    interval: 1h
+    input_series:
+      - {series: 'rollcall_backups_off{instance="a"}', values: '1 1 0'}
+      - {series: 'rollcall_backups_off{instance="member"}', values: '0x2'}
+    alert_rule_test:
+      - eval_time: 1h
+        alertname: RollcallBackupsOnOneDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: ticket}
+            exp_annotations:
+              summary: "a: the only host has no backups outside the disk of its data"
+              description: "If that disk is lost, so are all directories."
+              action: "[Copy the backups](docs/operate/backup.md#copy-backups-to-another-site), or set `ROLLCALL_BACKUP_DIR` to another disk."
+      - {eval_time: 2h, alertname: RollcallBackupsOnOneDisk, exp_alerts: []}

@@ -6,7 +6,8 @@
  * keeps restarting the workers. An invalid backup setting or an expired peer certificate fails
  * --check, but not --check-start. These are only warnings: missing or unused tokens, a missing
  * program for backups, a URL in ROLLCALL_REDIS, and an HTTPS certificate with under 14 days left.
- * A label in ROLLCALL_ATTRIBUTES that contains a further entry also fails only --check.
+ * A label in ROLLCALL_ATTRIBUTES that contains a further entry also fails only --check, and so does
+ * a remote for backups that are not encrypted.
  */
 #include "raft/node/peers/address.h"
 #include "app/ctl/setup/certificate.h"
@@ -450,7 +451,8 @@ static enum ctl_exit check(const char *path, bool is_start)
     bool good = validate(conf, path, &all) &&
                 validate_files(&all, path, is_start ? EXPIRY_WARNS : EXPIRY_FAILS) &&
                 setup_attributes_check_labels(all.app.attributes, is_start);
-    bool can_back_up = good && setup_backup_valid(all.node.backup_dir);
+    bool can_back_up = good && setup_backup_valid(all.node.backup_dir) &&
+                       (is_start || setup_backup_check_encryption(all.node.backup_dir));
     if (can_back_up)
         setup_backup_warn(all.node.backup_dir);
     if (good) {

@@ -78,8 +78,6 @@ void setup_container_add_defaults(void)
     snprintf(http, sizeof(http), "0.0.0.0:%s", uses_port ? variable("PORT") : "8080");
     (void)setenv("ROLLCALL_HTTP", http, uses_port);
     (void)setenv("ROLLCALL_WORKERS", "2", 0);
-    if (variable("ROLLCALL_BACKUP_REMOTE")[0] != '\0')
-        (void)setenv("ROLLCALL_BACKUP_DIR", "/data/node/backups", 0);
     add_peer_tls();
     add_tokens();
 }

@@ -107,6 +107,8 @@ uint64_t workers_turn(struct workers *workers);
 uint32_t workers_connected(const struct workers *workers);
 /* Returns true if the sender of webhooks has been heard lately. */
 bool workers_sender_is_up(const struct workers *workers);
+/* Returns true if the doctor's latest finding of this kind is a problem. */
+bool workers_has_problem(const struct workers *workers, enum doctor_kind kind);
 /* Counts the claims of domains that await a lookup by the sender. */
 uint64_t workers_count_queued_domains(const struct state_view *view);
 /* Returns true if no call is open, apart from those that wait for changes. */

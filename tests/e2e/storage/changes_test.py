@@ -30,7 +30,7 @@ def acme(cluster: Path) -> Directory:
         "ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": str(WAL),
         "ROLLCALL_BACKUP_DIR": str(NEAR), "ROLLCALL_BACKUP_KEEP": "3",
         "ROLLCALL_BACKUP_FULL_S": "3600", "ROLLCALL_BACKUP_RECIPIENTS": RECIPIENT,
-        "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}",
+        "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}", "ROLLCALL_BACKUP_REMOTE_ENCRYPTS": "yes",
         "RCLONE_CONFIG": "/dev/null", "RCLONE_CONFIG_VAULT_TYPE": "local",
     }
     shell("rm -rf near far node-*/wal/{backup-*,copied-to,copy-findings,uncopied}")

@@ -21,7 +21,7 @@ def taken(cluster: Path) -> list[str]:
     os.environ |= {
         "ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": str(WAL),
         "ROLLCALL_BACKUP_DIR": str(NEAR), "ROLLCALL_BACKUP_FULL_S": "3600",
-        "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}",
+        "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}", "ROLLCALL_BACKUP_REMOTE_ENCRYPTS": "yes",
         "RCLONE_CONFIG": "/dev/null", "RCLONE_CONFIG_VAULT_TYPE": "local",
     }
     shell(f"{SCRIPT} --and-copy && rm node-1/wal/backed-up && {SCRIPT} --if-due")

@@ -36,7 +36,7 @@ def no_backups_yet(cluster: Path) -> None:
     os.environ |= {
         "ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": str(WAL),
         "ROLLCALL_BACKUP_DIR": str(NEAR), "ROLLCALL_BACKUP_KEEP": "2",
-        "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}",
+        "ROLLCALL_BACKUP_REMOTE": f"vault:{FAR.parent}", "ROLLCALL_BACKUP_REMOTE_ENCRYPTS": "yes",
         "RCLONE_CONFIG": "/dev/null", "RCLONE_CONFIG_VAULT_TYPE": "local",
     }
     shell("rm -rf bin near far node-1/wal/{backup-*,copied-to,copy-findings,restored,uncopied}")

@@ -151,7 +151,7 @@ def test_package() -> None:
     (STACK / "etc/rollcall/rollcall.conf").write_text(
         "ROLLCALL_DIR=/data/node/wal\nROLLCALL_SOCKET=/data/node/raft.sock\n"
         "ROLLCALL_BACKUP_DIR=/data/node/backups\n#ROLLCALL_BACKUP_COPY=false\n"
-        "ROLLCALL_BACKUP_REMOTE=other:/far\n")
+        "ROLLCALL_BACKUP_REMOTE=other:/far\nROLLCALL_BACKUP_REMOTE_ENCRYPTS=yes\n")
     shell("""umask 077 && echo 'RCLONE_CONFIG_OTHER_TYPE="local"' >etc/rollcall/backup-copy.env""")
     with serving({"ROLLCALL_ADMIN_TOKEN": TOKEN}):
         shell("mount --bind etc top/etc")

@@ -17,7 +17,7 @@ VOLUME, FAR = STACK / "v", STACK / "far"
 NODE, NEAR, FILLER = VOLUME / "node-1", VOLUME / "near", VOLUME / "filler"
 SETTINGS = (f"ROLLCALL_DIR={NODE}/wal ROLLCALL_SOCKET={NODE}/raft.sock "
             f"ROLLCALL_BACKUP_DIR={NEAR} ROLLCALL_BACKUP_KEEP=60")
-REMOTE = f"ROLLCALL_BACKUP_REMOTE=:local:{FAR}"
+REMOTE = f"ROLLCALL_BACKUP_REMOTE=:local:{FAR} ROLLCALL_BACKUP_REMOTE_ENCRYPTS=yes"
 
 
 def back_up(settings: str = "", option: str = "--and-copy", code: int = 0) -> str:

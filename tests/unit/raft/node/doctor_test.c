@@ -177,6 +177,29 @@ Test(doctor, reports_a_failed_first_copy_without_waiting)
     cr_expect_not(is_problem(&facts, DOCTOR_BACKUP_UNCOPIED));
 }
 
+Test(doctor, wants_backups_outside_the_disk_only_of_a_lone_host)
+{
+    struct doctor_facts facts = healthy;
+    facts.host.backups_stay_with_data = true;
+    cr_expect_not(is_problem(&facts, DOCTOR_BACKUPS_OFF));
+    facts.members = 1;
+    cr_expect(is_problem(&facts, DOCTOR_BACKUPS_OFF));
+    facts.host.copied_s = NOW_S;
+    cr_expect_not(is_problem(&facts, DOCTOR_BACKUPS_OFF));
+}
+
+Test(doctor, reports_a_remote_without_recipients_until_a_copy_follows_the_start)
+{
+    struct doctor doctor = {0};
+    struct doctor_facts facts = healthy;
+    facts.host.backups_lack_recipients = true;
+    facts.host.uptime_s = 60;
+    facts.host.copied_s = NOW_S - 61;
+    cr_expect(reports(&doctor, &facts, DOCTOR_BACKUP_UNCOPIED));
+    facts.host.copied_s = NOW_S - 59;
+    cr_expect_not(reports(&doctor, &facts, DOCTOR_BACKUP_UNCOPIED));
+}
+
 Test(doctor, omits_only_what_a_trial_leaves_out)
 {
     struct doctor_facts real = healthy;

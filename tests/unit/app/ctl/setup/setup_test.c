@@ -113,9 +113,12 @@ static void expect_explained(const struct settings *settings, const char *text)
             continue;
         for (size_t unit = 0; unit < ARRAY_LEN(of_units); unit++)
             elsewhere = elsewhere || strcmp(row->environment, of_units[unit]) == 0;
-        const char *standard = strcmp(row->environment, "ROLLCALL_WORKERS") == 0 ? "2" /* unit */
-                               : row->standard != NULL                           ? row->standard
-                                                                                 : "";
+        const char *standard = row->standard != NULL ? row->standard : "";
+        /* The units give these two their defaults. */
+        if (strcmp(row->environment, "ROLLCALL_WORKERS") == 0)
+            standard = "2";
+        if (strcmp(row->environment, "ROLLCALL_BACKUP_DIR") == 0)
+            standard = "/var/lib/rollcall/backups";
         snprintf(line, sizeof(line), "\n#%s=%s\n", row->environment, standard);
         cr_expect(elsewhere || strstr(text, line) != NULL, "deploy/rollcall.conf lacks%s", line);
     }
@@ -593,7 +596,8 @@ Test(setup, finds_backups_that_cannot_be_copied_but_lets_the_host_start)
     static const struct {
         const char *text, *cause;
     } cases[] = {
-        {"ROLLCALL_BACKUP_REMOTE=vault:bucket/a\n", "set ROLLCALL_BACKUP_DIR"},
+        {"ROLLCALL_BACKUP_REMOTE=vault:bucket/a\n", "set ROLLCALL_BACKUP_RECIPIENTS"},
+        {"ROLLCALL_BACKUP_REMOTE=vault:\nROLLCALL_BACKUP_REMOTE_ENCRYPTS=true\n", "_ENCRYPTS"},
         {"ROLLCALL_BACKUP_REMOTE=:local:/mnt\nROLLCALL_BACKUP_DIR=\n", NULL},
         {"ROLLCALL_BACKUP_REMOTE=bucket\n", "a colon"},
         {"ROLLCALL_BACKUP_REMOTE=/mnt/a:b\n", "a colon"},
