@@ -303,6 +303,7 @@ def test_a_shared_email_gives_only_its_active_claimed_owner(d):
 
 
 def test_a_leaver_can_lose_its_groups(d):
+    configure(d, match="userName")
     ann, bob = d.user(ANN, externalId="a"), d.user(BOB, externalId="b")
     inner, viewers = d.group(ann, bob), map_group(d, d.group(name="viewers"), "viewer")
     admins = map_group(d, d.group(ann, inner, name="admins"), "admin")
