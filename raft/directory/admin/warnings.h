@@ -22,7 +22,7 @@
  *   roles_kept    rules.c begins and ends it.
  *   cut_off       cut_off.h has its rules.
  *   application   report.h has its rules.
- *   group_replaced  It stands while a mapping is marked (roles/replaced.h).
+ *   group_replaced  It stands while a mapping is marked or a group is held (roles/replaced.h).
  */
 #ifndef ROLLCALL_DIRECTORY_WARNINGS_H
 #define ROLLCALL_DIRECTORY_WARNINGS_H

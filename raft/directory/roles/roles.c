@@ -7,6 +7,9 @@
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/rule_index.h"
 
+/* The search for the mappings above a group follows at most this many memberships. */
+#define SEARCHED_LINKS_MAX 64u
+
 struct role_mask roles_mask(const struct state_view *view, uint64_t directory, struct bytes names)
 {
     struct role_mask mask = ROLE_MASK_NONE;
@@ -106,6 +109,40 @@ struct bytes roles_of_mapping(const struct state_view *view, uint64_t directory,
     struct row row = ROW(TABLE_MAPPINGS, mapping, directory, .group = id);
     (void)view_get(view, &row);
     return row.mapping.roles;
+}
+
+/* Adds the roles of the mappings at and above a group to `mask`. Returns false if it gave up. */
+static bool search_upwards(const struct state_view *view, uint64_t directory, uint64_t id,
+                           struct role_mask *mask)
+{
+    uint64_t groups[SEARCHED_LINKS_MAX + 1] = {id};
+    unsigned count = 1, links = 0;
+    for (unsigned i = 0; i < count; i++) {
+        struct bytes names = roles_of_mapping(view, directory, groups[i]);
+        *mask = role_mask_or(*mask, roles_mask(view, directory, names));
+        uint64_t ref = ref_of(ITEM_GROUP, groups[i]), parent = 0;
+        while ((parent = links_parents_next(view, directory, ref, parent)) != 0) {
+            if (++links > SEARCHED_LINKS_MAX)
+                return false;
+            unsigned known = 0;
+            while (known < count && groups[known] != parent)
+                known++;
+            if (known == count)
+                groups[count++] = parent;
+        }
+    }
+    return true;
+}
+
+bool roles_of_group(const struct state_view *view, uint64_t directory, uint64_t id,
+                    struct role_mask *ret_mask)
+{
+    struct row mapping = row_of_directory(TABLE_MAPPINGS, directory);
+    bool is_complete = true;
+    *ret_mask = role_masks_get(view, directory, ref_of(ITEM_GROUP, id));
+    if (directory_profile(view, directory).never_live != 0 && view_find_from(view, &mapping, 1))
+        is_complete = search_upwards(view, directory, id, ret_mask);
+    return !is_complete || role_mask_any(*ret_mask);
 }
 
 struct bytes roles_rules(const struct state_view *view, uint64_t directory)

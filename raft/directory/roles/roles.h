@@ -19,6 +19,7 @@
 #define ROLLCALL_DIRECTORY_ROLES_H
 
 #include "raft/directory/protocol/role.h"
+#include "raft/directory/protocol/role_mask.h"
 #include "raft/directory/store/view.h"
 
 /* Writes the names of the user's roles. Returns false if the directory does not use roles yet. */
@@ -26,6 +27,12 @@ bool roles_of_user(const struct state_view *view, const struct user_row *user,
                    struct writer *names);
 /* Returns the roles of the group's own mapping, which borrow from the view. */
 struct bytes roles_of_mapping(const struct state_view *view, uint64_t directory, uint64_t id);
+/* Returns true if the group gives roles to its members, by its own mapping or by that of a group
+ * that contains it, and sets `ret_mask` to those roles. In a directory that has never been live,
+ * these are the roles that it will give. They are then found by a bounded search, and a group with
+ * too many groups above it counts as giving roles. */
+bool roles_of_group(const struct state_view *view, uint64_t directory, uint64_t id,
+                    struct role_mask *ret_mask);
 /* Returns the packed rules of a directory, which borrow from the view. */
 struct bytes roles_rules(const struct state_view *view, uint64_t directory);
 

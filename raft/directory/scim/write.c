@@ -5,7 +5,8 @@
  *   1. REJECTED: the command is invalid, or no id is left.
  *   2. NOT_FOUND, then CONDITION_FAILED. A CREATE has no conditions.
  *   3. EMAIL_TAKEN, for a CREATE_SIMPLE. Then SCIM_REFUSED: an operation fails, the result is too
- *      large, its key breaks a rule of matching.h, or its name is missing or taken.
+ *      large, its key breaks a rule of matching.h or roles/replaced.h, or its name is missing or
+ *      taken. Last, SCIM_REFUSED if it adds a member to a held group.
  *   4. OVER_LIMIT, if the directory would grow beyond its quota.
  *
  * A command that changes nothing leaves the version as it was.
@@ -14,6 +15,7 @@
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/roles/kept.h"
+#include "raft/directory/roles/replaced.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/scim/announced.h"
 #include "raft/directory/scim/matching.h"
@@ -191,10 +193,28 @@ static bool make_document(struct writing *w)
     return true;
 }
 
+/* Applies rules 4 and 5 of roles/replaced.h. matching_check then checks the document's size. */
+static bool protect_group(struct writing *w, struct writer *out)
+{
+    const struct group_row *group = &w->row.group;
+    struct bytes key = person_key(w->now);
+    if (group->version == 0 || bytes_equal(key, person_key(w->old)) ||
+        !replaced_protects(w->entry->view, group))
+        return true;
+    if (key.len == 0)
+        w->now = person_put_with(out, w->now, "externalId", person_key(w->old));
+    if (!w->entry->is_bound || !replaced_changes_key(w->entry->view, group, w->now))
+        return true;
+    replaced_hold(w->entry, group->id);
+    return refuse(w, SCIM_GROUP_REPLACED, 0, w->ref);
+}
+
 static bool check_person(struct writing *w, struct writer *out)
 {
     if (!w->matches)
         return true;
+    if (w->command->type == ITEM_GROUP && !protect_group(w, out))
+        return false;
     if (w->command->type == ITEM_GROUP && takeover_is_refused(w->entry, &w->row.group, w->now))
         return refuse(w, SCIM_OTHER_PROVIDER, 0, w->ref);
     struct matching_verdict verdict =

@@ -352,6 +352,21 @@ static void index_mapping(struct map *indexes, bool add, const struct row *row)
         index_pair(indexes, add, INDEX_REPLACED, row, mapping->replaced_round, mapping->group);
 }
 
+static void index_group(struct map *indexes, bool add, const struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    const struct group_row *group = &row->group;
+    if (group->mark != 0)
+        index_pair(indexes, add, INDEX_UNLISTED, row, ITEM_GROUP, group->id);
+    if (group->held_round == 0)
+        return;
+    struct writer key = view_index_key(buffer, INDEX_REPLACED, group->directory);
+    key_put_number(&key, group->held_round);
+    key_put_number(&key, group->id);
+    key_put_number(&key, 1); /* The key must differ from any that the group's mapping has. */
+    index_one(indexes, add, &key, NULL);
+}
+
 static enum view_index email_index_of(const struct user_row *user)
 {
     return user->document.len > 0 ? INDEX_SHOWN_EMAILS : INDEX_EMAILS;
@@ -433,8 +448,8 @@ void row_index(struct map *indexes, bool add, const struct row *row, bool texts)
         index_warnings(indexes, add, &row->profile);
     if (row->table == TABLE_USERS) {
         index_user(indexes, add, row);
-    } else if (row->table == TABLE_GROUPS && row->group.mark != 0) {
-        index_pair(indexes, add, INDEX_UNLISTED, row, ITEM_GROUP, row->group.id);
+    } else if (row->table == TABLE_GROUPS) {
+        index_group(indexes, add, row);
     } else if (row->table == TABLE_WAITING) {
         const struct waiting_row *waiting = &row->waiting;
         index_pair(indexes, add, INDEX_WAITING_KEYS, row, waiting->key_hash, waiting->group);

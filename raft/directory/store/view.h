@@ -145,7 +145,7 @@ enum view_index {
     INDEX_LACKED_ROLES,
     INDEX_DOMAINS,  /* length of a domain's name, the name, directory + 1: of verified claims */
     INDEX_LOOKUPS,  /* domain_queue(), directory, name: of the claims that need a lookup */
-    INDEX_REPLACED, /* directory, replaced_round, group: of mappings (roles/replaced.h) */
+    INDEX_REPLACED, /* directory, round, group, and 1 if it is held (roles/replaced.h) */
     INDEX_LEAVERS,  /* See store/leaver_index.h. */
 };
 

@@ -1,10 +1,13 @@
-"""The warning `group_replaced`: a mapped group gets another external ID."""
+"""The warning `group_replaced`: a mapped group gets another external ID.
+
+In a directory that matches by external ID, only the vendor can cause that (held_groups_test.py).
+"""
 import uuid
 
 import pytest
 
 from scim import Directory, Object, events, same
-from vendor import ask, bearer, configure, fitting, map_group, shown
+from vendor import as_vendor, ask, bearer, configure, fitting, map_group, shown
 from waiting import wait_until
 
 pytestmark = pytest.mark.group("warnings/name_a_replaced_group")
@@ -12,7 +15,10 @@ pytestmark = pytest.mark.group("warnings/name_a_replaced_group")
 
 @pytest.fixture(params=["externalId", "userName"])
 def d(cluster: object, request: pytest.FixtureRequest) -> Directory:
-    return Directory(uuid.uuid4().hex, match=request.param)
+    directory = Directory(uuid.uuid4().hex, match=request.param)
+    if request.param == "externalId":
+        directory.bearer = as_vendor()
+    return directory
 
 
 def _mapped(d: Directory, name: str = "IT", role: str = "admin") -> str:
@@ -51,7 +57,7 @@ def test_it_names_the_groups_that_are_still_mapped(d: Directory) -> None:
 
 
 def test_the_customer_is_told_and_dismisses_it(cluster: object) -> None:
-    d = Directory("told")
+    d = Directory("told", match="userName")
     it, sales = _mapped(d), _mapped(d, "Sales", "viewer")
     _set_key(d, it, "second")
     wait_until(lambda: events(d.root, type="directory.warning")[0])
@@ -68,6 +74,7 @@ def test_the_customer_is_told_and_dismisses_it(cluster: object) -> None:
 
 
 def test_a_removed_key_is_compared_with_the_next(d: Directory) -> None:
+    configure(d, match="userName")
     it = _mapped(d)
     for key in "first", "second":
         d.patch(it, ("remove", "externalId"))
@@ -89,6 +96,7 @@ def test_first_keys_unmapped_groups_and_rehearsals_raise_none(d: Directory) -> N
 
 def test_a_release_forgets_the_keys(d: Directory) -> None:
     it, sales = _mapped(d), _mapped(d, "Sales")
+    configure(d, match="userName")
     d.patch(sales, ("remove", "externalId"))
     ask(200, "POST", d.root + "/release-keys")
     configure(d, live=True)

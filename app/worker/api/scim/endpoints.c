@@ -150,6 +150,28 @@ static void explain_key(const struct users_scim_refused *refused, struct scim_fa
     ret_fault->status = 409;
 }
 
+/* Explains a refusal by the rules of raft/directory/roles/replaced.h. */
+static void explain_group(const struct users_scim_refused *refused, struct scim_fault *ret_fault)
+{
+    if (refused->refusal == SCIM_GROUP_REPLACED)
+        scim_refuse(ret_fault, "mutability",
+                    "externalId: the group g%" PRIu64
+                    " gives roles, so it keeps its externalId. If this is a second group, give it "
+                    "another name, or match groups by externalId. If it replaces the first, delete "
+                    "that or take its roles away. Then dismiss the warning group_replaced on the "
+                    "set-up page; until then, no member can be added",
+                    ref_id(refused->other));
+    else
+        scim_refuse(ret_fault, "mutability",
+                    "members: none was added, because another externalId was sent for the group "
+                    "g%" PRIu64
+                    ", which gives roles. Only the removals of members were applied. Make sure "
+                    "that no second group has its name, dismiss the warning group_replaced on the "
+                    "set-up page, and send the group again",
+                    ref_id(refused->other));
+    ret_fault->status = 409;
+}
+
 static void explain(const struct exchange *x, const struct users_scim_refused *refused,
                     struct scim_fault *ret_fault)
 {
@@ -182,6 +204,10 @@ static void explain(const struct exchange *x, const struct users_scim_refused *r
     case SCIM_KEY_TOO_LATE:
     case SCIM_OTHER_PROVIDER:
         explain_key(refused, ret_fault);
+        return;
+    case SCIM_GROUP_REPLACED:
+    case SCIM_GROUP_HELD:
+        explain_group(refused, ret_fault);
         return;
     case SCIM_NO_TARGET:
         scim_refuse(ret_fault, "noTarget", "operation %u: the filter of its path matches no value",
