@@ -4,6 +4,7 @@ from typing import Any
 import pytest
 
 from scim import Answer, Directory, Object, events, request, same, without_warnings
+from vendor import bearer
 
 pytestmark = pytest.mark.group("users/are_deactivated_and_reactivated_in_one_write")
 
@@ -40,7 +41,8 @@ def test_patch_deactivates_and_reactivates(d: Directory) -> None:
         same([first.json, _ask(d, "GET").json], [shown, shown])
         same([_is_allowed(d), d.get("1")["active"]], [body["active"]] * 2)
         same(request("GET", d.root).json["active_users"], int(body is ON))
-        same(d.read("/Users?filter=active+eq+false")["totalResults"], int(body is OFF))
+        inactive = d.send(200, "GET", "/Users?filter=active+eq+false", headers=bearer(d, "read"))
+        same(inactive.json["totalResults"], int(body is OFF))
         for idle in body, {"active": None}, shown:
             same(_ask(d, "PATCH", idle).headers["ETag"], first.headers["ETag"])
     same(_types(d), ["user.created", "user.deactivated", "user.reactivated"])

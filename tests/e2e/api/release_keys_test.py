@@ -38,6 +38,7 @@ def _actions(d):
 
 
 def test_lists_have_only_users_with_keys(d):
+    configure(d, match="userName")
     ids = [account(d, ANN), d.user("b", externalId="2"), record(d, "c", active=False),
            d.user("d", externalId="4", active=False), record(d, "e")]
     same(_listed(d, "/Users"), [ids, 5])

@@ -40,8 +40,8 @@ def _ctl(*words):
 
 def test_a_rule_gives_roles_and_is_audited(d):
     rules = [_rule("Ärztin"), _rule("IT", ENTERPRISE + ":department", ["viewer"])]
-    ann = record(d, "ann", title="äRZTIN", **{ENTERPRISE: {"department": "it"}})
-    bob = record(d, "bob", title="editor", userType="Ärztin")
+    ann = d.user("ann", title="äRZTIN", **{ENTERPRISE: {"department": "it"}})
+    bob = d.user("bob", title="editor", userType="Ärztin")
     same(fitting("Rules", _put(d, rules, 200, bearer(d, "setup", may_map=True))), {"rules": rules})
     same([access(d, id=ann)[key] for key in ("roles", "rules")], [["editor", "viewer"], rules])
     same([access(d, id=bob).get(key) for key in ("roles", "rules")], [[], None])
@@ -131,7 +131,7 @@ def test_a_rehearsal_shows_rules_and_gives_no_roles():
 
 
 def test_entra_ids_add_warns_under_a_rule_on_roles(d):
-    user, plain = record(d, "ann"), [{"value": "Admin"}, {"value": "Reader"}]
+    user, plain = d.user("ann"), [{"value": "Admin"}, {"value": "Reader"}]
     text = [{"value": json.dumps({"id": "1", "value": "Admin", "displayName": "Admin"})}]
     _put(d, [_rule("Admin")])
     _patch(d, user, "Add", "roles", text)

@@ -85,6 +85,7 @@ def test_a_provider_claims_what_was_imported(d):
 def test_import_explains_a_repeated_key(d):
     text = f"email,externalId\n{ANN},a\n{BOB},b\ncy@x.example,c\ndee@x.example,c\ne@x.example,C\n"
     ann, bob = d.user("ann", externalId="a"), d.user("bob", externalId="b", active=False)
+    configure(d, match="userName")
     _import(d, text, 0, "--dry-run")
     configure(d, match="externalId")
     same(re.findall("externalId: (.*?) has it", _import(d, text, 3, "--dry-run")),
@@ -187,6 +188,7 @@ def test_marks_and_waiting_mappings_are_loaded_and_a_release_confirms_nobody():
 
 
 def test_an_interrupted_release_is_repeated(d):
+    configure(d, match="userName")
     _import(d, "email,externalId\n" + "".join(f"{n}{ANN},k{n}\n" for n in range(5000)))
     release = f"directory release-keys {name_of(d)}"
     with subprocess.Popen(CTL + release.split(), stdin=subprocess.DEVNULL) as first:

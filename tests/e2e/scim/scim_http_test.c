@@ -12,7 +12,9 @@
 #define ACME   "/directories/acme" SCIM
 #define USERS  ACME "/Users"
 #define GROUPS ACME "/Groups"
-#define ANN    "{\"userName\":\"ann\",\"name\":{\"givenName\":\"Ann\",\"familyName\":\"Lee\"}}"
+#define ANN                                          \
+    "{\"userName\":\"ann\",\"externalId\":\"00u1\"," \
+    "\"name\":{\"givenName\":\"Ann\",\"familyName\":\"Lee\"}}"
 #define REPLACE(path, value) \
     "{\"Operations\":[{\"op\":\"replace\",\"path\":\"" path "\",\"value\":\"" value "\"}]}"
 
@@ -183,7 +185,9 @@ Test(scim_http, serves_resources_and_refuses_with_scim_errors, .timeout = 120)
     expect_get(ACME "/ServiceProviderConfig", 200, "\"patch\":{\"supported\":true}");
     expect_get(ACME "/Schemas/urn%3Aietf:params:scim:schemas:core:2.0:Group", 200, "\"members\"");
     expect_get(ACME "/ResourceTypes/Device", 404, "");
+    use_token("\"role\":\"write\""); /* A provider finds no user without an external ID. */
     expect_simple_view();
+    use_token("\"role\":\"write\",\"directory\":\"acme\"");
     expect_refusals();
     expect("DELETE", GROUPS "/g1", "", 204, "");
     expect_get(GROUPS "/g1", 404, "no resource");
@@ -258,7 +262,9 @@ Test(scim_http, pages_by_index_and_by_cursor, .timeout = 300)
     struct stack stack = start_acme();
     char text[256];
     for (int id = 1; id <= PEOPLE; id++) {
-        snprintf(text, sizeof(text), "{\"userName\":\"person %d\",\"title\":\"%0100d\"}", id, id);
+        snprintf(text, sizeof(text),
+                 "{\"userName\":\"person %d\",\"externalId\":\"k%d\",\"title\":\"%0100d\"}", id, id,
+                 id);
         expect("POST", USERS, text, 201, "");
     }
     expect_streamed_group();

@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 import pytest
 
-from scim import ENTERPRISE, USER, Directory, patch_body, path_of, person, refs, same
+from scim import ENTERPRISE, USER, Directory, patch_body, path_of, person, refs, request, same
 
 pytestmark = [
     pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
@@ -59,6 +59,9 @@ def test_groups_of_one_name_differ_by_external_id(d: Directory) -> None:
     d.finds('displayName eq "crew"', first, second, third, at="/Groups")
     for rest in {}, {"externalId": "a"}:
         d.refuses(409, "uniqueness", "POST", "/Groups", {"displayName": "Crew"} | rest)
+    same(d.put(second, {"displayName": "crew"})["externalId"], "b")
+    request("PATCH", d.root, {"match": "userName"})  # There, a PUT can remove an external ID.
+    for rest in {}, {"externalId": "a"}:
         d.refuses(409, "uniqueness", "PUT", path_of(second), {"displayName": "crew"} | rest)
     d.refuses(409, "uniqueness", "PATCH", path_of(second), patch_body(("remove", "externalId")))
 

@@ -22,7 +22,7 @@ GUEST = "bo_home.example#EXT#@acme.example"
 
 def _attributes(resource):
     return {name: value for name, value in resource.items()
-            if name not in ("schemas", "id", "meta", "groups", "userName", "active")}
+            if name not in ("schemas", "id", "meta", "groups", "externalId", "userName", "active")}
 
 
 def _becomes(d, stored, operation, wanted):
@@ -242,6 +242,7 @@ def test_adoption_stays_within_the_quota(d: Directory):
 
 
 def test_a_customer_changes_provider(d: Directory):
+    request("PATCH", d.root, {"match": "userName"})  # It lets a provider replace an external ID.
     ann, left = d.user("ann", externalId="old-1"), d.user("bo", externalId="old-2")
     group = d.group(ann, left, externalId="old-g")
     name = d.root.split("/")[-1]
@@ -262,6 +263,7 @@ def test_a_customer_changes_provider(d: Directory):
 
 
 def test_a_leavers_name_goes_to_somebody_else(d: Directory):
+    request("PATCH", d.root, {"match": "userName"})
     names = ("deleted", "renamed", "late")
     leavers = [d.user(name, externalId="old", active=False, emails="a@x.org") for name in names]
     group = d.group(*leavers)
