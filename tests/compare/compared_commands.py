@@ -4,6 +4,7 @@ import re
 from itertools import product
 
 from scim import ENTERPRISE, USER
+from twins import BY_NAME
 
 #: The commands in their order. None of them reaches beyond its cluster and its folder.
 COMMANDS = """
@@ -48,7 +49,7 @@ LABELS = ["Grade", "Grade (A=junior; B=senior)", "Level 1=low", "Cost center flo
 def import_file(twins, case, data, **settings):
     """A present user takes the id 1, so the file's ids change."""
     name = f"import-{twins.compared}"
-    twins.ask(case, "POST", "/directories", {"name": name, **settings})
+    twins.ask(case, "POST", "/directories", BY_NAME | {"name": name, **settings})
     twins.ask(case, "POST", f"/directories/{name}/users", {"name": "Present"})
     twins.write(name, data)
     twins.ctl(case, f"import {name} --directory {name}")

@@ -1,4 +1,5 @@
 """Requests to every route: the rows of the OpenAPI test, a customer's life, and all reads."""
+import json
 import re
 import sys
 from itertools import product
@@ -6,6 +7,7 @@ from itertools import product
 from local_stack import ROOT
 from openapi import Document
 from scim import ENTERPRISE, USER, patch_body
+from twins import BY_NAME
 from web import bearer
 
 sys.path.append(str(ROOT / "tests/e2e/api"))
@@ -40,7 +42,9 @@ ABOUT_THE_PROGRAM = ("/openapi.json", "/metrics", "/doctor", "/cluster")
 
 def ask_rows(twins, document, rows):
     """A lookup of a domain would race with the next row, so `domain check` stands for it."""
-    for name, path, headers, body, *_ in rows:
+    for name, path, headers, body, status, *_ in rows:
+        if (name, status) == ("createDirectory", 201):
+            body = json.dumps(BY_NAME | json.loads(body))
         if (operation := document.operations.get(name)) and "checking" not in (body or ""):
             twins.ask(name, operation.method, path, body, headers)
 
@@ -114,6 +118,19 @@ def live_through_a_customer(twins, document):
     read_everything(twins, document, "life")
     ask("POST", "/release-keys", {})
     twins.contents("released keys", "life")
+
+
+def create_with_the_defaults(twins):
+    """This comes last, because every later list of directories would repeat its differences."""
+    case = "defaults"
+    twins.ask(case, "POST", "/directories", {"name": "by-api"})
+    twins.ctl(case, "directory add by-command")
+    twins.ask(case, "GET", "/directories/by-command")
+    twins.keep("by_api", twins.ask(case, "POST", "/tokens", {
+        "name": "provider", "role": "write", "directory": "by-api"}), "token")
+    for user in {"userName": "ann", "externalId": "00u1"}, {"userName": "bob"}:
+        twins.both(f"{case}: the user {user['userName']}", lambda side: side.ask(
+            "POST", "/directories/by-api/scim/v2/Users", user, bearer("{by_api}"))["status"])
 
 
 def compare(twins):

@@ -31,6 +31,8 @@ MASKED_TEXTS = re.compile("|".join([
 MASKED_FIELDS = re.compile(r"(\w+_)?(index|ms|seconds)|last|commit|applied|match|run"
                            r"|sequence|newest|waiting|history_bytes")
 ABSENT = "(absent)"
+#: The releases have other defaults, so each directory names the setting that it had in the last.
+BY_NAME = {"match": "userName"}
 
 
 class Difference(NamedTuple):
@@ -145,7 +147,7 @@ class Twins:
 
     def directory(self, case: str, name: str, **settings: Any) -> dict[str, str]:
         """Creates a directory, and returns the headers of its provider."""
-        self.ask(case, "POST", "/directories", {"name": name, **settings})
+        self.ask(case, "POST", "/directories", BY_NAME | {"name": name, **settings})
         self.keep(name.replace("-", "_"), self.ask(case, "POST", "/tokens", {
             "name": "provider", "role": "write", "directory": name}), "token")
         return bearer("{%s}" % name.replace("-", "_"))
