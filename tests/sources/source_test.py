@@ -167,6 +167,7 @@ def test_a_moved_source_goes_on_and_a_restored_one_waits(d):
 
 
 def test_wrong_requests_name_their_fault(d):
+    configure(d, match="userName")
     missing = fitting("NoSource", ask(404, "GET", d.root + "/source"))
     same([missing["google"], missing["match"]], [False, "userName"])
     assert "externalId" in ask(409, "POST", d.root + "/source/runs", LDAP)["detail"]
@@ -192,6 +193,7 @@ def test_wrong_requests_name_their_fault(d):
 def test_only_administrators_and_links_see_the_proof(d, google):
     """This test comes last, because it switches Google on."""
     up()
+    configure(d, match="userName")
     assert "externalId" in ask(409, "PUT", d.root + "/source", GOOGLE)["detail"]
     configure(d, match="externalId")
     retried = bearer(d, "setup") | {"Rollcall-Request-Id": "7" * 32}

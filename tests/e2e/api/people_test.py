@@ -29,8 +29,9 @@ def _leaver(d, name, key, **attributes):
     return user
 
 
-def test_the_defaults_match_by_name(d):
-    same(shown(d, "match", "leavers_lose_groups", "live"), ["userName", False, True])
+def test_a_directory_can_match_by_name(d):
+    same(shown(d, "match", "leavers_lose_groups", "live"), ["externalId", False, True])
+    configure(d, match="userName")
     ann, bob = account(d, ANN), _leaver(d, BOB, "b")
     for name, user in (ANN, ann), (BOB, bob):
         d.finds(f'userName eq "{name}"', user)
@@ -276,6 +277,7 @@ def test_no_rule_refuses_a_deactivation(d):
 
 
 def test_keys_that_were_shared_before_admit_nobody(d):
+    configure(d, match="userName")
     twins = [d.user(name, externalId="same") for name in (ANN, BOB)]
     _by_key(d)
     access(d, 409, externalId="same")

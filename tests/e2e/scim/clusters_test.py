@@ -73,7 +73,7 @@ def test_each_directory_reaches_its_cluster(nginx):
         else:
             wait_until(lambda: not Path(os.environ["D"], f"node-{follower}/nginx.pid").exists())
         for i in range(9):
-            user = {"userName": f"{part}{i}", "title": "x" * 20000}
+            user = person(f"{part}{i}", title="x" * 20000)
             same(request("POST", f"{scim}/Users", user, bearer, PROXY).status, 201)
             body = patch_body(("remove", "members", refs("1")))
             same(request("PATCH", f"{scim}/Groups/g1", body, bearer, PROXY).status, 204)
