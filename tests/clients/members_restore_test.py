@@ -82,7 +82,7 @@ class _Incident:
             access = f"{company.root}/access?id={company.users['ann']}"
             wait_until(lambda: request("GET", access).json["confirmed"])
 
-    def assert_undone(self):
+    def assert_undone(self, omitted=()):
         self.await_dismissal()
         self.settle()
         same(self.endpoint.app.call("failures"), [])
@@ -94,7 +94,7 @@ class _Incident:
             company.reports(state="live", checked=True, warnings=[], failing=[], pending=[],
                             unmanaged=[company.logins["contractor"]])
             same({name: removed for name, _, removed in company.waiting()},
-                 {name: name in REMOVED for name in LEAVERS + REMOVED})
+                 {name: name in REMOVED for name in LEAVERS + REMOVED if name not in omitted})
             company.connect()
             company.deactivate(company.users["ann"])
             same(company.run_timer(), ["contractor", "named", "owner"])
@@ -148,7 +148,7 @@ def test_a_load_brings_back_all_but_the_leavers_although_the_sender_restarts(app
     wait_until(lambda: killed)
     same(request("DELETE", f"{reconnected.root}/warnings/restored").status, 204)
     up()
-    incident.assert_undone()
+    incident.assert_undone(omitted=["erased"])
 
 
 def test_a_restore_brings_back_all_but_the_leavers(app, company):

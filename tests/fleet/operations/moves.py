@@ -179,6 +179,7 @@ def change_provider(a: Actor, c: Clusters) -> None:
     d.home.ctl("directory", "release-keys", d.name, *options)
     if options:
         d.replace_revoked_token()
+        d.file = None  # A load would omit the token with which the model reads the directory.
     d.commit_release()
     person = d.rows[user] | {"externalId": d.text()}
     d.scim("POST", "/Users", person, (201,))
