@@ -138,6 +138,8 @@ three_nodes() {
     step 'the declared attributes are served' within 60 has_declared 'Badge number'
     step 'the Service keeps a browser at one pod' field_is service/rollcall .spec.sessionAffinity ClientIP
     step 'the Ingress leads to the Service' field_is ingress/rollcall ..service.name rollcall
+    step "and keeps customers' files off the controller's disk" \
+        field_is ingress/rollcall '.metadata.annotations.nginx\.ingress\.kubernetes\.io/proxy-request-buffering' off
     step 'URLs have its host' scim_has 8081 https://scim.example.org/directories/acme
     step 'the shared claim gets a backup' has_backup shared
     step 'which is copied to the bucket' within 120 has_copy
