@@ -34,7 +34,8 @@ storage:
   size: 10Gi
   className: ''
 
-# `size` or `existingClaim` switches scheduled backups on.
+# Each node keeps its daily backups on its own volume, unless `size` or `existingClaim` gives them another.
+# `ROLLCALL_BACKUP_DIR: ''` in `settings` switches them off.
 backup:
   # A second volume for each node.
   size: ''

@@ -7,7 +7,7 @@
 backups='' remote_backups='' # oldest first
 loose_backups=''             # those at the top of the remote, outside any cluster's folder
 records='' record_paths=''   # the readable records of restores, and the files that should hold one
-read -rd '' backup_dir <<<"${ROLLCALL_BACKUP_DIR-}"
+read -rd '' backup_dir <<<"${ROLLCALL_BACKUP_DIR-$DEPLOY_BACKUP_DIR}"
 
 # Fills the lists from the remote. After a failure, `fault` has the reason.
 list_remote() {

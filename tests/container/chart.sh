@@ -89,13 +89,16 @@ make_provider() { provider=$(ask 8081 /tokens -d '{"name":"idp","role":"write","
 
 # On a busy machine a write may take effect without an answer, so each try ends with a read.
 add_directory() { ask 8081 /directories -d '{"name":"acme"}'; ask 8081 /directories/acme; }
-add_ann() { scim 8081 -d '{"userName":"ann@acme.example"}'; answer_has 8081 ann@acme.example; }
+add_ann() { scim 8081 -d '{"userName":"ann@acme.example","externalId":"key-ann"}'; answer_has 8081 ann@acme.example; }
 writes_ann() { token=$(typed 'get secret') && within 30 add_directory && within 30 make_provider && within 30 add_ann; }
-has_backup() { within 60 compgen -G "volumes/$1/*/*.backup"; } # claim
+has_backup() { within 60 compgen -G "volumes/$1/*/*.backup*"; } # claim
 
-make_bucket_secret() { start_bucket && bucket_settings >bucket.env && typed 'from-env-file'; }
+make_bucket_secret() {
+    start_bucket && bucket_settings >bucket.env && echo "ROLLCALL_BACKUP_RECIPIENTS=$(age-keygen | age-keygen -y)" >>bucket.env &&
+        typed 'from-env-file'
+}
 has_copy() {
-    local files=(volumes/shared/rollcall-1/*.backup)
+    local files=(volumes/shared/rollcall-1/*.backup.age)
     with_bucket_key rclone cat "vault:backups/rollcall/${files[0]##*/}" | cmp - "${files[0]}"
 }
 
@@ -110,9 +113,12 @@ changes_token() {
 
 three_nodes() {
     local before id
-    step 'one command installs three nodes, and warns of missing backups' eval 'typed "helm install rollcall" | grep "no backups"'
+    step 'one command installs three nodes' typed 'helm install rollcall'
     step 'their pods are admitted, and pass their probes' serve_pods rollcall-{1,2,3}
     step 'the generated token adds a directory, and SCIM writes to it' writes_ann
+    step 'no pod logs it' eval "! printed rollcall-1 $token && logs_no_token rollcall-1"
+    step 'a pod creates no other' fails_with ROLLCALL_ADMIN_TOKEN_FILE podman exec rollcall-1 rollcall-container token
+    step 'each takes a backup by itself' eval 'has_backup data-rollcall-1/node && has_backup data-rollcall-3/node'
     step 'they speak only TLS' within 30 speaks_only_tls
     step 'a customer sends files' sends_files rollcall-2 http://127.0.0.1:8082
     step 'which stay in memory' keeps_files_in_memory rollcall-2 256
@@ -126,7 +132,7 @@ three_nodes() {
     echo 'settings: {ROLLCALL_BRAND: A $(B) $$ C, ROLLCALL_SNAPSHOT_ENTRIES: 1000000, ROLLCALL_MOVED: no,
         ROLLCALL_ATTRIBUTES: "manager,badge=Badge number"}' >more.yaml
     step "the operator makes a Secret with a bucket's key" make_bucket_secret
-    step 'an upgrade adds settings, backups and an Ingress' upgrade -f more.yaml --set existingSecrets.settings=bucket,files.readers=1 \
+    step 'an upgrade adds settings, a volume for backups and an Ingress' upgrade -f more.yaml --set existingSecrets.settings=bucket,files.readers=1 \
         --set backup.existingClaim=shared,ingress.host=scim.example.org,ingress.tlsSecret=https
     step 'it keeps the secrets' secrets_are "$before"
     for id in 3 2 1; do

@@ -210,7 +210,7 @@ has_bob() { curl -fsS localhost:8080/users | grep '"name":"Bob"'; }
 
 sends_files_from_host() {
     local customer
-    post /directories '{"name":"yew","match":"externalId"}' &&
+    post /directories '{"name":"yew"}' &&
         customer=$(post /tokens '{"name":"hr","role":"write","directory":"yew"}' | jq -er .token) &&
         "$root/tests/installed/send_files.sh" http://localhost:8080/directories/yew "$customer"
 }
