@@ -161,7 +161,7 @@ opens_link() { # text with a set-up link
 
 demo() {
     step 'one command shows the demo' tell_story
-    step 'its ports are published on loopback only' publishes_only rollcall-demo 8080 8130 8131
+    step 'its ports are published on loopback only' publishes_only rollcall-demo 8130 8131 8132
     step 'its set-up link opens on the host' opens_link "$(printed rollcall-demo 'set-up page')"
     step 'it says that it is a trial' says_it_is_a_trial rollcall-demo
     step 'its story passes in a browser on the host' story_passes
@@ -261,8 +261,22 @@ fresh_start() {
     step 'it stops' press_ctrl_c
 }
 
+# Both terminals are open at once, and Ctrl-C in one leaves the other alone.
+side_by_side() {
+    local demo
+    step 'the demo starts again' start_demo
+    demo=$foreground
+    step "the README's second command works while it runs" start_run
+    step 'both serve' eval 'status_is 200 localhost:8080/users && status_is 200 localhost:8132/directories/acme'
+    step 'the cluster stops, and the demo goes on' eval 'press_ctrl_c && status_is 200 localhost:8132/directories/acme'
+    step 'the cluster starts again' start_run
+    foreground=$demo step 'the demo stops, and the cluster goes on' eval 'press_ctrl_c && status_is 200 localhost:8080/users'
+    step 'that stops too' press_ctrl_c
+}
+
 build_images
 demo
+side_by_side
 cluster
 like_desktop
 fresh_start

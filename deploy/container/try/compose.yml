@@ -28,7 +28,8 @@ services:
     <<: *trial
     container_name: rollcall-demo
     command: [demo]
-    ports: ['127.0.0.1:8080:18080', '127.0.0.1:8130:18130', '127.0.0.1:8131:18131']
+    # The demo leaves port 8080 to `run`, so both can run at once.
+    ports: ['127.0.0.1:8130:18130', '127.0.0.1:8131:18131', '127.0.0.1:8132:18132']
 
   run:
     <<: *trial

@@ -23,7 +23,7 @@ from typing import NoReturn
 
 LOOPBACK = "127.0.0.1"
 SOCKETS = Path("/run/relay")
-PUBLISHED_PORTS = {"demo": [8080, 8130, 8131], "run": [8080]}
+PUBLISHED_PORTS = {"demo": [8130, 8131, 8132], "run": [8080]}
 PUBLISHED_OFFSET = 10000
 #: The manual's own receivers use this port. They may run on the host or in the container.
 SHARED_PORT = 9000
