@@ -519,6 +519,8 @@ static int start(struct node *node)
     node->started_wall_ms = clock_wall_ms();
     start_loop(node); /* first: from here on signals are handled */
     background_thread_init(&node->loader);
+    if (boot_has_lost_log(node))
+        exit(NODE_EXIT_REFUSED);
     int result = open_directory(node);
     if (result == 0 && boot_was_removed(node))
         exit(NODE_EXIT_REMOVED);

@@ -265,6 +265,8 @@ Test(redis, lost_or_old_while_down_it_is_replayed_into_from_a_log_that_is_whole,
 
     /* Where the log was lost, the state lies beyond it. */
     run(&stack, "rm -rf $N/redis; mv $D/new $N/redis; mv $N/wal $D/wal; mkdir $N/wal");
+    expect_refusal(&stack, "event=refused .*has served alone");
+    run(&stack, "rm $N/served");
     expect_refusal(&stack, "event=refused .*the log ends at 0: the log was lost");
     run(&stack, "rm -rf $N/wal; mv $D/wal $N/wal");
     stack_up(&stack);
