@@ -8,7 +8,8 @@ import pytest
 
 from needs import ROOT
 
-UNFIT = ["a b", "a ", "a\tb", "a\nb", "a;b", "a&b", "a'b", 'a"b', "a$b", "a*", "a(b)", "a\\b", "a>b"]
+UNFIT = ["a b", "a ", "a\tb", "a\nb", "a;b", "a&b", "a'b", 'a"b', "a$b", "a*", "a(b)", "a\\b",
+         "a>b"]
 
 
 def dry_run(tree: Path, *words: str) -> subprocess.CompletedProcess[str]:
