@@ -12,7 +12,7 @@ import local_stack
 from customer import Customer
 from harness import STACK
 from jdbc import falling_silent
-from job import guide_block, raises
+from job import raises
 from scim import FRONT, same
 from server import api, new_token, url_of
 from shop import DATABASES, Shop
@@ -35,8 +35,8 @@ def adapt_to_mariadb(files: dict[str, str], shop: Shop) -> None:
                            (f"{MIGRATIONS}/V1__shop.sql", "bigserial", "bigint AUTO_INCREMENT")]:
         files[name] = files[name].replace(old, new)
     files["src/main/resources/application.properties"] += "spring.flyway.enabled=false"
-    migrations = [text for name, text in files.items() if name.startswith(MIGRATIONS)]
-    shop.script("".join(migrations) + guide_block("-- mariadb.sql"))
+    shop.script(files[f"{MIGRATIONS}/V1__shop.sql"])
+    shop.migrate_for_java()
 
 
 @pytest.fixture(scope="module")

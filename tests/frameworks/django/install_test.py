@@ -32,4 +32,4 @@ def test_the_installed_app_runs(origin: str, tmp_path: Path) -> None:
     variables = {"SOURCE": source, "PYTHONPATH": "", "DJANGO_SETTINGS_MODULE": "settings"}
     output = subprocess.check_output(["bash", "-ec", STEPS], cwd=tmp_path, text=True,
                                      env=os.environ | variables)
-    assert output.endswith("Applying rollcall_client.0001_initial... OK\n"), output
+    assert output.endswith("Applying rollcall_client.0002_private_tables... OK\n"), output

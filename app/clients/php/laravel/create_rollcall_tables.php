@@ -3,10 +3,25 @@
 declare(strict_types=1);
 
 use Illuminate\Database\Migrations\Migration;
+use Illuminate\Database\QueryException;
 use Illuminate\Database\Schema\Blueprint;
 use Illuminate\Support\Facades\Schema;
 
 return new class extends Migration {
+    /**
+     * Returns a REVOKE for each table or sequence that is granted to `anon` or `authenticated`. Supabase grants new
+     * tables to these roles, and its public API then serves them.
+     */
+    private const REVOCATIONS = <<<'SQL'
+        SELECT format('REVOKE ALL ON %s FROM %s CASCADE', pg_class.oid::regclass,
+            string_agg(DISTINCT grantee::regrole::text, ', ')) AS revocation
+        FROM pg_class LEFT JOIN pg_attribute ON attrelid = pg_class.oid, aclexplode(relacl || attacl)
+        WHERE grantee IN (to_regrole('anon'), to_regrole('authenticated')) AND grantee <> relowner
+            AND pg_class.oid IN (to_regclass('rollcall_directories'), to_regclass('rollcall_links'),
+                to_regclass(pg_get_serial_sequence('rollcall_links', 'id')))
+        GROUP BY pg_class.oid
+        SQL;
+
     public function up(): void
     {
         $this->createIfMissing('rollcall_directories', function (Blueprint $table): void {
@@ -29,6 +44,9 @@ return new class extends Migration {
             $table->text('state');
             $table->unique(['customer', 'login']);
         });
+        if (Schema::getConnection()->getDriverName() === 'pgsql') {
+            $this->revokePublicGrants();
+        }
     }
 
     /**
@@ -48,6 +66,29 @@ return new class extends Migration {
         }
         if (!Schema::hasTable($name)) {
             Schema::create($name, $columns);
+        }
+    }
+
+    /**
+     * Only the owner of existing tables can revoke them. Another role's REVOKE fails or has no effect, so only a second
+     * look at the grants tells the result.
+     */
+    private function revokePublicGrants(): void
+    {
+        $db = Schema::getConnection();
+        $revocations = fn (): array => array_column($db->selectFromWriteConnection(self::REVOCATIONS), 'revocation');
+        foreach ($revocations() as $revocation) {
+            try {
+                $db->transaction(fn (): bool => $db->statement($revocation));
+            } catch (QueryException) {
+                continue;
+            }
+        }
+        if ($remaining = implode('; ', $revocations())) {
+            error_log(
+                "Rollcall's tables are granted to roles of Supabase's public API, and this migration could not " .
+                "revoke that. As the tables' owner, run: $remaining;",
+            );
         }
     }
 };

@@ -83,12 +83,36 @@ COPY = [
     ),
 ]
 
+#: Returns a REVOKE for each table that is granted to `anon` or `authenticated`. Supabase grants new
+#: tables to these roles, and its public API then serves their emails and tickets. An owner keeps
+#: its privileges, because the application itself may have one of these names.
+REVOCATIONS = """
+    SELECT concat('REVOKE ALL ON ', relname, ' FROM ', string_agg(DISTINCT CAST(rolname AS TEXT),
+      ', '), ' CASCADE') AS revocation
+    FROM pg_class
+    JOIN pg_namespace ON pg_namespace.oid = relnamespace AND nspname = current_schema()
+    LEFT JOIN pg_attribute ON attrelid = pg_class.oid AND attacl IS NOT NULL
+    CROSS JOIN aclexplode(relacl || attacl)
+    JOIN pg_roles ON pg_roles.oid = grantee AND grantee <> relowner
+    WHERE rolname IN ('anon', 'authenticated') AND relname IN
+      ('rollcall_customers', 'rollcall_accounts', 'rollcall_items', 'rollcall_memberships')
+    GROUP BY relname ORDER BY relname"""
+
+#: Runs the `REVOCATIONS`. The exported statements serve both databases, so this one hides from
+#: SQLite. Comments nest only in PostgreSQL, which therefore sees just the DO. SQLite sees a pragma
+#: without effect, and takes the rest of that line as a comment.
+_REVOKE = (
+    "/* /* */ PRAGMA no_effect -- */ DO $$ DECLARE command text; BEGIN "
+    f"FOR command IN {' '.join(REVOCATIONS.split())} LOOP EXECUTE command; END LOOP; END $$\n"
+    "/* The line above keeps the tables private in PostgreSQL, and does nothing in SQLite. */"
+)
+
 #: The statements that create the customer and account tables, if you run your own migrations.
-SCHEMA = [part.create for part in TABLES + INDEXES]
+SCHEMA = [*(part.create for part in TABLES + INDEXES), _REVOKE]
 
 #: Further statements for PostgreSQL. They create an index, without which erasing a user scans all
 #: of the customer's accounts.
-POSTGRES_SCHEMA = [ERASURE_INDEX.create]
+POSTGRES_SCHEMA = [ERASURE_INDEX.create, _REVOKE]
 
 #: The statements that create the extra tables for the options `provision`, `group` and `profile`.
-PROVISION_SCHEMA = [part.create for part in COPY]
+PROVISION_SCHEMA = [*(part.create for part in COPY), _REVOKE]

@@ -84,16 +84,43 @@ export const COPY = [
   ),
 ];
 
+/**
+ * Returns a REVOKE for each table that is granted to `anon` or `authenticated`. Supabase grants new
+ * tables to these roles, and its public API then serves their emails and tickets. An owner keeps
+ * its privileges, because the application itself may have one of these names.
+ */
+export const REVOCATIONS = `
+  SELECT concat('REVOKE ALL ON ', relname, ' FROM ', string_agg(DISTINCT CAST(rolname AS TEXT),
+    ', '), ' CASCADE') AS revocation
+  FROM pg_class
+  JOIN pg_namespace ON pg_namespace.oid = relnamespace AND nspname = current_schema()
+  LEFT JOIN pg_attribute ON attrelid = pg_class.oid AND attacl IS NOT NULL
+  CROSS JOIN aclexplode(relacl || attacl)
+  JOIN pg_roles ON pg_roles.oid = grantee AND grantee <> relowner
+  WHERE rolname IN ('anon', 'authenticated') AND relname IN
+    ('rollcall_customers', 'rollcall_accounts', 'rollcall_items', 'rollcall_memberships')
+  GROUP BY relname ORDER BY relname`.trim();
+
+/**
+ * Runs the `REVOCATIONS`. The exported statements serve both databases, so this one hides from
+ * SQLite. Comments nest only in PostgreSQL, which therefore sees just the DO. SQLite sees a pragma
+ * without effect, and takes the rest of that line as a comment.
+ */
+const REVOKE =
+  '/* /* */ PRAGMA no_effect -- */ DO $$ DECLARE command text; BEGIN ' +
+  `FOR command IN ${REVOCATIONS.replace(/\s+/g, ' ')} LOOP EXECUTE command; END LOOP; END $$\n` +
+  '/* The line above keeps the tables private in PostgreSQL, and does nothing in SQLite. */';
+
 /** The statements that create the customer and account tables, if you run your own migrations. */
-export const SCHEMA = [...TABLES, ...INDEXES].map((part) => part.create);
+export const SCHEMA = [...[...TABLES, ...INDEXES].map((part) => part.create), REVOKE];
 
 /**
  * Further statements for PostgreSQL. They create an index, without which erasing a user scans all
  * of the customer's accounts.
  */
-export const POSTGRES_SCHEMA = [ERASURE_INDEX.create];
+export const POSTGRES_SCHEMA = [ERASURE_INDEX.create, REVOKE];
 
 /**
  * The statements that create the extra tables for the options `provision`, `group` and `profile`.
  */
-export const PROVISION_SCHEMA = COPY.map((part) => part.create);
+export const PROVISION_SCHEMA = [...COPY.map((part) => part.create), REVOKE];
