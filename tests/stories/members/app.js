@@ -34,9 +34,9 @@ class Application {
             provision: optional('provision', true),
             group: optional('group', (db, group) => this.#group(db, group)),
             endSessions: optional('end_sessions', (db, account) => this.#endSessions(db, account)),
-            failed: optional('failed', error => {
+            failed: error => {
                 if (!(error instanceof Broken)) throw error;
-            }),
+            },
         });
         return this.rollcall.migrate();
     }

@@ -35,9 +35,9 @@ class Application:
         self.db.executescript(Path(__file__).with_name("schema.sql").read_text())
         self.faults: list[str] = []
         optional = {"tickets": True, "provision": True, "group": self._group,
-                    "failed": self._failed, "end_sessions": self._end_sessions}
+                    "end_sessions": self._end_sessions}
         self.rollcall = Rollcall(**settings, timeout=90, create=self._create, changed=self._changed,
-                                 **{name: optional[name] for name in options})
+                                 failed=self._failed, **{name: optional[name] for name in options})
         self.rollcall.migrate(self.db)
 
     def set_faults(self, faults: list[str]) -> None:

@@ -234,8 +234,7 @@ class Customer:
         self.queue.wait_for(lambda: self.queue.sequence >= last)
         while self.queue.webhooks:
             if "error" in self.app.attempt("receive", *self.queue.webhooks[0]):
-                assert self.app.faults, "a webhook has failed"
-                assert "failed" not in self.app.options or "end_sessions" in self.app.faults
+                assert "end_sessions" in self.app.faults, "a webhook has failed"
                 return self.note("a webhook fails")
             self.queue.webhooks.popleft()
         self.note("the webhooks have arrived")

@@ -19,9 +19,7 @@ FAULTS = ("no_seats", "create", "changed", "group", "end_sessions")
 
 def choose_options(which: str, rng: Random) -> list[str]:
     share = {"none": 0, "some": .5, "all": 1}[which]
-    options = {name for name in ("tickets", "provision", "group", "failed") if rng.random() < share}
-    if "provision" in options:
-        options.add("failed")
+    options = {name for name in ("tickets", "provision", "group") if rng.random() < share}
     if "tickets" not in options or rng.random() < .5:
         options.add("end_sessions")
     return sorted(options)

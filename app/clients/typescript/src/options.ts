@@ -78,7 +78,7 @@ export type Options<C> = ApiOptions & {
   tickets?: boolean;
   /**
    * If true, the library creates an account for each person whom the identity provider provisions,
-   * once the directory is live. This requires the `failed` callback.
+   * once the directory is live.
    */
   provision?: boolean;
   /**
@@ -103,9 +103,9 @@ export type Options<C> = ApiOptions & {
   /** Selects an account's `profile` from its user's SCIM resource. Only the result is stored. */
   profile?: (resource: Resource, customer: string) => Profile | null;
   /**
-   * Receives the error of a callback that threw during a webhook or `catchUp`. If you set `failed`,
-   * the library rolls back only the callback that threw, so the error does not delay any
-   * deactivation. `catchUp` retries the callback.
+   * Receives the error of a callback that threw during a webhook or `catchUp`. The library rolls
+   * back only that callback, so the error does not delay any deactivation. `catchUp` retries the
+   * callback. By default, errors are logged.
    */
   failed?: (error: unknown, subject: Account | Group) => unknown;
   /**
@@ -128,9 +128,6 @@ export function validateOptions<C>(options: Partial<Options<C>>): void {
   // links or declares roles passes no callbacks.
   if (options.create && !options.endSessions && !options.tickets) {
     throw new TypeError('Pass `endSessions` or `tickets: true`, or leavers stay signed in.');
-  }
-  if (options.provision && !options.failed) {
-    throw new TypeError('`provision` needs `failed`, or one error holds up all deactivations.');
   }
 }
 

@@ -1,5 +1,6 @@
 // An application's unit tests in CommonJS. Both Jest and Node.js run them.
 const assert = require('node:assert/strict');
+const { format } = require('node:util');
 const { Database } = require('node-sqlite3-wasm');
 const { Members, Refused, Rollcall, Unavailable, sqlite } = require('rollcall-client');
 const { FakeServer } = require('rollcall-client/testing');
@@ -61,6 +62,49 @@ test('a webhook outlasts an outage and a failure', async () => {
   ann.rejoin();
   assert.equal((await rollcall.admit('acme', ann.claims)).id, 'older');
 });
+
+for (const provision of [false, true]) {
+  test(`a failing callback keeps no later leaver signed in (provision: ${provision})`, async () => {
+    const fake = new FakeServer();
+    const broken = new Set();
+    const emails = {};
+    const rollcall = new Rollcall({
+      ...fake.options,
+      database: sqlite(new Database()),
+      tickets: true,
+      provision,
+      create: (_, { email }) => email.split('@')[0],
+      changed(_, { id, email }) {
+        if (broken.has(id)) throw new Error('broken');
+        emails[id] = email;
+      },
+    });
+    await rollcall.migrate();
+    await rollcall.connect('acme', fake.signIn);
+    const acme = fake.customer('acme');
+    const ann = acme.join({ email: 'ann@acme.example' });
+    const bob = acme.join({ email: 'bob@acme.example' });
+    acme.goLive();
+    await rollcall.admit('acme', ann.claims);
+    const { ticket } = await rollcall.admit('acme', bob.claims);
+    broken.add('ann');
+    ann.change({ email: 'anna@acme.example' });
+    bob.leave();
+    const logged = [];
+    const { error } = console;
+    console.error = (...parts) => logged.push(format(...parts));
+    try {
+      await fake.deliver((body, headers) => rollcall.receive(body, headers));
+    } finally {
+      console.error = error;
+    }
+    assert.match(logged[0], /acme ann.*catchUp.*Error: broken/);
+    assert.equal(await rollcall.valid(ticket), null);
+    broken.clear();
+    await rollcall.catchUp('acme');
+    assert.equal(emails.ann, 'anna@acme.example');
+  });
+}
 
 test('a password finds its user before the webhook', async () => {
   const { rollcall, acme } = await start();

@@ -69,7 +69,7 @@ class Callbacks:
                 self._sql.check_constraints()
 
     def report(self, error: Exception, subject: Account | Group) -> None:
-        """Passes a callback's error to `failed`, or raises it if `failed` is not in use."""
+        """Passes a callback's error to `failed`, or raises it in a direct call or a bulk write."""
         if not self._failed:
             raise error
         self.failures += 1

@@ -16,8 +16,14 @@ export type Origin = 'call' | 'webhook' | 'catch_up';
  * Returns true if callback errors are passed to the option `failed`, instead of aborting the
  * transaction.
  */
-export function survivesFailures<C>(app: Options<C>, origin: Origin): boolean {
-  return origin !== 'call' && Boolean(app.failed);
+export function survivesFailures(origin: Origin): boolean {
+  return origin !== 'call';
+}
+
+/** The default of the option `failed`. */
+function logFailure(error: unknown, { customer, id }: Account | Group): void {
+  const advice = 'Run `catchUp` every minute to repeat it.';
+  console.error('Rollcall: a callback has failed for %s %s. %s', customer, id, advice, error);
 }
 
 export class Callbacks<C> {
@@ -42,7 +48,7 @@ export class Callbacks<C> {
     this.connection = store.sql.connection;
     this.sql = store.sql;
     this.#store = store;
-    this.#isolates = !store.isBatch && survivesFailures(app, origin);
+    this.#isolates = !store.isBatch && survivesFailures(origin);
   }
 
   /**
@@ -82,6 +88,6 @@ export class Callbacks<C> {
   async report(error: unknown, subject: Account | Group): Promise<void> {
     if (!this.#isolates) throw error;
     this.failures += 1;
-    await this.app.failed?.(error, subject);
+    await (this.app.failed ?? logFailure).call(this.app, error, subject);
   }
 }

@@ -74,7 +74,7 @@ export class Engine<C> {
   ): Promise<T> {
     const apply = (store: Store<C>): Promise<T> => Writer.run(this.options, store, origin, work);
     const isInsideBatch = this.open && batchOn(this.open.connection);
-    const isBatch = survivesFailures(this.options, origin) && !isInsideBatch;
+    const isBatch = survivesFailures(origin) && !isInsideBatch;
     const run = (): Promise<T> =>
       isBatch ? this.#writeBatch(customer, apply) : this.#writeSingly(customer, apply);
     return this.open ? run() : this.#turns.take(customer, run, origin === 'webhook');
