@@ -64,9 +64,20 @@ return new class extends Migration {
                 "Rollcall: $name must not get a table prefix; create it with the SQL of docs/guides/mirror.md",
             );
         }
-        if (!Schema::hasTable($name)) {
+        if (!$this->hasTable($name)) {
             Schema::create($name, $columns);
         }
+    }
+
+    /** In PostgreSQL, older versions of Laravel overlook a table on which the role has no privilege. */
+    private function hasTable(string $name): bool
+    {
+        $db = Schema::getConnection();
+        if ($db->getDriverName() !== 'pgsql') {
+            return Schema::hasTable($name);
+        }
+        $query = 'SELECT 1 FROM pg_tables WHERE schemaname = current_schema() AND tablename = ?';
+        return $db->selectFromWriteConnection($query, [$name]) !== [];
     }
 
     /**
