@@ -82,6 +82,10 @@ def test_where_leavers_lose_their_groups() -> None:
     _compare("okta", leavers_lose_groups=True)
 
 
+def test_a_leaver_quits_only_the_groups_without_an_external_id() -> None:
+    _compare("returning", Story.tell_of_a_returning_leaver)
+
+
 def test_with_a_default_role() -> None:
     _compare("entra", default_role="member")
 

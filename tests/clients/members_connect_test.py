@@ -95,6 +95,12 @@ def test_the_setting_for_sign_ins_follows_the_issuer(app, company):
         same(request("GET", company.root).json["checks_sign_ins"], checks)
 
 
+@pytest.mark.parametrize("settings", [{}, {"leavers_lose_groups": True}])
+def test_only_the_application_sets_leavers_lose_groups(company, settings):
+    company.connect(provider="okta", settings=settings)
+    same(request("GET", company.root).json["leavers_lose_groups"], bool(settings))
+
+
 @pytest.mark.parametrize("setting", ["checks_sign_ins", "provider"])
 def test_connecting_fails_if_a_setting_is_refused(app, company, setting):
     class Refusing(BaseHTTPRequestHandler):

@@ -96,7 +96,7 @@ class Customer:
     def change_provider(self, provider: str) -> None:
         api("POST", f"{self.root}/release-keys")
         self.shop.sql("UPDATE rollcall_links SET user_key = '' WHERE customer = %s", self.org)
-        api("PATCH", self.root, {"provider": provider, "leavers_lose_groups": provider == "okta"})
+        api("PATCH", self.root, {"provider": provider})
         self.use(provider)
 
     def join(self, *names, groups=(), key=None):

@@ -12,6 +12,7 @@ def test_going_live_removes_only_those_whom_the_rehearsal_lists(c):
     before = c.run()
     same(c.status["state"], "off")
     assert "/setup/?domains#" in c.connect("okta")
+    assert not api("GET", c.root)["leavers_lose_groups"]
     same(c.run(), before)
     c.join("ann", groups=["Admins"])
     c.join("bob", "cem", "joe")
@@ -252,7 +253,7 @@ def test_a_new_provider_takes_over_the_logins(c):
     api("POST", f"{c.root}/release-keys")
     same(c.run(), before)
     c.shop.sql("UPDATE rollcall_links SET user_key = '' WHERE customer = %s", c.org)
-    api("PATCH", c.root, {"provider": "okta", "leavers_lose_groups": True})
+    api("PATCH", c.root, {"provider": "okta"})
     c.use("okta")
     c.shop.set_email(before["liz"].login, c.email("beth"))
     c.join("ann", "beth")

@@ -35,7 +35,7 @@ class Story:
         self.groups: dict[str, str] = {}  # The keys, by id.
         self.memberships: list[tuple[str, str]] = []
         self.application = _token(role="admin")
-        settings |= {"name": name, "match": "externalId", "live": False, "provider": "okta"}
+        settings |= {"name": name, "live": False, "provider": "okta"}
         self.ask("POST", "/directories", settings)
         self.provider = _token(role="write", directory=name)
 
@@ -105,6 +105,25 @@ class Story:
         request("PATCH", self.root, {"live": True})
         self.record(None, "go_live")
         self.ask("GET", lookup)
+
+    def tell_of_a_returning_leaver(self) -> None:
+        """Each of two groups gives a role, and only one of them has an external ID."""
+        request("PATCH", self.root, {"live": True})
+        self.record(None, "go_live")
+        self.join()
+        [person] = self.people
+        for role, key in zip(ROLES, ["", "key"]):
+            body = {"displayName": role} | ({"externalId": key} if key else {})
+            group = self.scim("POST", "/Groups", body)
+            self.record(None, "add_group", role, result=group, key=key)
+            self.patch(group, "add", "members", refs(person))
+            self.record(group, "add", person)
+            request("PUT", f"{self.root}/mappings/{group}", {"roles": [role]})
+            self.record(group, "set_roles", [role])
+        self.leave()
+        self.patch(person, "replace", "active", True)
+        self.record(person, "rejoin")
+        self.ask("GET", f"{self.root}/access?id={person}")
 
     def announce(self) -> None:
         """Only the users of a `support` token, which the guides use, are announcements."""

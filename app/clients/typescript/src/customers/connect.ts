@@ -263,7 +263,6 @@ export function releasesByDefault(known: Customer, step: Connect, isNew: boolean
 
 function createDirectory(api: Api, name: string, options: DirectoryOptions): Promise<Directory> {
   return api.request('POST', '/directories', {
-    leavers_lose_groups: options.provider === 'okta',
     ...options.settings,
     name,
     provider: options.provider,

@@ -79,10 +79,12 @@ export class FakeCustomer {
   /**
    * Creates an empty group.
    *
-   * @param options.key The provider's `externalId`. The default is a random UUID.
+   * @param options.key The provider's `externalId`. The default is a random UUID. Pass '' for a
+   *   group without one, as Okta sends it.
    */
   addGroup(name: string, options: { key?: string } = {}): FakeGroup {
-    const id = this.directory.createGroup(name, options.key ?? randomUUID());
+    const { key = randomUUID() } = options;
+    const id = this.directory.createGroup(name, key || null);
     this.directory.updateRoles();
     return new FakeGroup(this.directory, id);
   }
@@ -109,7 +111,7 @@ export class FakePerson {
     this.claims = { ...this.claims, email };
   }
 
-  /** Deactivates the user. If the provider is Okta, the user also loses its groups. */
+  /** Deactivates the user, who also quits the groups that have no external ID. */
   leave(): void {
     this.#update({ active: false });
   }

@@ -133,7 +133,10 @@ export class Directory {
       this.#emitUser('user.reactivated', user, previous);
     } else {
       this.#emitUser('user.deactivated', user, previous);
-      if (this.settings.leavers_lose_groups) this.#leaveGroups(id);
+      for (const { summary } of this.#groupsOf(id)) {
+        const quits = !summary.externalId || this.settings.leavers_lose_groups;
+        if (quits) this.removeMember(summary.id, id);
+      }
     }
   }
 
@@ -165,7 +168,7 @@ export class Directory {
     this.#emit('user.deleted', { user: { id }, erased: true });
   }
 
-  createGroup(displayName: string, externalId: string): string {
+  createGroup(displayName: string, externalId: string | null): string {
     const summary = { id: `g${++this.#lastGroupId}`, displayName, externalId };
     const roles = this.#deletedGroups.get(externalId)?.roles ?? [];
     this.#deletedGroups.delete(externalId);
@@ -188,7 +191,7 @@ export class Directory {
     for (const member of [...group.members].sort(byId)) this.removeMember(id, member);
     this.#leaveGroups(id);
     this.#groups.delete(id);
-    if (summary.externalId !== summary.displayName)
+    if (summary.externalId && summary.externalId !== summary.displayName)
       this.#deletedGroups.set(summary.externalId, group);
     this.#emit('group.deleted', { group: summary });
   }

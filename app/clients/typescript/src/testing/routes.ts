@@ -101,7 +101,8 @@ function changeSetting(directory: Directory, request: Request): Reply {
 }
 
 function describe({ settings, live, created, users }: Directory): object {
-  return { ...settings, live, was_live: live, created, users: users.size, warnings: [] };
+  const state = { live, was_live: live, created, users: users.size, warnings: [] };
+  return { match: 'externalId', ...settings, ...state };
 }
 
 function access(directory: Directory, request: Request): Reply {

@@ -23,8 +23,7 @@ public final class Setup {
 
   /** Begins with the identity provider, such as "okta", "entra", "google", "file" or "other". */
   public static Setup provider(String provider) {
-    return new Setup(
-        provider, Map.of("leavers_lose_groups", provider.equals("okta")), Map.of(), false);
+    return new Setup(provider, Map.of(), Map.of(), false);
   }
 
   /** Sets the customer's name, for a new directory. */
