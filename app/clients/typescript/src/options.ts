@@ -65,7 +65,7 @@ export type WarningKind =
 
 /** The settings and callbacks of `Rollcall`. */
 export type Options<C> = ApiOptions & {
-  /** The secret of a webhook endpoint that has `"sync": true`. */
+  /** The secret of the application's webhook endpoint. */
   secret?: string;
   /** The application's database, which also holds the library's tables. */
   database: Database<C>;

@@ -40,8 +40,8 @@ def admit(draft: Draft, claims: Claims, local: bool) -> Verdict:
     key = lasting_key(who.key, who.hint)
     if isinstance(answer, NotFound):
         return _admit_without_user(draft, who, key, answer.reason)
-    # Require the primary email, because Rollcall also finds a user by a secondary one, which may be
-    # a shared mailbox.
+    # Require the primary email, because a node of release 0.14.0 also finds a user by a secondary
+    # one, which may be a shared mailbox.
     if customer.claim == "email" and not same_address(who.key, answer.user.email):
         return _admit_without_user(draft, who, key, "no_user")
     return _admit_user(draft, who, key and key_of(answer.user), answer)
