@@ -81,15 +81,27 @@ uint64_t values_next_active(const struct state_view *view, uint64_t directory, e
     return next_with_value(view, directory, kind, value, after, next_active_id);
 }
 
-uint64_t values_next_active_by_main_email(const struct state_view *view, uint64_t directory,
-                                          struct bytes email, uint64_t after)
+static uint64_t next_with_main_email(const struct state_view *view, uint64_t directory,
+                                     struct bytes email, uint64_t after, id_finder *next)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, INDEX_SHOWN_EMAILS, directory);
     key_put_text(&key, email);
-    uint64_t stored = next_active_id(view, key, after);
-    uint64_t plain = next_active_id(view, plain_key(buffer, directory, email), after);
+    uint64_t stored = next(view, key, after);
+    uint64_t plain = next(view, plain_key(buffer, directory, email), after);
     return plain < stored ? plain : stored;
+}
+
+uint64_t values_next_by_main_email(const struct state_view *view, uint64_t directory,
+                                   struct bytes email, uint64_t after)
+{
+    return next_with_main_email(view, directory, email, after, next_id);
+}
+
+uint64_t values_next_active_by_main_email(const struct state_view *view, uint64_t directory,
+                                          struct bytes email, uint64_t after)
+{
+    return next_with_main_email(view, directory, email, after, next_active_id);
 }
 
 bool values_next_by_email(const struct state_view *view, uint64_t directory, struct bytes email,

@@ -30,8 +30,10 @@ uint64_t values_next(const struct state_view *view, uint64_t directory, enum val
 /* Like values_next, but passes over inactive users where many of them can share the value. */
 uint64_t values_next_active(const struct state_view *view, uint64_t directory, enum value_kind kind,
                             struct bytes value, uint64_t after);
-/* Like values_next_active, but also passes over users who have this email only beside their main
+/* Like the two functions above, but they pass over users who have this email only beside their main
  * one. */
+uint64_t values_next_by_main_email(const struct state_view *view, uint64_t directory,
+                                   struct bytes email, uint64_t after);
 uint64_t values_next_active_by_main_email(const struct state_view *view, uint64_t directory,
                                           struct bytes email, uint64_t after);
 /* Gives the next user above `after` that may have this email, which need not be folded. */

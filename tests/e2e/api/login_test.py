@@ -4,7 +4,7 @@ from urllib.parse import urlencode
 import pytest
 
 from harness import down, shell
-from scim import FRONT, NODES, events, refs, request, same
+from scim import FRONT, NODES, Directory, events, person, refs, request, same
 
 pytestmark = [
     pytest.mark.group("login/finds_people_and_groups_and_logs_no_query"),
@@ -63,7 +63,7 @@ def test_roles_come_through_nested_groups_and_cycles(d):
 def test_names_are_compared_as_for_uniqueness(d):
     user, long = d.user("Jörg Straße+1", externalId="Ab"), d.user("é" * 2048)
     for name in "JO\u0308RG STRASSE+1", "\uff4aörg straße+1":
-        d.refuses(409, "uniqueness", "POST", "/Users", {"userName": name})
+        d.refuses(409, "uniqueness", "POST", "/Users", person(name))
         _finds(d, user, userName=name)
     _finds(d, user, externalId="Ab")
     _finds(d, long, userName="É" * 2048)
@@ -73,18 +73,40 @@ def test_names_are_compared_as_for_uniqueness(d):
         _access(d, 404, **{key: value})
 
 
-def test_shared_values_are_a_conflict(d):
+def test_shared_values_are_a_conflict(cluster):
+    d = Directory("shared", match="userName")
     ann = d.user("ann@idp.example", externalId="x", emails=refs("a+1@b.example", "all@b.example"))
-    _finds(d, ann, email="ALL@b.example")
+    _finds(d, ann, email="A+1@B.example")
     same(request("GET", d.root + "/access?email=a+1@b.example").json["user"]["id"], ann)
     _access(d, 404, email="ann@idp.example")
     _finds(d, d.user("bob@b.example"), email="Bob@b.example")
-    d.user("cy", externalId="x", active=False, emails=refs("all@b.example", "bob@b.example"))
-    for query in {"externalId": "x"}, {"email": "all@b.example"}, {"email": "bob@b.example"}:
+    d.user("cy", externalId="x", active=False, emails=refs("bob@b.example"))
+    d.user("di", emails=refs("a+1@b.example"))
+    for query in {"externalId": "x"}, {"email": "a+1@b.example"}, {"email": "bob@b.example"}:
         same(_access(d, 409, **query)["type"], "/problems/conflict")
 
 
-def test_a_similar_email_is_another_person(d):
+@pytest.mark.parametrize("match", ["userName", "externalId"])
+def test_a_secondary_email_identifies_nobody(cluster, match):
+    d = Directory("mailbox-" + match.lower(), match=match)
+    ann = d.user("ann", emails=refs("ann@b.example"))
+    for number in range(20):
+        d.user(f"colleague {number}", emails=refs(f"{number}@b.example", "ann@b.example"))
+        _finds(d, ann, email="ann@b.example")
+    d.patch(ann, ("replace", "active", False))
+    same(_access(d, email="ann@b.example")["allowed"], False)
+    d.delete(ann)
+    _access(d, 404, email="ann@b.example")
+
+
+def test_a_secondary_email_does_not_hide_a_leavers_successor(d):
+    d.user("leaver", active=False, emails=refs("ann@b.example"))
+    d.user("boss", emails=refs("boss@b.example", "ann@b.example"))
+    _finds(d, d.user("ann", emails=refs("ann@b.example")), email="ann@b.example")
+
+
+def test_a_similar_email_is_another_person(cluster):
+    d = Directory("similar", match="userName")
     ann = d.user("ann", emails=refs("kim@strasse.example"))
     d.user("ken@strasse.example")
     for name in "im", "en":
