@@ -45,11 +45,20 @@ def test_files_as_people_save_them_get_no_warning(dry_run):
         ["ann"], "")
 
 
-def test_lines_without_the_intended_effect_are_named(dry_run):
-    for line, warning in [(f"export {FILTER}='(uid=ann)'", 'Remove "export"'),
-                          (f"\ufeff{FILTER}='(uid=ann)'", "byte order mark"),
-                          (f"{FILTER}S='(uid=ann)'", f"{FILTER}S is not a setting"),
-                          (f"{FILTER.lower()}='(uid=ann)'", "is not a setting"),
+def test_a_setting_without_effect_stops_the_run(dry_run):
+    for line, remedy in [(f"export {FILTER}='(uid=hush)'", 'Remove "export"'),
+                         (f"\ufeff{FILTER}='(uid=hush)'", "byte order mark"),
+                         (f"{FILTER}S='(uid=hush)'", f"{FILTER}S is not a setting"),
+                         (f"{FILTER.lower()}='(uid=hush)'", "Correct the name"),
+                         ("ROLLCALL_LDAP_USER-FILTER='(uid=hush)'", "only letters"),
+                         (f"{FILTER} hush", 'has no "="')]:
+        users, said = dry_run(first=line + "\n", code=USAGE)
+        assert not users and "hush" not in said
+        assert said.count("\n") == 1 and "ldap.conf:1: " in said and remedy in said, said
+
+
+def test_other_lines_without_the_intended_effect_are_named(dry_run):
+    for line, warning in [("OTHER=hush", "OTHER is not a setting"),
                           ("hush", 'has no "="'), ("A\x1b[2J=hush", '"A?[2J=…"'),
                           ("ROLLCALL_LDAP_TIMEOUT='3'0", "after its closing quote")]:
         users, said = dry_run(first=line + "\n")
@@ -71,11 +80,22 @@ def test_a_file_that_systemd_refuses_or_may_misread_is_refused(dry_run):
     assert "Remove the backslash" in dry_run(first=f"# a\\\n{FILTER}=(uid=ann)\n", code=USAGE)[1]
 
 
-def test_without_the_option_an_unknown_variable_only_gets_a_warning(c, s):
+def test_an_unknown_variable_stops_the_connector(c, s):
     s.users(["ann", "bob"])
-    assert "warning" not in c.run(env={FILTER: "(uid=ann)", "ROLLCALL_OTHER": "x"})
-    c.run(env={FILTER: "(uid=ann)", "ROLLCALL_LDAP_\rX": "x"},
-          says="warning: ROLLCALL_LDAP_?X is not a setting")
+    for name in "ROLLCALL_LDAP_USERFILTER", FILTER.lower(), "ROLLCALL_LDAP_\rX":
+        c.run(env={name: "(uid=ann)"}, code=USAGE,
+              says=name.replace("\r", "?") + " is not a setting of the connector. Correct the name")
+    assert not c.active()
+    subprocess.run([CONNECTOR, "ldap", "--help"], env={FILTER + "S": "x"}, check=True,
+                   capture_output=True)
+
+
+def test_the_variables_of_a_kubernetes_service_are_passed_over(c, s):
+    s.users(["ann", "bob"])
+    service = {f"ROLLCALL_LDAP_{name}": "x" for name in (
+        "SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_LDAPS", "PORT", "PORT_636_TCP_ADDR",
+        "PROXY_SERVICE_HOST")}
+    assert "warning" not in c.run(env=service | {FILTER: "(uid=ann)", "ROLLCALL_OTHER": "x"})
     assert c.active() == {"ann"}
 
 

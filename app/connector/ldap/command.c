@@ -182,9 +182,7 @@ int connector_ldap_main(int argc, char **argv)
 {
     struct error_text error;
     const char *path = find_settings_file(argc, argv);
-    if (path == NULL) {
-        environment_check(&settings);
-    } else if (environment_load(&settings, path, &error) != 0) {
+    if (path != NULL && environment_load(&settings, path, &error) != 0) {
         display_error("%s", error.text);
         return RUN_USAGE;
     }
@@ -195,7 +193,9 @@ int connector_ldap_main(int argc, char **argv)
     enum settings_result result = settings_read(&settings, argc, argv, &command, NULL);
     if (result != SETTINGS_RUN)
         return (int)result;
-    if (prepare(&command, &error) != 0) {
+    /* The variables are checked only now, because the error refers to --help, which must work. */
+    if ((path == NULL && environment_check(&settings, &error) != 0) ||
+        prepare(&command, &error) != 0) {
         display_error("%s", error.text);
         return RUN_USAGE;
     }

@@ -25,12 +25,16 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #define PREFIX          "ROLLCALL_LDAP_"
 #define BLANKS          " \t"
 #define LINE_ENDS       "\r\n"
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define UNKNOWN_NAME                                                                             \
+    "is not a setting of the connector. Correct the name, or remove the variable; --help lists " \
+    "the settings."
 
 struct env_file {
     const struct settings *settings;
@@ -56,6 +60,12 @@ static bool is_one_of(char c, const char *set)
 static bool begins(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool ends(struct bytes text, const char *suffix)
+{
+    size_t len = strlen(suffix);
+    return text.len >= len && bytes_equal(bytes_from(text, text.len - len), bytes_of_text(suffix));
 }
 
 /* --- the syntax ------------------------------------------------------------------------------- */
@@ -170,7 +180,7 @@ static bool is_valid_name(const char *name)
     return *end == '\0' && !isdigit((unsigned char)*name);
 }
 
-/* --- the warnings ----------------------------------------------------------------------------- */
+/* --- lines and variables without effect ------------------------------------------------------- */
 
 static bool is_setting(const struct settings *settings, struct bytes name)
 {
@@ -180,6 +190,23 @@ static bool is_setting(const struct settings *settings, struct bytes name)
             return true;
     }
     return false;
+}
+
+/* Kubernetes sets such variables for a Service whose name begins with rollcall-ldap.
+ * deploy/container/entry passes over the same names. */
+static bool is_of_kubernetes(struct bytes name)
+{
+    return ends(name, "_PORT") || ends(name, "_SERVICE_HOST") ||
+           memmem(name.at, name.len, "_PORT_", strlen("_PORT_")) != NULL;
+}
+
+/* Returns true for a name that is meant for the connector, but is none of its settings. It may be
+ * a misspelt filter, without which a run would copy everybody. */
+static bool is_misspelt(const struct settings *settings, struct bytes name)
+{
+    return name.len >= strlen(PREFIX) &&
+           strncasecmp((const char *)name.at, PREFIX, strlen(PREFIX)) == 0 &&
+           !is_setting(settings, name) && !is_of_kubernetes(name);
 }
 
 /* Returns true for a variable that libcurl or OpenSSL may read, such as https_proxy. */
@@ -199,14 +226,13 @@ static bool is_marked_comment(const struct env_line *line)
     return has_one_line && (*rest == '\0' || is_one_of(*rest, "#;"));
 }
 
-static void warn_of_ignored(const struct env_file *file, const struct env_line *line)
+static void explain_ignored(const struct env_file *file, const struct env_line *line,
+                            struct error_text *ret_text)
 {
-    if (is_marked_comment(line))
-        return;
     /* A line without `=` is not quoted, because it may be a password. */
     if (line->value == NULL) {
-        display_error("warning: %s:%u: systemd ignores this line, because it has no \"=\".",
-                      file->path, file->line);
+        (void)error_set(ret_text, "%s:%u: systemd ignores this line, because it has no \"=\".",
+                        file->path, file->line);
         return;
     }
     const char *name = line->name, *why = "A name has only letters, digits and \"_\".";
@@ -216,8 +242,22 @@ static void warn_of_ignored(const struct env_file *file, const struct env_line *
     } else if (begins(name, "export ") || begins(name, "export\t")) {
         why = "Remove \"export\".";
     }
-    display_error("warning: %s:%u: systemd ignores the line \"%.100s=…\". %s", file->path,
-                  file->line, redact(name).text, why);
+    (void)error_set(ret_text, "%s:%u: systemd ignores the line \"%.100s=…\". %s", file->path,
+                    file->line, redact(name).text, why);
+}
+
+/* Fails if a line that systemd ignores is meant as a setting. Any other gets a warning. */
+static int check_ignored(const struct env_file *file, const struct env_line *line,
+                         struct error_text *ret_error)
+{
+    struct error_text text;
+    if (is_marked_comment(line))
+        return 0;
+    explain_ignored(file, line, &text);
+    if (strcasestr(line->name, PREFIX) != NULL)
+        return error_set(ret_error, "%s", text.text);
+    display_error("warning: %s", text.text);
+    return 0;
 }
 
 /* Returns the end of a sentence about a variable that systemd sets, or NULL if all is well. */
@@ -243,14 +283,15 @@ static struct bytes name_of(const char *variable)
     return bytes_of(variable, strcspn(variable, "="));
 }
 
-void environment_check(const struct settings *settings)
+int environment_check(const struct settings *settings, struct error_text *ret_error)
 {
     for (char **at = environ; *at != NULL; at++) {
         struct bytes name = name_of(*at);
-        if (begins(*at, PREFIX) && !is_setting(settings, name))
-            display_error("warning: %.*s is not a setting of the connector; see --help.",
-                          (int)name.len, *at);
+        if (is_misspelt(settings, name))
+            return error_set(ret_error, "%.*s " UNKNOWN_NAME, name.len < 100 ? (int)name.len : 100,
+                             *at);
     }
+    return 0;
 }
 
 /* --- the file --------------------------------------------------------------------------------- */
@@ -263,10 +304,11 @@ static int load_line(struct env_file *file, struct error_text *ret_error)
                          "%s:%u: this setting is not UTF-8 text, so systemd would not start the "
                          "service. Save the file as UTF-8.",
                          file->path, file->line);
-    if (line.value == NULL || !is_valid_name(line.name)) {
-        warn_of_ignored(file, &line);
-        return 0;
-    }
+    if (line.value == NULL || !is_valid_name(line.name))
+        return check_ignored(file, &line, ret_error);
+    if (is_misspelt(file->settings, bytes_of_text(line.name)))
+        return error_set(ret_error, "%s:%u: %.100s " UNKNOWN_NAME, file->path, file->line,
+                         line.name);
     const char *doubt = find_doubt(file, &line);
     if (doubt != NULL)
         display_error("warning: %s:%u: %.100s %s.", file->path, file->line, line.name, doubt);
