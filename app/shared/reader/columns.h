@@ -81,8 +81,11 @@ struct column {
      */
     bool holds_employment;
     bool holds_enabled; /* A value of this `active` column says so. Only rosters note that. */
-    bool holds_t, holds_a_or_l;       /* A value is that letter, in either case. */
-    bool holds_other_than_t;          /* A value is neither empty nor a capital `T`. */
+    bool holds_t, holds_a_or_l; /* A value is that letter, in either case. */
+    bool holds_capital_t, holds_f;
+    bool holds_other_than_t;          /* A value is neither empty nor that letter. */
+    bool holds_status_word;           /* A value is a word such as `Active` or `Suspended`. */
+    bool is_no_status;                /* Its name rules out a status, so words need no lookup. */
     enum column_meaning meaning_of_t; /* status_settle_letters() sets it. */
     bool holds_lists;                 /* It lists groups with a separator other than the comma. */
     /*

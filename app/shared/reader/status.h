@@ -36,7 +36,7 @@ bool status_needs_value(struct column *column);
 /* Fails if an unused column seems to disable users. Call it after all rows are surveyed. */
 NODISCARD bool status_settle(struct columns *columns, char why[static WHY_BYTES]);
 
-/* Record in the columns' flags which of the letters `A`, `L` and `T` they hold. */
+/* Record in the columns' flags whether they hold `T`, and the values that explain it. */
 void status_survey_letter(struct column *column, struct bytes text);
 void status_survey_letters(const struct import_row *row);
 /*

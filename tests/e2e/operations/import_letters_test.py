@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from scim import USER, same
+from scim import USER, request, same
 
 pytestmark = pytest.mark.cluster(nodes=1)
 
@@ -27,7 +27,7 @@ def _import(d, *words, code=0, text=None):
 
 
 def _active(d):
-    users = d.send(200, "GET", "/Users").json["Resources"]
+    users = request("GET", d.root + "/users").json
     return [user.get("active", True) for user in users]
 
 
@@ -80,13 +80,29 @@ def test_only_t_is_refused_with_the_cause(d, form, header):
     same(_active(d), [])
 
 
+@pytest.mark.parametrize("form", FORMATS)
+@pytest.mark.parametrize("header", ["Status", "state"])
+def test_t_beside_status_words_is_refused(d, form, header):
+    said = _import(d, "-", text=FORMATS[form](header, ["T", "Active", "Suspended"]), code=3)
+    same([said.count("`T` may mean true or terminated"), _active(d)], [1, [True, False]])
+
+
+@pytest.mark.parametrize("header, values, wanted", [
+    ("status", ["yes", "T"], [True]), ("status", ["T", "0"], [False]),
+    ("status", ["Active", "F", "T"], [True, False]), ("state", ["true", "T"], [True]),
+    ("enabled", ["Active", "T"], [True])])
+def test_only_a_plain_f_explains_t(d, header, values, wanted):
+    _import(d, "-", text=_csv(header, values), code=3)
+    same(_active(d), wanted)
+
+
 @pytest.mark.parametrize("options", [[], ["--columns", "active=status"], ["--columns", "active="]])
 def test_blanks_and_chosen_columns_do_not_explain_t(d, options):
     _import(d, "-", *options, text=_csv("status", ["", "T", " "]), code=3)
     same(_active(d), [True, True])
 
 
-@pytest.mark.parametrize("values", [["1,T", "1,A"], ["1,T"]])
+@pytest.mark.parametrize("values", [["1,T", "1,A"], ["1,T"], ["1,Active", "1,T"]])
 @pytest.mark.parametrize("header", ["Employee Status", "HR_STAT"])
 def test_t_in_an_unused_column_stops_all(d, header, values):
     said = _import(d, "-", text=_csv(f"active,{header}", values), code=1)
@@ -123,7 +139,8 @@ def test_a_resumed_import_reads_the_whole_column(d):
 @pytest.mark.parametrize("header, values, wanted", [
     ("status", "TF", [True, False]), ("status", "tt", [True, True]), ("active", "TT", [True, True]),
     ("suspended", "TF", [False, True]), ("Initial", "ALT", [True] * 3), ("MFA status", "T", [True]),
-    ("state", ["T", "NY"], [True, True]), ("status", ["T", "inactive"], [True, False])])
+    ("state", ["T", "NY"], [True, True]), ("state", ["T", "OK", "Texas"], [True] * 3),
+    ("Station", ["T", "North"], [True, True]), ("status", ["t", "inactive"], [True, False])])
 def test_other_columns_are_read_as_before(d, header, values, wanted):
     _import(d, "-", text=_csv(header, values))
     same(_active(d), wanted)
