@@ -186,6 +186,16 @@ static bool refuse_header(struct sheet *sheet, const struct columns *columns,
                wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
 }
 
+/* Notes whether `head`, which includes its line end, is this header of Rollcall's own exports. */
+static void recognize_export(struct sheet *sheet, struct bytes head, const char *own)
+{
+    const char *notes = sheet->has_reasons ? "line,reason," : "";
+    sheet->verbatim |= bytes_equal(head, bytes_of_text(own));
+    sheet->is_export |=
+        bytes_begin(head, notes) &&
+        bytes_equal(bytes_from(sheet->head, strlen(notes)), without_end(bytes_of_text(own)));
+}
+
 bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct columns *columns,
                 char why[static WHY_BYTES])
 {
@@ -202,10 +212,11 @@ bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct colum
     struct bytes head = bytes_of(text.at + header.at, sheet->record.len);
     sheet->head = without_end(head);
     sheet->separator = header.separator;
-    sheet->verbatim = exact || bytes_equal(head, bytes_of_text(USER_CSV_HEAD));
-    sheet->is_export = bytes_equal(
-        sheet->head, without_end(bytes_of_text(sheet->has_reasons ? "line,reason," USER_CSV_HEAD
-                                                                  : USER_CSV_HEAD)));
+    sheet->verbatim = exact;
+    recognize_export(sheet, head, USER_CSV_HEAD);
+    /* A roster with these usual names comes from an HR system, and may have blanks and marks. */
+    if (columns->roster == NULL)
+        recognize_export(sheet, head, USER_CSV_HEAD_WITH_STATUS);
     sheet->at = header.at + head.len;
     return true;
 }

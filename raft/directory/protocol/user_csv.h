@@ -10,9 +10,12 @@
 #include "raft/base/csv.h"
 #include "raft/directory/protocol/user.h"
 
-#define USER_CSV_HEAD "id,name,email\r\n"
+/* The headers of /users, and of `rollcallctl export`, whose import must keep leavers inactive. */
+#define USER_CSV_HEAD             "id,name,email\r\n"
+#define USER_CSV_HEAD_WITH_STATUS "id,name,email,active\r\n"
 
-/* Writes at most USER_JSON_BYTES_MAX bytes (user_json.h). */
+/* Each writes at most USER_JSON_BYTES_MAX bytes (user_json.h). */
 void user_csv_put(struct writer *out, const struct user *user, enum csv_mode mode);
+void user_csv_put_with_status(struct writer *out, const struct user *user, enum csv_mode mode);
 
 #endif

@@ -113,7 +113,8 @@ Test(import, refuses_lines_into_a_file_that_can_be_imported_once_put_right, .tim
     /* What is exported is taken by another cluster, and comes out as it was. */
     operator_does(&stack, 0, "",
                   CTL "export $D/1.csv --csv --socket $N/raft.sock && "
-                      "curl -s localhost:$P/users -H 'Accept: text/csv' | cmp - $D/1.csv");
+                      "curl -s localhost:$P/users -H 'Accept: text/csv' | "
+                      "sed '1s/\r$/,active&/; 1!s/\r$/,true&/' | cmp - $D/1.csv");
     struct stack other = stack_start();
     setenv("FROM", stack.dir, 1);
     operator_does(&other, 0, "",
