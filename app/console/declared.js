@@ -7,7 +7,7 @@ import {badge, count, counted, doubtInWords, fill, fold, make, named, setText, t
 import {askDeclared, askSurvey, isManager, reuseInWords, shortened} from './profiles.js';
 import {providerNamed} from './providers.js';
 import {canSend, cautionsFor, instructionsFor} from './sending.js';
-import {assess, isAtLeastHalf, isReusable, MANAGER_BY, proposalOf} from './survey.js';
+import {assess, isAtLeastHalf, isReusable, MANAGER_BY, managerByOf, proposalOf} from './survey.js';
 
 /**
  * @typedef {import('./profiles.js').Declared} Declared
@@ -64,7 +64,7 @@ export function attributesNotice(info, provider = providerNamed(info.provider)) 
       return;
     fill(element, doubtInWords([READING]));
     const survey = declared && await askSurvey(info, declared, isWanted);
-    fill(element, doubtInWords(survey ? doubtOf(assess(survey, info.manager_by, provider?.sendsScimIds), declared) : [UNREADABLE]));
+    fill(element, doubtInWords(survey ? doubtOf(assess(survey, managerByOf(info), provider?.sendsScimIds), declared) : [UNREADABLE]));
   }
   return {element, reading: read()};
 }
@@ -140,9 +140,9 @@ function surveyReader(signal, declared, onRead) {
 
   /** @param {{info: any, provider?: Provider}} progress */
   function assessed({info, provider}) {
-    const of = `${info.manager_by} ${provider?.id}`;
+    const of = `${managerByOf(info)} ${provider?.id}`;
     if (survey && last?.of !== of)
-      last = {of, assessment: assess(survey, info.manager_by, provider?.sendsScimIds)};
+      last = {of, assessment: assess(survey, managerByOf(info), provider?.sendsScimIds)};
     return last?.assessment;
   }
   return {read, assessed, hasFailed: () => survey === null, isUpToDate: (/** @type {any} */ info) => versionOf(info) === version};

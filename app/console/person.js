@@ -60,6 +60,8 @@ function valueInWords(attribute, info, profile) {
   const {manager, attributes} = profile;
   if (!manager || !isManager(attribute))
     return attributes[attribute.name] || 'not received';
+  if (info.manager_by_reset)
+    return 'none, until you choose how to find managers';
   if (!isFound(manager, info.match))
     return `none, because “\u2068${shortened(manager.sent)}\u2069” is not the ${MANAGER_BY[info.manager_by]} of exactly one other provisioned person`;
   return `\u2068${manager.name || manager.userName}\u2069${manager.email ? ` (\u2068${manager.email}\u2069)` : ''}`;

@@ -34,6 +34,9 @@ export const MANAGER_BY = {
   externalId: 'external ID', id: 'SCIM ID', employeeNumber: 'employee number', userName: 'user name', email: 'email',
 };
 
+/** Returns the directory's choice. It is empty after a release of the external IDs has reset it. @param {any} info @returns {string} */
+export const managerByOf = info => info.manager_by_reset ? '' : info.manager_by;
+
 /** Returns true if the choice's value can pass to another person. @param {string} by */
 export const isReusable = by => by === 'userName' || by === 'email';
 
@@ -58,14 +61,14 @@ function choiceOf(people, by) {
 }
 
 /**
- * @param {Survey} survey @param {string} current is the choice in use.
+ * @param {Survey} survey @param {string} current is the choice in use, or empty if there is none.
  * @param {boolean} [sendsScimIds] says whether the provider names managers by SCIM ID, if that is known.
  * @returns {Assessment}
  */
 export function assess(survey, current, sendsScimIds) {
   const {people, received} = survey;
   const choices = Object.keys(MANAGER_BY).map(by => choiceOf(people, by)).sort((a, b) => b.found - a.found);
-  const [inUse] = choices.filter(({by}) => by === current);
+  const inUse = choices.find(({by}) => by === current) ?? {by: current, found: 0};
   // If the provider sends no SCIM IDs, they fit only by accident. No conflict shows that while the real managers are missing.
   const unlikely = choices.find(({by}) => by === 'id' && sendsScimIds === false);
   const unproven = choices.find(({by}) => by === 'id' && sendsScimIds === undefined);

@@ -87,6 +87,21 @@ export async function entraSkipsTheStep() {
   assert.deepEqual(await managers(), Object.values(STAFF));
 }
 
+export async function chooseTheDefaultAgain() {
+  await createAcme({provider: 'okta', manager_by: 'id'});
+  await send('POST', `${ACME}/release-keys`, {});
+  const scim = await provider('acme');
+  for (const name of NAMES)
+    await scim('POST', '/Users', userOf(name, `k ${name}`, {costCenter: 'CC-410', ...STAFF[name] && {manager: {value: `k ${STAFF[name]}`}}}));
+  const page = await openSetup();
+  await openStep(page, STEP);
+  await has(page, 'nobody has a manager until you choose again');
+  assert.deepEqual((await managers()).filter(Boolean), []);
+  await pressMain(page, 'Find managers by external ID');
+  await isDone(page, STEP);
+  assert.deepEqual(await managers(), Object.values(STAFF));
+}
+
 // The employee numbers are the SCIM IDs of other people, and Cy Dunn is not assigned in Okta.
 export async function moveToOkta() {
   await createAcme({provider: 'entra', manager_by: 'id'});

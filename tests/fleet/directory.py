@@ -263,7 +263,7 @@ class Directory:
         self.settings = self.settings.patched(live=False, marked=frozenset(self.ids("group")),
                                               waiting={})
         if self.settings.manager_by in ("id", "employeeNumber"):
-            self.settings = self.settings.patched(manager_by="externalId")
+            self.settings = self.settings.patched(manager_by="externalId", manager_by_reset=True)
         self.commit({key: model.without_key(row) for key, row in self.rows.items()}, *events)
 
     def begin_waiting(self, group: str, row: Object, roles: list[str]) -> None:
@@ -475,7 +475,8 @@ class Directory:
         listed = self.ask("GET", "/users?limit=1000&claimed=false").json
         assert [one["id"] for one in listed] == unclaimed, f"{self.name}: {listed}, {unclaimed}"
         wanted = self.settings.json() | {"unclaimed_users": len(unclaimed),
-                                         "was_live": self.settings.has_been_live}
+                                         "was_live": self.settings.has_been_live,
+                                         "manager_by_reset": self.settings.manager_by_reset or None}
         assert all(info.get(name) == wanted[name] for name in wanted), f"{info} lacks {wanted}"
         listed = self.ask("GET", "/users?limit=1000&confirmed=false").json
         self.settings.attention.check(info, self.rows, self.choices_in_force(),

@@ -20,6 +20,7 @@ class Settings(NamedTuple):
     provider: str | None
     checks_sign_ins: bool
     manager_by: str
+    manager_by_reset: bool = False
     attention: Attention = Attention()
     marked: frozenset[str] = frozenset()  # No provider has written these groups since a release.
     waiting: Rows = {}  # the mappings of deleted groups. It is never changed in place.
@@ -32,6 +33,8 @@ class Settings(NamedTuple):
         return {name: getattr(self, name) for name in names}
 
     def patched(self, **patch: Any) -> "Settings":
+        if "manager_by" in patch:
+            patch.setdefault("manager_by_reset", False)
         return self._replace(**patch, has_been_live=self.has_been_live or patch.get("live", False))
 
 

@@ -4,7 +4,7 @@ import {writeDialog} from '../dialog.js';
 import {exampleInWords, exampleOf} from '../managers.js';
 import {count, fill, make, setText, toast} from '../page.js';
 import {askSurvey, MANAGER, reuseInWords} from '../profiles.js';
-import {assess, isReusable, MANAGER_BY} from '../survey.js';
+import {assess, isReusable, MANAGER_BY, managerByOf} from '../survey.js';
 
 /** @param {string} by @param {boolean} checked */
 function option(by, checked) {
@@ -16,7 +16,7 @@ function option(by, checked) {
 
 /** @param {any} info @param {() => void} reload */
 export async function editManagerBy(info, reload) {
-  const {name, manager_by: current} = info, status = make('p', {role: 'status'}, 'Counting the managers …');
+  const {name} = info, current = managerByOf(info), status = make('p', {role: 'status'}, 'Counting the managers …');
   const options = Object.fromEntries(Object.keys(MANAGER_BY).map(by => [by, option(by, by === current)]));
   writeDialog({
     title: [`Managers in ${name}`], action: 'Save',
@@ -24,6 +24,8 @@ export async function editManagerBy(info, reload) {
       status, make('fieldset', {class: 'choices', 'aria-label': 'Ways to find a manager'}, ...Object.values(options).map(({element}) => element))],
     call() {
       const chosen = Object.keys(options).find(by => options[by].input.checked);
+      if (!chosen)
+        return 'Choose how to find managers.';
       return chosen === current ? 'Nothing is changed.' : {path: `/directories/${name}`, method: 'PATCH', body: {manager_by: chosen}};
     },
     done() {
@@ -31,7 +33,7 @@ export async function editManagerBy(info, reload) {
       reload();
     },
   });
-  options[current].input.focus();
+  options[info.manager_by].input.focus();
   const survey = await askSurvey(info, [MANAGER], () => status.isConnected), assessment = survey && assess(survey, current);
   if (!assessment?.sent)
     return setText(status, assessment ? 'The provider has sent no manager.' : 'The managers cannot be counted at the moment.');

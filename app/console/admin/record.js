@@ -67,6 +67,8 @@ const textOf = (name, value) => value == null ? '' : name === 'quota_bytes' ? si
 /** Returns a sentence if the setting changed, or was set at a creation or a deletion. @param {AuditRecord} record @param {string} name @returns {Child[]} */
 function settingInWords({before, after}, name) {
   const old = textOf(name, before?.[name]), now = textOf(name, after?.[name]), noun = `The ${NOUNS[name] ?? name.replaceAll('_', ' ')}`;
+  if (name === 'manager_by' && before?.manager_by_reset && after && !after.manager_by_reset)
+    return [`${noun} was set to `, named(now), '. '];
   if (old === now && !(now && name === 'externalId'))   // That id tells groups of one name apart.
     return [];
   if (name === 'mass_removal')
@@ -75,6 +77,8 @@ function settingInWords({before, after}, name) {
     return [];
   if (name === 'manager_by' && !(old && now) && (now || old) === 'externalId')
     return [];
+  if (name === 'manager_by_reset')
+    return now ? ['No manager is named until somebody chooses how to find them. '] : [];
   if (name === 'verified' && !after)
     return before?.verified ? ['It had been verified. '] : [];
   if (name in FLAGS)

@@ -4,12 +4,13 @@ import {ask} from '../api.js';
 import {keepLoaded} from '../feed.js';
 import {facts, href, link, make, named, update} from '../page.js';
 import {askDeclared, isManager, MANAGER, valueIn} from '../profiles.js';
-import {MANAGER_BY} from '../survey.js';
+import {MANAGER_BY, managerByOf} from '../survey.js';
 
 /** @param {string} directory @param {import('../profiles.js').Manager} manager @param {string} [by] */
 const managerInWords = (directory, {id, name, userName, sent}, by = 'externalId') => id
   ? link(href(directory, 'users', id), named(name || userName || id))
-  : make('span', null, 'Not found: “', named(sent), `” is not the ${MANAGER_BY[by]} of exactly one other active user.`);
+  : make('span', null, 'Not found: “', named(sent),
+    by ? `” is not the ${MANAGER_BY[by]} of exactly one other active user.` : '” is not looked up until somebody chooses how to find managers.');
 
 /** The element stays empty if nothing is declared and no manager was sent, and for a deactivated user. @param {import('../page.js').View} view */
 export function userProfile({directory, id, signal}) {
@@ -21,7 +22,7 @@ export function userProfile({directory, id, signal}) {
     const answer = await ask(`/directories/${directory}/profiles?user=${id}`);
     /** @type {import('../profiles.js').Profile | undefined} */
     const profile = answer.ok ? answer.body.users[0] : undefined;
-    const by = profile?.manager && !profile.manager.id ? (await ask(`/directories/${directory}`)).body?.manager_by : undefined;
+    const by = profile?.manager && !profile.manager.id ? managerByOf((await ask(`/directories/${directory}`)).body ?? {}) : undefined;
     const shown = [...declared ?? []];
     if (profile?.manager && !shown.some(isManager))
       shown.push(MANAGER);

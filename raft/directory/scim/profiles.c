@@ -90,6 +90,7 @@ static enum value_kind kind_of(enum admin_manager_by by)
         return VALUE_EMPLOYEE_NUMBER;
     case MANAGER_BY_ID:
     case MANAGER_BY_EMAIL:
+    case MANAGER_BY_RESET:
         break;
     }
     UNREACHABLE();
@@ -126,6 +127,8 @@ static struct bytes sought_value(const struct user_row *user, enum admin_manager
 static uint64_t next_candidate(const struct state_view *view, uint64_t directory,
                                const struct profiles_search *search, struct bytes value)
 {
+    if (search->by == MANAGER_BY_RESET)
+        return VALUES_NONE;
     if (search->by == MANAGER_BY_EMAIL)
         return values_next_active_by_main_email(view, directory, value, search->candidate);
     if (search->by != MANAGER_BY_ID)

@@ -19,6 +19,7 @@ STORIES = {
     "of_entra_id_need_only_the_main_buttons_on_a_phone": ("entraByMainButtons", 400),
     "are_not_guessed_after_a_move_to_okta": ("moveToOkta", 1280),
     "are_not_guessed_after_a_move_to_okta_on_a_phone": ("moveToOkta", 400),
+    "are_chosen_again_after_a_release": ("chooseTheDefaultAgain", 1280),
     "are_missed_by_the_last_step_its_dialog_and_the_overview": ("entraSkipsTheStep", 1280),
     "are_never_placeholders": ("placeholderManages", 1280),
     "are_found_as_the_console_sets": ("consoleChangesManagerBy", 1280),

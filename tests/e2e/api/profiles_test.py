@@ -39,6 +39,11 @@ def _manager(d, user, by=None):
     return _profile(d, user, f"by={by}" if by else "")["manager"]["id"]
 
 
+def _match_by_user_name(d):
+    """Users may then share an external ID, or lack one."""
+    same(request("PATCH", d.root, {"match": "userName"}).status, 200)
+
+
 def _reports_to(sent, **others):
     return {ENTERPRISE: {"manager": {"value": sent}} | others}
 
@@ -96,7 +101,8 @@ def test_a_profile_has_the_declared_attributes_as_text(d):
                        "floor": "false"},
         "manager": {"sent": "Key", "id": boss, "externalId": "Key", "userName": "boss",
                     "name": "Bo Ss", "email": "Bo@x.org"}})
-    odd = d.user("odd", **{CUSTOM: {"badge": {"value": "x"}, "floor": ["1", "2"]}})
+    _match_by_user_name(d)
+    odd = d.user("odd", externalId=None, **{CUSTOM: {"badge": {"value": "x"}, "floor": ["1", "2"]}})
     plain = str(request("POST", d.root + "/users", {"name": "Cy"}).json["id"])
     for user in odd, plain:
         same(_profile(d, user), {
@@ -152,6 +158,42 @@ def test_a_release_forgets_a_choice_by_numbers(d, by):
              by if by in ("userName", "email") else "externalId")
 
 
+def _reset(d, by):
+    """Returns a subordinate and a stranger, whose new external ID is the old manager's number."""
+    same(request("PATCH", d.root, {"manager_by": by}).status, 200)
+    boss = _boss(d)
+    sent = boss if by == "id" else "E-7"
+    ann = d.user("ann", **_reports_to(sent))
+    same(_manager(d, ann), boss)
+    _ctl("directory release-keys " + d.root.split("/")[-1])
+    return ann, d.user("stranger", externalId=sent)
+
+
+@pytest.mark.parametrize("by", ["id", "employeeNumber"])
+@pytest.mark.parametrize("choice", ["externalId", None])
+def test_a_reset_lasts_until_a_choice(d, by, choice):
+    ann, stranger = _reset(d, by)
+    same([_manager(d, ann), _manager(d, ann, "externalId")], [None, stranger])
+    shown = request("GET", d.root).json
+    same(shown["manager_by_reset"], True)
+    for no_choice in shown, {"display_name": "Acme"}:
+        same(request("PATCH", d.root, no_choice).json["manager_by_reset"], True)
+    assert "manager_by_reset" not in request("PATCH", d.root, {"manager_by": choice}).json
+    same(_manager(d, ann), stranger)
+
+
+def test_a_reset_survives_another_release_and_a_move(d):
+    name = d.root.split("/")[-1]
+    ann, stranger = _reset(d, "id")
+    key = d.send(200, "GET", "/Users/" + stranger).json["externalId"]
+    _ctl("directory release-keys " + name)
+    d.patch(stranger, ("add", "externalId", key))
+    for words in (f"backup $D/reset.backup --directory {name}", f"directory remove {name}",
+                  f"directory load {name} $D/reset.backup"):
+        _ctl(words)
+    same([_manager(d, ann), _manager(d, ann, "externalId")], [None, stranger])
+
+
 def test_each_choice_compares_its_own_attribute_as_a_filter_does(d):
     boss = _boss(d)
     for number, (sent, *fitting) in enumerate([
@@ -166,6 +208,7 @@ def test_each_choice_compares_its_own_attribute_as_a_filter_does(d):
 @pytest.mark.parametrize("by, sent", [("externalId", "Key"), ("email", "bo@x.org"),
                                       ("employeeNumber", "E-7")])
 def test_only_the_one_other_active_user_is_named(d, by, sent):
+    _match_by_user_name(d)
     boss, ann = _boss(d), d.user("ann", **_reports_to(sent))
     twin = _boss(d, "twin")
     same(_profile(d, ann, "by=" + by)["manager"], NOBODY | {"sent": sent})
@@ -216,6 +259,7 @@ def test_the_largest_documents_shorten_a_page(d):
 
 
 def test_a_manager_is_found_behind_thousands_of_leavers(d):
+    _match_by_user_name(d)
     Path(os.environ["D"], "leavers.ndjson").write_text("".join(json.dumps({
         "schemas": [USER], "userName": f"u{number}", "active": False, "externalId": "Key",
         "emails": [{"value": "bo@x.org"}], ENTERPRISE: {"employeeNumber": "E-7"}}) + "\n"
@@ -241,6 +285,7 @@ def test_a_value_that_thousands_share_does_not_shorten_a_page(d, by):
 @pytest.mark.parametrize("by", ["email", "externalId"])
 def test_leavers_with_the_values_of_managers_do_not_shorten_a_page(d, by):
     """A page ends after a fixed amount of work. Each of three values has 1,000 holders."""
+    _match_by_user_name(d)
     def holder(number):
         value = f"desk{number % 3}@x.org"
         return {"active": number in (1500, 2998), "externalId": value, "emails": [{"value": value}]}

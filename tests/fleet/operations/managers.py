@@ -18,12 +18,16 @@ def value_of(d: Directory, user: str, by: str) -> str:
 
 
 def manager_of(d: Directory, user: str, by: str) -> Object | None:
+    """An empty `by` stands for the directory's choice."""
     def fold(text: str) -> str:
         return text if by == "externalId" else text.lower()
 
     sent = d.rows[user].get(ENTERPRISE, {}).get("manager", {}).get("value")
     if sent is None:
         return None
+    if not by and d.settings.manager_by_reset:
+        return {"sent": sent, "id": None}
+    by = by or d.settings.manager_by
     fitting = [one for one in d.ids("user") if one != user and d.rows[one]["active"]
                and fold(value_of(d, one, by)) == fold(sent)]
     return {"sent": sent, "id": fitting[0] if len(fitting) == 1 else None}
@@ -62,6 +66,6 @@ def list_profiles(a: Actor, d: Directory) -> None:
     found = [(one["id"], one["attributes"], one["manager"] and
               {name: one["manager"][name] for name in ("sent", "id")}) for one in listed]
     wanted = [(user, {"title": d.rows[user].get("title"), "badge": None},
-               manager_of(d, user, by or d.settings.manager_by))
+               manager_of(d, user, by))
               for user in sorted(d.ids("user"), key=int) if d.rows[user]["active"]]
     assert found == wanted, f"{d.name} has the profiles {found} instead of {wanted}"

@@ -282,7 +282,8 @@ static bool predict(struct customer_model *model, const struct users_command *co
     return true;
 }
 
-static void configure(struct customer_model *model, const struct users_admin *admin)
+static void configure(struct customer_model *model, const struct users_admin *admin,
+                      uint64_t format)
 {
     struct model_settings *settings = &model->settings;
     const struct admin_object *wanted = &admin->wanted;
@@ -301,9 +302,10 @@ static void configure(struct customer_model *model, const struct users_admin *ad
         settings->manager_by = wanted->directory.manager_by;
     if (admin->verb == ADMIN_RELEASE) {
         settings->rehearses = settings->was_released = true;
-        if (settings->manager_by != MANAGER_BY_USER_NAME &&
-            settings->manager_by != MANAGER_BY_EMAIL)
-            settings->manager_by = MANAGER_BY_EXTERNAL_ID;
+        if (settings->manager_by == MANAGER_BY_ID ||
+            settings->manager_by == MANAGER_BY_EMPLOYEE_NUMBER)
+            settings->manager_by =
+                format >= FORMAT_DEFAULTS ? MANAGER_BY_RESET : MANAGER_BY_EXTERNAL_ID;
         for (size_t i = 0; i < model->users.count; i++)
             model->users.at[i].is[KEY] = 0;
     }
@@ -378,7 +380,7 @@ static void check_directory(const struct state_view *view, const struct row *row
     struct customer_model now = {.settings = model->settings};
     read_rosters(view, &model->users, &now);
     if (command != NULL && answer->kind == USERS_OBJECT)
-        configure(model, &command->admin);
+        configure(model, &command->admin, view->counters.format);
     if (command != NULL && model->is_known && predict(model, command, answer))
         compare_users(&model->users, &now.users);
     free(model->users.at);

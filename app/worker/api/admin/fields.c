@@ -10,6 +10,14 @@
 #include <stdio.h>
 #include <string.h>
 
+/* This field is shown beside a directory's `manager_by` while that is MANAGER_BY_RESET. */
+#define RESET_LABEL "manager_by_reset"
+
+static bool is_manager_by(const struct admin_field *field)
+{
+    return field == &admin_resource(ADMIN_DIRECTORY)->fields[ADMIN_DIRECTORY_manager_by];
+}
+
 /* --- reading ---------------------------------------------------------------------------------- */
 
 static bool read_types(struct bytes value, uint64_t *types)
@@ -157,15 +165,35 @@ static bool is_label(const struct admin_field *fields, struct bytes name)
     return false;
 }
 
+/* The body must be a valid JSON object. */
+static struct reader body_reader(const struct exchange *x)
+{
+    struct bytes body = x->request.body;
+    const uint8_t *brace = memchr(body.at, '{', body.len); /* after any byte order mark */
+    return reader_of(bytes_from(body, (size_t)(brace - body.at)));
+}
+
+/* A client may GET a directory and send all of it back. Returns true if `value`, the body's
+ * `manager_by`, only repeats what is shown after a reset, so that nobody has chosen it. */
+static bool repeats_reset(const struct exchange *x, struct bytes value)
+{
+    struct reader in = body_reader(x);
+    struct json_member member;
+    if (!bytes_begin(value, "\"externalId\""))
+        return false;
+    for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);)
+        if (bytes_equal(member.key, bytes_of_text("\"" RESET_LABEL "\"")))
+            return bytes_begin(member.value, "true");
+    return false;
+}
+
 /* If a field of the body looks like a misspelling of a name in `form` that the body lacks, sends
  * an error and returns true. Read-only fields are accepted, because a client may send back what it
  * has read. The body must be a valid JSON object, and `values` holds its fields of `form`. */
 static bool refuse_misspelling(struct exchange *x, const struct admin_field *fields,
                                const struct body_form *form, const struct bytes *values)
 {
-    struct bytes body = x->request.body;
-    const uint8_t *brace = memchr(body.at, '{', body.len); /* after any byte order mark */
-    struct reader in = reader_of(bytes_from(body, (size_t)(brace - body.at)));
+    struct reader in = body_reader(x);
     struct json_member member;
     for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);) {
         uint8_t text[REQUEST_NAME_BYTES_MAX];
@@ -225,6 +253,8 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
             /* A client may GET a directory and send all of it back, including its name (tag 0) and
              * the read-only object that reports a mass removal. That object is ignored instead of
              * refused. */
+            continue;
+        if (is_manager_by(field) && repeats_reset(x, values[i]))
             continue;
         if ((field->use & IF_VALID) != 0 && !is_valid_text(type, field, values[i], store))
             continue;
@@ -337,6 +367,8 @@ static void add_field(struct writer *out, const struct exchange *x,
         return;
     case AS_CHOICE:
         json_add_string(out, field->label, bytes_of_text(field->words[number % (field->max + 1)]));
+        if (is_manager_by(field) && number == MANAGER_BY_RESET)
+            json_add_bool(out, RESET_LABEL, true);
         return;
     case AS_TIME:
         timestamp_add(out, field->label, number);

@@ -475,3 +475,15 @@ Test(matching, a_release_resets_a_manager_by_of_numbers_from_format_13)
              (format == FORMAT_MANAGERS ? MANAGER_BY_ID : MANAGER_BY_EXTERNAL_ID));
     }
 }
+
+Test(matching, a_reset_manager_by_differs_from_the_default_from_format_15)
+{
+    for (uint32_t format = FORMAT_FILES; format <= FORMAT_DEFAULTS; format++) {
+        state_skip(s.state, s.view->index + 1, format);
+        as_vendor(SETTING(manager_by, MANAGER_BY_EMPLOYEE_NUMBER));
+        struct admin_object released = as_vendor(RELEASE).object.now;
+        must(released.directory.manager_by ==
+             (format == FORMAT_FILES ? MANAGER_BY_EXTERNAL_ID : MANAGER_BY_RESET));
+        must((admin_format_of(&released) == FORMAT_DEFAULTS) == (format == FORMAT_DEFAULTS));
+    }
+}
