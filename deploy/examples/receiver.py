@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """WEBHOOK_SECRET=whsec_… receiver.py DATABASE PORT: keeps users, roles and groups in SQLite.
 
-With "sync":true at its endpoint, it ends equal to Rollcall by the three rules of
-docs/guides/webhooks.md. Without that, the table `gaps` has the sequence numbers that it missed.
+It ends equal to Rollcall by the three rules of docs/guides/webhooks.md. If its endpoint has no
+`sync`, the table `gaps` has the sequence numbers that it missed.
 """
 import base64
 import hmac

@@ -45,7 +45,7 @@ while (begun := time.monotonic()) < end:
     writes.append(time.monotonic() - begun)
 
 url = f"http://127.0.0.1:{listener.getsockname()[1]}/"
-created = ask("POST", "/webhooks", json.dumps({"url": url}))
+created = ask("POST", "/webhooks", json.dumps({"url": url, "sync": False}))
 end = time.monotonic() + seconds
 while time.monotonic() < end or len(delays) < 10:
     create()

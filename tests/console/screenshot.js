@@ -69,7 +69,7 @@ async function webhooks() {
   await newCustomer('cedar', 'Cedar');
   const scim = await provider('cedar');
   await scim('POST', '/Users', {userName: 'ann@cedar.example', displayName: 'Ann Lee', externalId: '00u1'});
-  await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`});
+  await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`, since: 'now'});
   await scim('PATCH', '/Users/1', replace('active', false));
   const page = await open({hash: 'webhooks'});
   await page.setViewportSize({width: 1100, height: 548});

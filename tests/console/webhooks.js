@@ -121,12 +121,20 @@ export async function webhooks() {
   await button(page, 'Delete the endpoint').click();
   await card.waitFor({state: 'hidden'});
   assert.deepEqual((await get('/webhooks')).map(({id}) => id), [2]);
+
+  // The server's default must not tick a box that was cleared.
+  await button(page, 'Create endpoint').click();
+  await field(page, 'URL').fill(receiver.url);
+  await page.getByLabel('Sync: also send the present state').uncheck();
+  await button(page, 'Create the endpoint').click();
+  await copySecret(page);
+  assert.deepEqual((await get('/webhooks')).map(({sync}) => sync), [true, false]);
 }
 
 export async function stuck() {
   await send('POST', '/directories', {name: 'fernhill'});
   const receiver = await listen(), scim = await provider('fernhill');
-  await send('POST', '/webhooks', {url: receiver.url, directory: 'fernhill', batch: 100, paused: true});
+  await send('POST', '/webhooks', {url: receiver.url, directory: 'fernhill', batch: 100, paused: true, sync: false});
   const ann = await scim('POST', '/Users', {userName: 'ann@fernhill.example', displayName: 'Ann <i>Lee'});
   await scim('PATCH', `/Users/${ann.id}`, replace('active', false));
   await scim('POST', '/Groups', {displayName: 'Sales', members: [{value: ann.id}]});

@@ -85,11 +85,11 @@ class Fleet:
         self.directories = [self.hostile, *self.honest, *self.careless, *self.claimants]
         self.receivers = [Receiver(self.client, name, self.directories, **settings)
                           for name, settings in {
-            "plain": {},
-            "batched": {"batch": 1000},
+            "plain": {"sync": False},
+            "batched": {"batch": 1000, "sync": False},
             "typed": {"types": TYPES},
-            "bound": {"directory": self.large[0].name},
-            "bound-batched": {"directory": self.large[1].name, "batch": 10},
+            "bound": {"directory": self.large[0].name, "sync": False},
+            "bound-batched": {"directory": self.large[1].name, "batch": 10, "sync": False},
             "bound-typed": {"directory": small[0].name, "types": TYPES, "batch": 3}}.items()]
         self.read_token, self.vendor_token, self.support_token = (
             self.client.ask("POST", "/tokens", {"name": name, "role": role}, (201,)).json["token"]
@@ -104,7 +104,7 @@ class Fleet:
         for attributes in (costly.many_roles(), costly.nested(), costly.slow_text("a")):
             self.hostile.add_user(self.hostile.person() | attributes)
         # These start late and empty, and their first syncs meet the actors.
-        self.syncing = [Receiver(self.client, name, self.directories, sync=True, **settings)
+        self.syncing = [Receiver(self.client, name, self.directories, **settings)
                         for name, settings in {
             "syncing": {"batch": 100},
             "bound-syncing": {"directory": self.large[2].name}}.items()]

@@ -16,7 +16,7 @@ from receiver import Receiver
 
 
 def refuse_webhooks(d: Directory) -> Iterator[None]:
-    r = Receiver(d.client, "broken", [d], directory=d.name)
+    r = Receiver(d.client, "broken", [d], directory=d.name, sync=False)
     r.status_for = lambda _: 502
     d.add_user()
     wait_until(lambda: any(one.get("status") == 502 for one in r.ask("GET")["failing"]),

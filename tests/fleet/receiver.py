@@ -43,7 +43,8 @@ class Receiver:
         self.client, self.name, self.batch = client, name, settings.get("batch", 1)
         self.owner = settings.get("directory", "")
         self.lock = threading.RLock()
-        self.types, self.has_sync = settings.get("types"), settings.get("sync", False)
+        self.types = settings.get("types")
+        self.has_sync = settings.get("sync", not self.types)
         self.inboxes: dict[str, deque[Object]] = {}  # also of directories that have no lane
         self.lanes: dict[str, Lane] = {}
         for d in directories:

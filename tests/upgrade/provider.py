@@ -177,7 +177,7 @@ class Receiver(ThreadingHTTPServer):
         self.rounds = 0
         threading.Thread(target=self.serve_forever, daemon=True).start()
         ask(201, "POST", "/webhooks", {"url": f"http://127.0.0.1:{self.server_port}/",
-                                       "directory": directory, "batch": batch})
+                                       "directory": directory, "batch": batch, "sync": False})
 
     def verify(self) -> None:
         got, events, page = list(self.events.values()), [], {"more": True, "next": self.since}

@@ -96,7 +96,7 @@ function settings(old, more, shown = old) {
       ...url.value.trim() !== old.url && {url: url.value.trim()},
       ...boxes.some(box => box.checked !== box.defaultChecked) && {types: types.length > 0 ? types : null},
       ...numberIn(batch) !== old.batch && {batch: numberIn(batch)},
-      ...syncs.checked !== Boolean(old.sync) && {sync: syncs.checked},
+      ...syncs.checked !== old.sync && {sync: syncs.checked},
       headers, ...members,
     }};
   }

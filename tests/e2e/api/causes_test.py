@@ -348,7 +348,7 @@ def test_a_paused_endpoint_does_not_warn(d):
 @on_timeline
 def test_a_deferred_batch_warns_until_its_endpoint_is_deleted(d):
     receiver = Receiver(lambda _: head(413, "Retry-After: 3600"))
-    with Endpoint(receiver.url, d, batch=100, paused=True) as endpoint:
+    with Endpoint(receiver.url, d, batch=100, paused=True, sync=False) as endpoint:
         _staff(d, 8)
         endpoint.patch(paused=False)
         endpoint.failure()

@@ -143,7 +143,7 @@ ROWS = [
 # The rows for users and the feed hold in any directory.
 ACME = "/directories/acme"
 OKTA = '{"name":"okta","role":"read","directory":"acme","expires":"2999-01-01T00:00:00.5Z"}'
-HOOK = '{"url":"http://127.0.0.1:%d/livez","paused":true}' % NODE
+HOOK = '{"url":"http://127.0.0.1:%d/livez","paused":true,"sync":false}' % NODE
 SEEK = '{"directory":"acme","sequence":1}'
 TEXT = {"Content-Type": "text/plain"}
 ROWS += [

@@ -129,7 +129,8 @@ def test_webhooks_do_not_wait_for_a_flood(d):
     search, other = _costly_search(d), Directory("other")
     with HTTPServer(("127.0.0.1", 0), Receiver) as server:
         Thread(target=server.serve_forever, daemon=True).start()
-        hook = request("POST", "/webhooks", {"url": f"http://127.0.0.1:{server.server_port}/"})
+        hook = request("POST", "/webhooks",
+                       {"url": f"http://127.0.0.1:{server.server_port}/", "sync": False})
         same(hook.status, 201)
         with _flood(search, 200, 400) as seen:
             for where in d, other:

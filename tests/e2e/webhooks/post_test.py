@@ -44,7 +44,7 @@ def _sender(*options, within=()):
 
 
 def _test(d, url):
-    with Endpoint(url, d) as endpoint:
+    with Endpoint(url, d, sync=False) as endpoint:
         return endpoint.test()
 
 
@@ -64,7 +64,7 @@ def test_alone_dead_connections_cost_one_timeout(d):
 
     dead, together, receiver = set(), threading.Barrier(4), Receiver(answer)
     many = [Directory(f"kept-{number}") for number in range(4)]
-    with _sender(), Endpoint(receiver.url, None) as endpoint:
+    with _sender(), Endpoint(receiver.url, None, sync=False) as endpoint:
         for one in many:
             one.user()
         endpoint.drain()
@@ -84,7 +84,7 @@ def test_alone_a_redirect_shows_its_location(d):
         for status, line, shown in cases:
             same(_test(d, Receiver(lambda _: head(status, line, body=b"moved")).url)["answer"],
                  shown)
-        with Endpoint(Receiver(lambda _: head(307, "Location: /b")).url, d) as endpoint:
+        with Endpoint(Receiver(lambda _: head(307, "Location: /b")).url, d, sync=False) as endpoint:
             d.user()
             same(endpoint.failure()["answer"], "Location: /b\n")
 
@@ -92,8 +92,8 @@ def test_alone_a_redirect_shows_its_location(d):
 def test_alone_retry_after_holds_up_to_a_day(d):
     cases = {"72000": 20, formatdate(time.time() + 36000, usegmt=True): 10, "9" * 30: 24,
              "20200101": 24, "3600.5": 1, "-3600": 0, "soon": 0, formatdate(1, usegmt=True): 0}
-    endpoints = [Endpoint(Receiver(lambda _, v=value: head(429, "retry-after: " + v)).url, d)
-                 for value in cases]
+    endpoints = [Endpoint(Receiver(lambda _, v=value: head(429, "retry-after: " + v)).url, d,
+                          sync=False) for value in cases]
     d.user()
     with _sender():
         tries = [datetime.fromisoformat(one.failure()["next_try"]) for one in endpoints]
@@ -138,7 +138,7 @@ def test_alone_a_tunnel_that_fails_counts_against_no_event(d):
 
     proxy, answers = Receiver(), [b"", *head(200), *head(503)]
     proxy.RequestHandlerClass = type("Proxy", (proxy.RequestHandlerClass,), {"do_CONNECT": connect})
-    with Endpoint(Receiver(tls=STACK / "a").url, d, batch=8) as endpoint:
+    with Endpoint(Receiver(tls=STACK / "a").url, d, batch=8, sync=False) as endpoint:
         d.users(8)
         with _sender("--proxy", f"127.0.0.1:{proxy.server_port}"):
             wait_until(lambda: not answers)

@@ -19,7 +19,7 @@ def test_a_first_sync_arrives_whole(d):
     with subprocess.Popen(command, stdout=subprocess.PIPE) as express:
         try:
             host = f"127.0.0.1:{int(express.stdout.readline())}"
-            with Endpoint(f"http://{host}/", d, batch=1000, paused=True) as endpoint:
+            with Endpoint(f"http://{host}/", d, batch=1000, paused=True, sync=False) as endpoint:
                 users = d.users(600)
                 for number in range(5):
                     d.group(*users, name=f"team {number}")

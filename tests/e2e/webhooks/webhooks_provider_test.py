@@ -68,7 +68,7 @@ def test_the_receiver_gets_exactly_the_events(d):
     reserved, stop = reserve_port(), threading.Event()
     port = str(reserved.getsockname()[1])
     directories = [d] + [Directory(name) for name in ("acme", "globex", "initech")]
-    endpoint = Endpoint(f"http://127.0.0.1:{port}/", None)
+    endpoint = Endpoint(f"http://127.0.0.1:{port}/", None, sync=False)
     (STACK / "secrets").write_text(endpoint.secret + "\n")
     (STACK / "requests").touch()
     receiver, pool = start(), ThreadPoolExecutor(4)

@@ -39,7 +39,7 @@ def sender_with_an_authority(cluster):
 def _fails(d, url):
     """Returns how the first event fails. Both events must arrive at once at another URL."""
     good = Receiver()
-    with Endpoint(url, d, paused=True) as endpoint:
+    with Endpoint(url, d, paused=True, sync=False) as endpoint:
         d.users(2)
         endpoint.patch(paused=False)
         failure = endpoint.failure()
@@ -51,7 +51,7 @@ def _fails(d, url):
 
 
 def _arrives(d, receiver):
-    with Endpoint(receiver.url, d) as endpoint:
+    with Endpoint(receiver.url, d, sync=False) as endpoint:
         d.users(2)
         endpoint.drain()
         same(receiver.sequences(d), [1, 2])
@@ -94,7 +94,7 @@ def test_https_with_the_certificate_of_another_host(d):
 def test_an_address_that_is_not_listed(d):
     receiver = Receiver(host="127.0.0.2")
     for host in ("127.0.0.2", "[::ffff:127.0.0.2]", "2130706434"):
-        with Endpoint(receiver.url.replace("127.0.0.2", host), d) as endpoint:
+        with Endpoint(receiver.url.replace("127.0.0.2", host), d, sync=False) as endpoint:
             assert "ROLLCALL_WEBHOOK_NETWORKS" in endpoint.test()["error"]
     assert not receiver.posts
 
@@ -116,7 +116,7 @@ def test_a_redirect_is_not_followed(d):
 def test_a_head_that_never_ends_holds_up_no_other_endpoint(d):
     receiver = Receiver(lambda _: _drip(b"HTTP/1.1 200 OK\r\n", b"a: b\r\n", 0.5))
     good = Receiver()
-    with Endpoint(receiver.url, d) as endpoint, Endpoint(good.url, d):
+    with Endpoint(receiver.url, d, sync=False) as endpoint, Endpoint(good.url, d, sync=False):
         d.users(2)
         good.got(2)
         same(endpoint.get()["failing"], [])
@@ -155,7 +155,7 @@ def test_a_slow_receiver_gets_each_event_once(d):
 def test_retry_after_is_honoured_until_a_patch(d):
     answers = iter((head(429, "Retry-After: 4"), head(503, "Retry-After: 3600")))
     receiver = Receiver(lambda _: next(answers))
-    with Endpoint(receiver.url, d) as endpoint:
+    with Endpoint(receiver.url, d, sync=False) as endpoint:
         d.user()
         wait_until(lambda: endpoint.failure()["status"] == 503)
         assert receiver.posts[1].time - receiver.posts[0].time > 3.9
@@ -171,7 +171,7 @@ def test_retry_after_is_honoured_until_a_patch(d):
 def test_a_patch_during_an_attempt_is_not_lost(d):
     patched, good = threading.Event(), Receiver()
     receiver = Receiver(lambda _: patched.wait() and head(503, "Retry-After: 3600"))
-    with Endpoint(receiver.url, d) as endpoint:
+    with Endpoint(receiver.url, d, sync=False) as endpoint:
         d.user()
         receiver.got(1)
         endpoint.patch(url=good.url)
@@ -184,7 +184,7 @@ def test_a_patch_during_an_attempt_is_not_lost(d):
 def test_a_refused_event_holds_up_only_its_directory(d):
     other, refused = Directory("beside-the-refused"), (name_of(d), 2)
     receiver = Receiver(lambda e: head(422 if (e["directory"], e["sequence"]) == refused else 200))
-    with Endpoint(receiver.url, None, paused=True) as endpoint:
+    with Endpoint(receiver.url, None, paused=True, sync=False) as endpoint:
         d.users(3)
         endpoint.patch(paused=False)
         wait_until(lambda: receiver.sequences(d).count(2) > 1)
@@ -205,7 +205,7 @@ def test_a_batch_is_narrowed_to_the_refused_event(d):
         return head(200)
 
     taken = []
-    with Endpoint(Receiver(answer).url, d, batch=50, paused=True) as endpoint:
+    with Endpoint(Receiver(answer).url, d, batch=50, paused=True, sync=False) as endpoint:
         d.users(8)
         endpoint.patch(paused=False)
         same([endpoint.failure()[name] for name in ("sequence", "through")], [1, 8])
@@ -220,7 +220,7 @@ def test_a_batch_is_narrowed_to_the_refused_event(d):
 @side_by_side
 def test_a_gateway_gets_the_headers(d):
     receiver, headers = Receiver(), {f"X-Key-{n}": f"a: {n:502}" for n in range(8)}
-    with Endpoint(receiver.url, d, headers=headers) as endpoint:
+    with Endpoint(receiver.url, d, headers=headers, sync=False) as endpoint:
         d.user()
         same({name: receiver.got(1)[0].headers[name] for name in headers}, headers)
         endpoint.patch(headers={})
@@ -238,7 +238,7 @@ def test_a_dead_endpoint_is_probed_by_one_request_at_a_time(d):
 
     many = [Directory(f"dead-{number}") for number in range(24)]
     receiver = Receiver(lambda _: time.sleep(0.3) or [])
-    with Endpoint(receiver.url, None, paused=True) as endpoint:
+    with Endpoint(receiver.url, None, paused=True, sync=False) as endpoint:
         for one in many:
             one.user()
         began = time.monotonic()
@@ -261,7 +261,7 @@ def test_alone_refused_and_stalled_directories_hold_up_no_other(d):
     lapsed, stalled = ([Directory(f"{kind}-{n}") for n in range(count)]
                        for kind, count in (("lapsed", 40), ("stalled", 15)))
     released, receiver = threading.Event(), Receiver(answer)
-    with Endpoint(receiver.url, None) as endpoint:
+    with Endpoint(receiver.url, None, sync=False) as endpoint:
         for one in lapsed + stalled + [d]:
             one.user()
         wait_until(lambda: receiver.sequences(d) and endpoint.get()["failing_directories"] >= 40)
@@ -280,7 +280,7 @@ def test_alone_a_large_backlog_goes_in_batches_and_takes_no_memory(d):
 
     sender = Path("/proc", (STACK / "node-1/sender.pid").read_text().strip())
     other, receiver, before_kib = Directory("beside-the-large"), Receiver(), peak_kib()
-    with Endpoint(receiver.url, None, batch=100, paused=True) as endpoint:
+    with Endpoint(receiver.url, None, batch=100, paused=True, sync=False) as endpoint:
         ann = d.user()
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(lambda n: d.patch(ann, ("replace", "title", f"{n:30000}")), range(1000)))

@@ -80,6 +80,31 @@ def _ends_equal(d, endpoint):
 
 
 @side_by_side
+def test_an_endpoint_has_sync_unless_it_asks_for_a_part_of_the_events(d):
+    url, cursor = Receiver().url, request("GET", d.root + "/events")["next"]
+    for settings, has_sync in [
+            ({}, True), ({"sync": None, "types": None, "since": None}, True),
+            ({"since": cursor}, False), ({"since": "now"}, False),
+            ({"types": ["user.deleted"]}, False), ({"sync": False}, False),
+            ({"since": cursor, "sync": True}, True)]:
+        with Endpoint(url, d, paused=True, **settings) as endpoint:
+            same([settings, endpoint.get()["sync"]], [settings, has_sync])
+            same(endpoint.patch(batch=2)["sync"], has_sync)
+
+
+@side_by_side
+def test_a_skipped_deactivation_reaches_an_endpoint_with_the_defaults(d):
+    with _example(d) as endpoint:
+        ann = d.user("ann")
+        _settle(endpoint)
+        endpoint.patch(paused=True)
+        d.patch(ann, ("replace", "active", False))
+        endpoint.seek(d, 3)
+        endpoint.patch(paused=False)
+        _ends_equal(d, endpoint)
+
+
+@side_by_side
 def test_what_cannot_work_is_refused(d):
     url, types = Receiver().url, {"types": ["user.deleted"]}
     for body in ({"sync": 1}, {"sync": True} | types):
@@ -105,7 +130,8 @@ def test_pages_are_bounded_and_as_described(d):
     receiver, other = Receiver(), Receiver()
     users = [d.user(f"u{number}", title="x" * 9000) for number in range(20)]
     group = d.group(*users[:2])
-    with Endpoint(other.url, d) as plain, Endpoint(receiver.url, d, sync=True, batch=9) as endpoint:
+    with (Endpoint(other.url, d, sync=False) as plain,
+          Endpoint(receiver.url, d, batch=9) as endpoint):
         _settle(endpoint)
         *pages, end = [post.json["data"] for post in receiver.posts]
         same([item["user"]["id"] for page in pages for item in page["users"]], users)
@@ -175,7 +201,7 @@ def test_a_refused_page_shrinks_and_events_pass(d):
 def test_the_example_ends_equal(d):
     ann, bob, cy = d.users(3)
     inner = d.group(ann, bob)
-    with _example(d, batch=10) as endpoint:
+    with _example(d, batch=10, sync=False) as endpoint:
         outer = d.group(inner, cy, name="all")
         _settle(endpoint)
         same(_rows(d, "first, last FROM gaps"), [[1, 6]])
@@ -215,7 +241,7 @@ def test_the_example_opens_its_database_of_0_4_0(d):
                              [(name_of(d), user) for user in (ann, bob)])
     d.patch(ann, ("replace", "active", False))
     d.delete(bob)
-    with _example(d, sync=True) as endpoint:
+    with _example(d) as endpoint:
         _ends_equal(d, endpoint)
 
 

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.group("webhooks/are_delivered_as_asked_and_to_the_examp
 def test_events_arrive_as_at_events_over_one_connection(d):
     receiver = Receiver()
     d.user("before")
-    with Endpoint(receiver.url, d) as endpoint:
+    with Endpoint(receiver.url, d, sync=False) as endpoint:
         d.delete(d.group(*d.users(5)))
         endpoint.drain()
         same([post.json for post in receiver.posts], events(d.root)[0][1:])
@@ -59,7 +59,7 @@ def test_types_choose_and_seek_replays(d):
 @side_by_side
 def test_a_pause_and_a_rotation_hold_for_the_very_next_event(d):
     receiver = Receiver()
-    with Endpoint(receiver.url, d) as endpoint:
+    with Endpoint(receiver.url, d, sync=False) as endpoint:
         d.user("first")
         receiver.got(1)
         same(endpoint.patch(paused=True)["paused_by"], "request")
@@ -77,7 +77,7 @@ def test_a_pause_and_a_rotation_hold_for_the_very_next_event(d):
 @side_by_side
 def test_a_name_passes_only_to_the_same_customer(d):
     receiver, name = Receiver(), request("PATCH", d.root, {"customer_id": "first"})["name"]
-    with Endpoint(receiver.url, d) as endpoint:
+    with Endpoint(receiver.url, d, sync=False) as endpoint:
         for customer, cause, posts in (("first", None, 2), ("second", "name_reused", 3)):
             endpoint.patch(paused=True)
             request("DELETE", f"{d.root}?confirm={name}", status=204)
@@ -95,7 +95,7 @@ def test_a_name_passes_only_to_the_same_customer(d):
 @side_by_side
 def test_a_410_pauses_until_a_patch(d):
     receiver = Receiver(lambda _: head(410))
-    with Endpoint(receiver.url, d, paused=True) as endpoint:
+    with Endpoint(receiver.url, d, paused=True, sync=False) as endpoint:
         d.users(2)
         endpoint.patch(paused=False)
         wait_until(lambda: endpoint.get()["paused_by"] == "410")
@@ -173,7 +173,7 @@ def test_the_example_acts_once_and_notices_gaps(d):
 
     reserved, name = reserve_port(), name_of(d)
     port = reserved.getsockname()[1]
-    endpoint = Endpoint(f"http://127.0.0.1:{port}/", d, paused=True)
+    endpoint = Endpoint(f"http://127.0.0.1:{port}/", d, paused=True, sync=False)
     example = subprocess.Popen(
         [ROOT + "/deploy/examples/receiver.py", STACK / "example.db", str(port)],
         env=os.environ | {"WEBHOOK_SECRET": endpoint.secret}, stderr=subprocess.DEVNULL)

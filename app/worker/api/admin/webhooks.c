@@ -107,6 +107,19 @@ static void check_cursor(struct exchange *x, const struct cursor *cursor)
     exchange_ask(x, on_cursor_checked);
 }
 
+/* Without syncs, a receiver never learns of a leaver whose event was lost or skipped. So a new
+ * endpoint gets them, unless it asks for only a part of the events. The default goes into the
+ * command, because entries in the log that lack the field must keep their meaning. */
+static void add_default_sync(struct fields_request *asked)
+{
+    const struct bytes *values = asked->values;
+    if (body_has(values[ADMIN_WEBHOOK_sync]) || body_has(values[ADMIN_WEBHOOK_since]) ||
+        body_has(values[ADMIN_WEBHOOK_types]))
+        return;
+    asked->command.admin.wanted.sets |= ADMIN_BIT(ADMIN_WEBHOOK_sync);
+    asked->command.admin.wanted.webhook.sync = 1;
+}
+
 static void submit(struct exchange *x, enum admin_verb verb)
 {
     struct webhooks_request *r = &x->state->webhooks;
@@ -114,6 +127,8 @@ static void submit(struct exchange *x, enum admin_verb verb)
     struct cursor cursor;
     if (!fields_read(x, ADMIN_WEBHOOK, verb, &r->asked))
         return;
+    if (verb == ADMIN_CREATE)
+        add_default_sync(&r->asked);
     if (verb == ADMIN_CREATE || verb == ADMIN_ROTATE) {
         ssize_t got = getrandom(r->secret, sizeof(r->secret), 0);
         assert(got == WEBHOOK_SECRET_BYTES); /* getrandom(2) gives up to 256 bytes in one piece */

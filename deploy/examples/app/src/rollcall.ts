@@ -149,7 +149,7 @@ export async function install(url: string): Promise<string> {
     { name: 'member', display_name: 'Member', description: 'Uses the application' },
     409,
   );
-  return (await call<{ secret: string }>('/webhooks', { url, sync: true, batch: 100 })).secret;
+  return (await call<{ secret: string }>('/webhooks', { url, batch: 100 })).secret;
 }
 
 /** Tells the library of the customer's accounts, in the open transaction. */
