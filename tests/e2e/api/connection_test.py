@@ -271,9 +271,9 @@ def test_a_customer_id_is_unique_and_comes_with_events(d: Directory) -> None:
 # --- refusals and last use ----------------------------------------------------------------------
 
 def test_refusals_are_counted_and_listed_at_every_node_newest_first(d: Directory) -> None:
-    ann = d.user("ann")
+    ann = d.user("ann", externalId="a")
     for node in NODES:
-        d.send(409, "POST", "/Users", person("Ann"), port=FRONT + node)
+        d.send(409, "POST", "/Users", person("Ann", externalId="a"), port=FRONT + node)
     wait_until(lambda: _refusals(d, "Ann")[0]["count"] == 3)
     d.send(400, "PATCH", f"/Users/{ann}", patch_body(("replace", "active", "?")))
     _refusals(d, "ann")

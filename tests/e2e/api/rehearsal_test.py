@@ -27,7 +27,7 @@ def _rehearsal(d, match="externalId", **settings):
 def test_roles_wait_until_the_directory_is_live(d):
     d = _rehearsal(d, default_role="member")
     ann, bob, cy = account(d, ANN), account(d, BOB), d.user("cy", externalId="c")
-    map_group(d, d.group(d.user(ANN, externalId="a"), bob), "admin")
+    map_group(d, d.group(d.user(ANN, externalId="a"), bob, externalId="g"), "admin")
     found = access(d, id=ann)
     same([found["roles"], found["live"], found["groups"][0]["roles"]], [None, False, ["admin"]])
     same([access(d, 404, id=9)["live"], shown(d, "default_role")], [False, ["member"]])

@@ -38,7 +38,7 @@ def _stream(path):
 
 def test_bobs_story_is_told_as_of_each_event(d):
     bob = d.user("bob@acme.example", externalId="00u1", title="Cook")
-    sales = d.group(bob, name="Sales")
+    sales = d.group(bob, name="Sales", externalId="00g1")
     d.patch(bob, ("replace", "active", False))
     d.patch(bob, ("replace", "title", "Chef"), ("add", "displayName", "Bob"))
     d.patch(bob, ("replace", "title", "Chef"))

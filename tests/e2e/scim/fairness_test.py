@@ -16,7 +16,7 @@ from threading import Event, Thread
 import pytest
 
 import costly
-from scim import Directory, path_of, request, same
+from scim import Directory, path_of, person, request, same
 from vendor import as_vendor
 from waiting import wait_until
 
@@ -85,7 +85,7 @@ def _import(d, count):
 
 
 def _costly_search(d):
-    user = {"userName": "numbers", "x": [1] * 15000}
+    user = person("numbers", x=[1] * 15000)
     same(_sender(d, "POST", "/Users", user)().status, 201)
     return _sender(d, "POST", "/Users/.search", {"filter": " or ".join(["x eq 2"] * 120)})
 
@@ -182,7 +182,7 @@ def test_a_light_neighbour_hardly_slows_large_pages(d):
 def test_a_busy_neighbour_holds_back_parsing_and_rendering(d):
     busy = Directory("busy")
     read = _sender(busy, "GET", path_of(busy.user()))
-    same(_sender(d, "POST", "/Users", {"userName": "deep"} | costly.nested())().status, 201)
+    same(_sender(d, "POST", "/Users", person("deep") | costly.nested())().status, 201)
     unheld = []
     for method, path, body in (("PATCH", "/Users/1", costly.invalid_patch()),
                                ("POST", "/Users/.search", costly.projection())):
@@ -213,7 +213,7 @@ def test_a_costly_large_body_holds_back_the_next(d):
 
 def test_some_of_too_many_slow_pages_finish(d):
     for number in range(100):
-        user = {"userName": f"u{number}"} | costly.nested()
+        user = person(f"u{number}") | costly.nested()
         wait_until(lambda: _sender(d, "POST", "/Users?attributes=id", user)().status == 201)
     send, light = _sender(d, "POST", "/Users/.search", costly.projection()), Directory("beside")
     read = _sender(light, "GET", path_of(light.user()))

@@ -58,7 +58,7 @@ def _copied():
 
 def _sync(d, halfway):
     """Creates 400 users in 10 teams, and disables, moves and deletes some."""
-    teams = [d.group(name=f"team {number}") for number in range(10)]
+    teams = [d.group(name=f"team {number}", externalId=f"g{number}") for number in range(10)]
 
     def enrol(number):
         halfway.get(number, lambda: None)()

@@ -93,7 +93,7 @@ def test_put_keeps_active_but_clears_members(d: Directory) -> None:
 
 def test_deleting_ends_memberships_and_disabling_does_not(d: Directory) -> None:
     disabled, deleted = d.user(), d.user("nora", externalId="hr-6")
-    group = d.group(disabled, deleted)
+    group = d.group(disabled, deleted, externalId="hr-7")
     d.patch(disabled, ("replace", "active", False))
     _, cursor = d.changes()
     d.delete(deleted)
