@@ -402,8 +402,8 @@ check_access() { # address:port
     [ "${ROLLCALL_OPEN_ACCESS-}" != yes ] || [ -z "${ROLLCALL_TOKENS-}" ] ||
         fail "ROLLCALL_OPEN_ACCESS=yes lets everybody in, but $ROLLCALL_TOKENS says who may ask: remove one of the two"
     if is_loopback "$1"; then
-        [ -n "${ROLLCALL_TOKENS-}${DEPLOY_LOCAL-}" ] || [ "${ROLLCALL_OPEN_ACCESS-}" = yes ] ||
-            say "warning: there are no tokens, so behind a proxy on this host everybody may do everything: put lines of \`rollcallctl token\` into $dir/tokens, and run \`up\` again"
+        [[ -n ${ROLLCALL_TOKENS-} || ${DEPLOY_TRIAL-} == yes || ${ROLLCALL_OPEN_ACCESS-} == yes ]] ||
+            say "warning: there is no token file, so requests without a token are refused: put the second line of \`rollcallctl token NAME --role admin\` into $dir/tokens, and run \`up\` again. For a trial on your own machine, start with --trial"
         return 0
     fi
     [ -n "${ROLLCALL_TOKENS-}" ] || [ "${ROLLCALL_OPEN_ACCESS-}" = yes ] ||

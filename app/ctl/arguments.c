@@ -107,7 +107,7 @@ const struct setting ctl_options[CTL_OPTIONS] = {
     [HTTP] = {"http", "ADDR:PORT", NULL, NULL, SETTING_TEXT, AT(http), 1, 255,
               "the address for clients; 0.0.0.0 is every address"},
     [TOKEN] = {"token", NULL, NULL, NULL, SETTING_YES_NO, AT(token), 0, 0,
-               "switch tokens on, and print a new one for an administrator"},
+               "add a token for an administrator, and print it"},
     [CERTIFICATE] = {"certificate", "FILE", NULL, NULL, SETTING_TEXT, AT(certificate), 1, 4000,
                      "for HTTPS on port 8443, with its intermediate certificates"},
     [KEY] = {"key", "FILE", NULL, NULL, SETTING_TEXT, AT(key), 1, 4000,

@@ -10,6 +10,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#define ANSWER_BYTES 4096
+/* These words are in ACCESS_CLOSED_ADVICE of app/worker/http/access.h. */
+#define CLOSED_WORDS "there is no token file"
+
 /* Finds the unix socket of nginx. Under systemd it has a folder of its own; deploy/node and the
  * container put it beside the node's socket. */
 static bool find_edge(const char *node_socket, char path[static PATH_MAX])
@@ -27,25 +31,24 @@ static bool find_edge(const char *node_socket, char path[static PATH_MAX])
 }
 
 /* Sends a request without a token, which a worker answers without calling the node. Returns the
- * HTTP status, or 0 if there is no answer. */
-static long ask_status(int fd)
+ * HTTP status, or 0 if there is no answer. `answer` receives its beginning. */
+static long ask_status(int fd, char answer[static ANSWER_BYTES])
 {
-    static const char request[] = "HEAD /openapi.json HTTP/1.0\r\nHost: localhost\r\n\r\n";
-    char line[sizeof("HTTP/1.1 200")] = "";
+    static const char request[] = "GET /whoami HTTP/1.0\r\nHost: localhost\r\n\r\n";
     if (send(fd, request, sizeof(request) - 1, MSG_NOSIGNAL) != (ssize_t)sizeof(request) - 1 ||
-        recv(fd, line, sizeof(line) - 1, MSG_WAITALL) != (ssize_t)sizeof(line) - 1)
+        recv(fd, answer, ANSWER_BYTES - 1, MSG_WAITALL) < (ssize_t)strlen("HTTP/1.1 200"))
         return 0;
-    return strtol(line + strlen("HTTP/1.1 "), NULL, 10);
+    return strtol(answer + strlen("HTTP/1.1 "), NULL, 10);
 }
 
 enum doctor_edge doctor_ask_edge(const char *node_socket)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], answer[ANSWER_BYTES] = "";
     struct caller caller;
     if (!find_edge(node_socket, path))
         return DOCTOR_EDGE_UNKNOWN;
     int result = caller_connect(&caller, path, 0);
-    long status = result == 0 ? ask_status(caller.fd) : 0;
+    long status = result == 0 ? ask_status(caller.fd, answer) : 0;
     caller_close(&caller);
     switch (status) {
     case 0:
@@ -54,7 +57,7 @@ enum doctor_edge doctor_ask_edge(const char *node_socket)
     case 403:
         return DOCTOR_EDGE_WITHOUT_TOKENS;
     case 401:
-        return DOCTOR_EDGE_WITH_TOKENS;
+        return strstr(answer, CLOSED_WORDS) != NULL ? DOCTOR_EDGE_CLOSED : DOCTOR_EDGE_WITH_TOKENS;
     default:
         return status >= 500 ? DOCTOR_EDGE_NO_WORKER : DOCTOR_EDGE_UNKNOWN;
     }

@@ -9,7 +9,8 @@ enum doctor_edge {
     DOCTOR_EDGE_UNKNOWN, /* The node has no nginx, or this Unix user may not open its socket. */
     DOCTOR_EDGE_SILENT,
     DOCTOR_EDGE_NO_WORKER,
-    DOCTOR_EDGE_WITHOUT_TOKENS,
+    DOCTOR_EDGE_WITHOUT_TOKENS, /* The workers serve a trial, or access is open. */
+    DOCTOR_EDGE_CLOSED,         /* They have no token file, and serve nobody without a token. */
     DOCTOR_EDGE_WITH_TOKENS,
 };
 

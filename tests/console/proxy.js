@@ -144,7 +144,7 @@ export const publicUrl = () => behindProxy('proxy_set_header Host $host;', async
   process.env.ROLLCALL_ORIGINS = `https://${'long.'.repeat(30)}example.org ${origin} ${origin}`;
   assert.match(shell(`! ROLLCALL_ORIGINS='*' ${UP}`), /ROLLCALL_ORIGINS: \* is not an origin/);
   assert.match(shell(`! ROLLCALL_PUBLIC_URL=example.org ${UP}`), /example.org is not a URL/);
-  shell(UP);
+  shell(`ROLLCALL_OPEN_ACCESS=yes ${UP}`);
   await useConsole(base, false);
   assert.ok(shell(`curl -s ${at}/problems`).includes(`href="${base}/problems/not-found"`));
   const document = await get('/openapi.json');

@@ -13,6 +13,7 @@ RAFT = {host: FRONT + 70 + host for host in HOSTS}
 STOP = "systemctl stop rollcall.target 'rollcall*'"
 TOOLS = r"""
 set -e
+unset DEPLOY_TRIAL
 rollcallctl() {
     [ $1 != setup ] || set -- "$@" --config /etc/rollcall/rollcall.conf
     ROLLCALL_DIR=/var/lib/rollcall/wal ROLLCALL_SOCKET=/run/rollcall/raft.sock \

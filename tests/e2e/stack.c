@@ -287,6 +287,7 @@ struct stack stack_prepare_nodes(int nodes)
     /* No cluster asks the machine's resolver. dns_server.py can listen on this port. */
     snprintf(resolver, sizeof resolver, "127.0.0.1:%d", stack.port + PORTS_EACH - 1);
     setenv("ROLLCALL_DNS_SERVERS", resolver, 1);
+    setenv("DEPLOY_TRIAL", "yes", 1); /* deploy/node then starts a node as deploy/local does. */
     cr_assert_eq(pipe2(ends, O_CLOEXEC), 0);
     stack.guardian_pid = fork();
     cr_assert_geq(stack.guardian_pid, 0);

@@ -14,6 +14,7 @@ from pathlib import Path
 from tempfile import mkdtemp
 from unittest.mock import patch
 
+from needs import LAST_PROGRAMS, LAST_TREE
 from web import connections
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -40,6 +41,7 @@ def reserve() -> None:
                       PYTHONPATH=str(ROOT / "tests/e2e"))
     # No cluster asks the machine's resolver. tests/e2e/dns_server.py listens on this port.
     os.environ["ROLLCALL_DNS_SERVERS"] = f"127.0.0.1:{int(os.environ['P']) + PORTS_EACH - 1}"
+    os.environ["DEPLOY_TRIAL"] = "yes"  # deploy/node then starts a node as deploy/local does.
     os.environ.setdefault("ROLLCALL_BIN", str(ROOT / "build/release"))
     os.environ.setdefault("ROLLCALL_ALLOW_ROOT", "yes")
 
@@ -95,9 +97,11 @@ def _stack(folder: str, port: str, nodes: int) -> Iterator[None]:
     path = Path(os.environ[folder])
     shutil.rmtree(path, ignore_errors=True)
     path.mkdir(mode=0o700)
+    # The programs of the last release may lack options that this tree's scripts use.
+    tree = LAST_TREE if os.environ["ROLLCALL_BIN"] == str(LAST_PROGRAMS) else ROOT
     try:
         if nodes:
-            _shell(f"deploy/local up --nodes {nodes} --dir {path} --port ${port}")
+            _shell(f"'{tree}'/deploy/local up --nodes {nodes} --dir {path} --port ${port}")
         yield
     finally:
         # A failed test may have left `deploy/local run`, or a stopped process.

@@ -70,21 +70,19 @@ void exposure_check_tokens(const struct edge *edge, const struct options *app, c
         set_problem(finding,
                     "Move the lines that you need to the file in use, and delete the other.",
                     "%s is unused, because ROLLCALL_TOKENS is %s", path, app->tokens);
-    else if (app->tokens == NULL && is_public)
+    else if (app->open_access && is_public)
         set_problem(finding, how_to_get_tokens(app),
                     "ROLLCALL_PUBLIC_URL is set, but there are no tokens, so everybody who "
                     "reaches it may read and write users%s",
                     unused);
-    /* Missing tokens are reported even without a public URL. A reverse proxy that adds no
-     * forwarding header looks like a local client, so a host that listens only on loopback may
-     * still be exposed. */
-    else if (app->tokens == NULL && (!app->open_access || has_unused))
-        set_problem(finding, how_to_get_tokens(app),
-                    "there are no tokens, so behind a proxy that hides its clients this host is "
-                    "open to all%s",
+    else if (app->open_access && has_unused)
+        set_problem(finding, how_to_get_tokens(app), "ROLLCALL_OPEN_ACCESS=yes lets everybody in%s",
                     unused);
     else if (app->open_access)
         set_unchecked(finding, "ROLLCALL_OPEN_ACCESS=yes lets everybody in");
+    else if (app->tokens == NULL)
+        set_problem(finding, how_to_get_tokens(app),
+                    "there is no token file, so requests without a token are refused%s", unused);
 }
 
 static const char *how_to_renew(void)

@@ -46,7 +46,7 @@ static void ask_all(struct ctl_arguments *a, bool is_first)
                   typed[0]);
     if (a->join != NULL)
         return;
-    a->token = is_first; /* An address on loopback is often meant for a proxy. */
+    a->token = is_first; /* A token file may be left over, whose secrets nobody has. */
     a->hosts = ask("Enter the addresses of all hosts of the new cluster, including this one, "
                    "separated by commas; Enter: only this host.",
                    typed[1]);
@@ -114,16 +114,6 @@ static bool is_front(const struct conf *conf)
     return conf_get(conf, "ROLLCALL_FRONT_OF", value) && value[0] != '\0';
 }
 
-static bool is_reached_from_elsewhere(const struct conf *conf)
-{
-    static const char *const keys[] = {"ROLLCALL_HTTP", "ROLLCALL_HTTPS"};
-    char value[CONF_VALUE_MAX];
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
-        if (conf_get(conf, keys[i], value) && value[0] != '\0' && !setup_is_loopback(value))
-            return true;
-    return false;
-}
-
 static bool is_open(const struct conf *conf)
 {
     char value[CONF_VALUE_MAX];
@@ -150,8 +140,7 @@ static bool add_admin(struct setup_files *files, struct issued_token *ret_token)
     return setup_add(files, SETUP_TOKENS, bytes_of_text(line));
 }
 
-/* Whoever can be reached from elsewhere has tokens: those that are there, or a new one. --token
- * always adds one. */
+/* Every host has tokens: those that are there, or a new one. --token always adds one. */
 static enum ctl_exit see_to_tokens(const struct ctl_arguments *a, struct setup_files *files,
                                    struct issued_token *ret_token)
 {
@@ -165,8 +154,6 @@ static enum ctl_exit see_to_tokens(const struct ctl_arguments *a, struct setup_f
                         : CTL_DONE;
     bool is_set = conf_get(conf, "ROLLCALL_TOKENS", tokens);
     bool wants_new = a->token || (is_set && tokens[0] == '\0');
-    if (!is_set && !a->token && !is_reached_from_elsewhere(conf))
-        return CTL_DONE;
     if (!setup_beside(a->config, "tokens", usual))
         return refuse(a->config, "the path is too long");
     if (!has_tokens(conf))
@@ -175,7 +162,7 @@ static enum ctl_exit see_to_tokens(const struct ctl_arguments *a, struct setup_f
     if (result != 0 && result != -ENOENT)
         return refuse(tokens, strerror(-result));
     if (result == 0 && a->token && strcmp(tokens, usual) != 0)
-        return refuse(tokens, "tokens are on already, and setup leaves a file of yours alone: add "
+        return refuse(tokens, "setup leaves a token file of yours alone: add "
                               "the line of `rollcallctl token NAME --role admin` to it");
     if ((result == -ENOENT || wants_new) && !add_admin(files, ret_token))
         return refuse(tokens, "no token can be added");

@@ -155,14 +155,71 @@ static const struct token *find_token(const struct access *access,
     return found;
 }
 
+/* Returns true if the bytes are not empty, and each is one of the characters. */
+static bool consists_of(struct bytes text, const char *characters)
+{
+    for (size_t i = 0; i < text.len; i++)
+        if (text.at[i] == '\0' || strchr(characters, text.at[i]) == NULL)
+            return false;
+    return text.len > 0;
+}
+
+static bool is_same_word(struct bytes a, struct bytes b)
+{
+    return a.len == b.len && strncasecmp((const char *)a.at, (const char *)b.at, a.len) == 0;
+}
+
+/*
+ * A foreign web page can make its own name point to this machine (DNS rebinding), but no address.
+ * deploy/nginx/guard.conf has the same rule, and an operator's own `location` does not.
+ */
+static bool is_known_host(const struct access *access, struct bytes host)
+{
+    if (host.len == 0 || host.at[0] == '[')
+        return true;
+    const uint8_t *colon = memchr(host.at, ':', host.len);
+    struct bytes name = bytes_of(host.at, colon != NULL ? (size_t)(colon - host.at) : host.len);
+    if (name.len > 0 && name.at[name.len - 1] == '.')
+        name.len--;
+    if (consists_of(name, "0123456789.") || is_same_word(name, bytes_of_text("localhost")))
+        return true;
+    for (const char *at = access->names; at != NULL && *at != '\0'; at += strspn(at, " \t\r\n")) {
+        size_t len = strcspn(at, " \t\r\n");
+        if (len > 0 && is_same_word(name, bytes_of(at, len)))
+            return true;
+        at += len;
+    }
+    return false;
+}
+
+static bool is_write(enum method method)
+{
+    return method != METHOD_GET && method != METHOD_HEAD && method != METHOD_OPTIONS;
+}
+
+static enum access_verdict authorize_in_trial(const struct access *access,
+                                              const struct request *request)
+{
+    if (!is_loopback(request->address))
+        return request->route.guarded ? ACCESS_GUARDED : ACCESS_UNSET;
+    if (access->proxied || request->forwarded)
+        return ACCESS_FORWARDED;
+    if (!is_known_host(access, request->host))
+        return ACCESS_FOREIGN_HOST;
+    if (request->cross_origin && is_write(request->method))
+        return ACCESS_CROSS_ORIGIN;
+    return ACCESS_GRANTED;
+}
+
 static enum access_verdict authorize_without_token(const struct access *access,
                                                    const struct request *request)
 {
-    bool loopback = is_loopback(request->address);
+    if (!access->open)
+        return access->trial ? authorize_in_trial(access, request) : ACCESS_CLOSED;
+    bool is_direct = is_loopback(request->address) && !access->proxied && !request->forwarded;
     if (request->route.guarded)
-        return loopback && !access->proxied && !request->forwarded ? ACCESS_GRANTED
-                                                                   : ACCESS_GUARDED;
-    return loopback || access->open ? ACCESS_GRANTED : ACCESS_UNSET;
+        return is_direct ? ACCESS_GRANTED : ACCESS_GUARDED;
+    return ACCESS_GRANTED;
 }
 
 enum access_verdict access_authorize(const struct access *access, unsigned needed,

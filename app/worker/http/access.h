@@ -1,11 +1,16 @@
 /*
  * Who may ask for what: bearer tokens (RFC 6750), as listed in the token file (token_file.h).
  *
- * An empty file lets nobody in. Without a file, anybody may ask on loopback, and nobody from
- * elsewhere, unless the operator opened access. A guarded request (route.h) then needs a token
- * unless it comes on loopback and nothing points to a proxy, whether access is open or not. A SCIM
- * request always needs a token. It may also send it bare, after a doubled `Bearer`, or as the
- * password of Basic, because the forms of identity providers invite these.
+ * A request needs a token, with two exceptions for a worker that has no token file:
+ *
+ * 1. A trial serves its own machine. The request must come on loopback, and nothing may point to a
+ *    proxy. A web page must not be able to use the browser for it, so the request must name a known
+ *    host, and a write must not come from another origin.
+ * 2. Open access serves everybody. A guarded request (route.h) still needs a token, unless it comes
+ *    on loopback and nothing points to a proxy.
+ *
+ * A SCIM request always needs a token. It may also send it bare, after a doubled `Bearer`, or as
+ * the password of Basic, because the forms of identity providers invite these.
  *
  * A token that begins with TOKEN_PREFIX and is not in the file is left to the node.
  */
@@ -16,10 +21,19 @@
 #include "app/worker/http/request.h"
 #include "raft/base/token.h"
 
+/* What an operator must do for ACCESS_CLOSED. rollcallctl's doctor looks for its first clause. */
+#define ACCESS_CLOSED_ADVICE                                                                       \
+    "there is no token file, so requests without a token are refused. On an installed host, run "  \
+    "`rollcallctl setup --token && systemctl restart rollcall-app`. Elsewhere, give rollcall-app " \
+    "the second line of `rollcallctl token NAME --role ROLE` in --tokens FILE. For a trial on "    \
+    "your own machine, start rollcall-app or deploy/node with --trial"
+
 struct access {
-    const char *path; /* borrowed; NULL: there are no tokens */
-    bool open;        /* everybody may ask, from anywhere */
-    bool proxied;     /* there is a public URL */
+    const char *path;  /* borrowed; NULL: there is no token file */
+    bool open;         /* everybody may ask, from anywhere */
+    bool trial;        /* direct requests on loopback need no token */
+    bool proxied;      /* there is a public URL */
+    const char *names; /* borrowed; a trial's host names, separated by blanks; may be NULL */
     size_t count;
     struct token *tokens; /* owned */
 };
@@ -36,14 +50,18 @@ struct access_scope {
 enum access_verdict {
     ACCESS_GRANTED,
     ACCESS_REPLICATED,    /* the node decides, by the token's hash */
-    ACCESS_GUARDED,       /* 401: a guarded request without a token */
+    ACCESS_CLOSED,        /* 401: there is no token file, and this is no trial */
+    ACCESS_GUARDED,       /* 401: a guarded request from elsewhere, or through a proxy */
+    ACCESS_FORWARDED,     /* 401: a trial is behind a proxy */
+    ACCESS_FOREIGN_HOST,  /* 401: a trial does not know the host name */
+    ACCESS_CROSS_ORIGIN,  /* 401: a page of another origin writes to a trial */
     ACCESS_NO_TOKEN,      /* 401: none was given */
     ACCESS_UNKNOWN_TOKEN, /* 401: not one of ours */
     ACCESS_TOO_SMALL,     /* 403: the token's role does not allow this */
-    ACCESS_UNSET,         /* 403: there are no tokens, and this is not loopback */
+    ACCESS_UNSET,         /* 403: a trial is asked elsewhere than on loopback */
 };
 
-/* Without a path and not open: only loopback. */
+/* Without a path and not open, only the node's tokens are accepted. */
 void access_init(struct access *access, const char *path, bool open);
 void access_done(struct access *access);
 

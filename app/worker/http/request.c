@@ -18,7 +18,7 @@
     P(HTTP_CONTENT_RANGE) P(HTTP_LAST_EVENT_ID) P(HTTP_ROLLCALL_PROBE) P(HTTP_ROLLCALL_RUN)
 #define REPEATED_PARAMETERS(P) \
     P(HTTP_IF_MATCH) P(HTTP_IF_NONE_MATCH) P(HTTP_CONTENT_ENCODING) P(HTTP_ACCEPT) \
-    P(HTTP_USER_AGENT)
+    P(HTTP_USER_AGENT) P(HTTP_HOST) P(HTTP_ORIGIN) P(HTTP_SEC_FETCH_SITE) P(SERVER_PORT)
 /* clang-format on */
 
 #define PARAMETER_VALUE(name) name,
@@ -47,9 +47,13 @@ static size_t find_parameter(const char *entry)
 
 static bool is_of_a_proxy(const char *entry)
 {
-    static const char standard[] = "HTTP_FORWARDED=", usual[] = "HTTP_X_FORWARDED_";
-    return strncmp(entry, standard, strlen(standard)) == 0 ||
-           strncmp(entry, usual, strlen(usual)) == 0;
+    static const char *const beginnings[] = {
+        "HTTP_FORWARDED=",        "HTTP_X_FORWARDED_",    "HTTP_X_REAL_IP=",  "HTTP_VIA=",
+        "HTTP_CF_CONNECTING_IP=", "HTTP_TRUE_CLIENT_IP=", "HTTP_X_CLIENT_IP="};
+    for (size_t i = 0; i < ARRAY_LEN(beginnings); i++)
+        if (strncmp(entry, beginnings[i], strlen(beginnings[i])) == 0)
+            return true;
+    return false;
 }
 
 /* One pass over the environment; NULL where a parameter is not there. False: one is doubled. */
@@ -165,6 +169,41 @@ static struct bytes get_until(struct reader *in, uint8_t separator)
     return part;
 }
 
+/* Returns what follows the scheme of an origin. It is empty for the origin `null`. */
+static const char *authority_of(const char *origin)
+{
+    const char *slashes = strstr(origin, "://");
+    return slashes != NULL ? slashes + strlen("://") : "";
+}
+
+/*
+ * Browsers say in Sec-Fetch-Site whose page sends a request. Older ones only send Origin, which is
+ * then compared with what was asked for. A front replaces Host, so SERVER_ORIGIN comes first.
+ * Debian's fastcgi_params removes the port from Host, so SERVER_PORT completes it.
+ */
+static bool is_cross_origin(const char *asked_origin,
+                            const struct request_lines lines[PARAMETERS - SINGLE])
+{
+    const char *site = lines[HTTP_SEC_FETCH_SITE - SINGLE].line[0];
+    const char *origin = lines[HTTP_ORIGIN - SINGLE].line[0];
+    const char *port = lines[SERVER_PORT - SINGLE].line[0];
+    if (site != NULL)
+        return strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0;
+    if (origin == NULL)
+        return false;
+    const char *page = authority_of(origin);
+    const char *host =
+        asked_origin != NULL ? authority_of(asked_origin) : lines[HTTP_HOST - SINGLE].line[0];
+    if (host == NULL || *host == '\0' || strncasecmp(page, host, strlen(host)) != 0)
+        return true;
+    const char *page_port = page + strlen(host), *colon = strrchr(host, ':');
+    if (port == NULL || (colon != NULL && strchr(colon, ']') == NULL))
+        return *page_port != '\0';
+    if (*page_port == '\0')
+        return strcmp(port, bytes_begin(bytes_of_text(origin), "https:") ? "443" : "80") != 0;
+    return *page_port != ':' || strcmp(page_port + 1, port) != 0;
+}
+
 const char *request_read(char **environment, struct bytes body, bool too_big,
                          struct request *ret_request)
 {
@@ -187,6 +226,8 @@ const char *request_read(char **environment, struct bytes body, bool too_big,
         return "the body is not as long as Content-Length says";
 
     request.forwarded = forwarded;
+    request.cross_origin = is_cross_origin(values[SERVER_ORIGIN], lines);
+    request.host = value_of(lines[HTTP_HOST - SINGLE].line[0]);
     request.query = get_raw(&uri, reader_left(&uri));
     request.content_type = value_of(values[CONTENT_TYPE]);
     request.if_match = lines[HTTP_IF_MATCH - SINGLE];

@@ -30,6 +30,7 @@ struct request {
     struct bytes content_type;  /* empty when there is none */
     struct bytes address;       /* our address at which it arrived; empty if unknown */
     struct bytes origin;        /* "http://host:port" as the client asked; empty if unknown */
+    struct bytes host;          /* the header Host; empty when there is none */
     struct bytes authorization; /* empty when there is none */
     struct bytes user_agent;    /* likewise */
     struct request_lines if_match, if_none_match;
@@ -38,9 +39,10 @@ struct request {
     const char *idempotency_key; /* as it was sent; NULL for none */
     const char *run;             /* Rollcall-Run, likewise */
     struct bytes body;
-    bool too_big;   /* the body, or its Content-Length, is over the limit; `body` is empty */
-    bool forwarded; /* with Forwarded or X-Forwarded-*: it came through a proxy */
-    bool partial;   /* with Content-Range */
+    bool too_big;      /* the body, or its Content-Length, is over the limit; `body` is empty */
+    bool forwarded;    /* it has a header that proxies add, such as X-Forwarded-For */
+    bool cross_origin; /* a browser sent it for a page of another origin */
+    bool partial;      /* with Content-Range */
     /*
      * Identifies the request, so that it happens once: nginx sends the same id when it tries
      * another worker. Random if nginx sent none.

@@ -7,6 +7,7 @@
 #include "raft/sys/clock.h"
 
 #define WRONG_BASE_URL "there is nothing at this path; " ROUTE_SCIM_ADVICE
+#define TOKEN_ADVICE   "; create a token at /tokens, or with `rollcallctl token` for --tokens FILE"
 
 static void respond_allow(struct exchange *x, const struct route *route)
 {
@@ -37,6 +38,21 @@ static bool is_granted(struct exchange *x)
     case ACCESS_REPLICATED:
         x->target.token = bytes_of(x->scope.hash, sizeof(x->scope.hash));
         return true;
+    case ACCESS_CLOSED:
+        respond_no_token(x, "a token is required: " ACCESS_CLOSED_ADVICE);
+        return false;
+    case ACCESS_FORWARDED:
+        respond_no_token(x, "a token is required: a trial (--trial) serves no request that a proxy "
+                            "has forwarded, and none with ROLLCALL_PUBLIC_URL" TOKEN_ADVICE);
+        return false;
+    case ACCESS_FOREIGN_HOST:
+        respond_no_token(x, "a token is required: a trial (--trial) serves only the host names "
+                            "localhost, addresses and ROLLCALL_NAMES" TOKEN_ADVICE);
+        return false;
+    case ACCESS_CROSS_ORIGIN:
+        respond_no_token(x, "a token is required: a trial (--trial) takes no writes from a web "
+                            "page of another origin" TOKEN_ADVICE);
+        return false;
     case ACCESS_GUARDED:
         respond_no_token(
             x, "a token is required: /directories and /tokens are served without one only "

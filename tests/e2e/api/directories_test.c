@@ -215,7 +215,7 @@ Test(directories, behind_a_public_url_need_a_token_also_on_loopback, .timeout = 
     stack_down(&stack);
     setenv("ROLLCALL_PUBLIC_URL", "https://example.org/people/", 1);
     stack_up(&stack);
-    expect_get(&local, "/users", 200, "[]");
+    expect_get(&local, "/users", 401, "ROLLCALL_PUBLIC_URL");
     expect_get(&local, "/directories", 401, "ROLLCALL_PUBLIC_URL");
     expect(&admin, "POST", "/directories", "{\"name\":\"acme\"}", 201,
            "\"scim_url\":\"https://example.org/people" ACME "/scim/v2\"");
@@ -263,6 +263,9 @@ Test(directories, whoami_tells_each_client_its_rights, .timeout = 60)
 
     operator_does(&stack, 0, "{\"name\":null,\"role\":\"admin\",\"directory\":null}",
                   "curl -s localhost:$P/whoami");
+    stack_down(&stack);
+    setenv("ROLLCALL_OPEN_ACCESS", "yes", 1);
+    stack_up(&stack);
     operator_does(&stack, 0, "{\"name\":null,\"role\":\"write\",\"directory\":\"default\"}",
                   "curl -s localhost:$P/whoami -H 'X-Forwarded-For: 192.0.2.1'");
     operator_does(&stack, 0, "\"role\":\"write\",\"directory\":\"acme\"}",

@@ -55,17 +55,3 @@ Test(proxy, gives_each_client_its_own_limits_by_the_last_forwarded_address, .tim
     expect_status(&stack, "127.0.0.8", "127.0.0.9", "429");
     stack_stop(&stack);
 }
-
-#define NODE_UP "\"$ROOT/deploy/node\" up --id 1 --dir $N --http 127.0.0.1:$((P + 1))"
-
-Test(proxy, is_warned_of_at_the_start_of_a_node_without_tokens, .timeout = 60)
-{
-    struct stack stack = stack_start();
-
-    operator_does(&stack, 0, "behind a proxy on this host everybody may", NODE_UP);
-    operator_does(&stack, 0, "\"status\":401",
-                  CTL "token first --role admin | tail -n 1 >$N/tokens && " NODE_UP
-                      " 2>$D/said && ! grep 'behind a proxy' $D/said && "
-                      "curl -s 127.0.0.1:$((P + 1))/users");
-    stack_stop(&stack);
-}

@@ -46,8 +46,7 @@ Test(ctl_directory, has_texts_and_a_link, .timeout = 120)
 Test(ctl_directory, is_added_filled_rotated_and_removed, .timeout = 120)
 {
     struct stack stack = stack_start();
-    operator_does(&stack, 0, "event=no_token_file",
-                  CTL "directory add acme" AT_NODE "2>&1 >$D/one");
+    operator_does(&stack, 0, "event=token_added", CTL "directory add acme" AT_NODE "2>&1 >$D/one");
     operator_does(&stack, 1, "this directory exists", CTL "directory add acme" AT_NODE);
     operator_does(&stack, 2, "lower case", CTL "directory add Acme" AT_NODE);
     operator_does(&stack, 2, "read or write", CTL "directory token acme --role admin" AT_NODE);
@@ -70,9 +69,7 @@ Test(ctl_directory, is_added_filled_rotated_and_removed, .timeout = 120)
                       "&& curl -s localhost:$((P + 1))/metrics | grep -B1 ^rollcall_limited");
     operator_does(&stack, 0, "[{\"id\":1,\"name\":\"Ann\"}]", USERS_BY "users_by $D/one");
 
-    operator_does(&stack, 0, NULL,
-                  "touch $N/tokens; " CTL "directory token acme --role read" AT_NODE
-                  "2>$D/said >$D/two && ! grep no_token_file $D/said");
+    operator_does(&stack, 0, NULL, CTL "directory token acme --role read" AT_NODE ">$D/two");
     operator_does(&stack, 0, "token=3 name=acme role=read directory=acme expires_ms=0\n",
                   CTL "directory list" AT_NODE);
     operator_does(&stack, 0, "\"status\":401",

@@ -1,4 +1,4 @@
-"""The life of an installed host that began alone, on loopback and without tokens."""
+"""The life of an installed host that began alone, on loopback and without a token file."""
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -9,9 +9,10 @@ from harness import STACK, shell
 from hosts import HTTP, STOP, block, typed
 from scim import same
 from waiting import wait_until
-from web import connections, send
+from web import bearer, connections, send
 
 START = "systemctl enable --now rollcall.target"
+REMEDY = "rollcallctl setup --token && systemctl restart rollcall-app"
 
 
 def status(token="", path="/users"):
@@ -27,17 +28,28 @@ def only_a_first_interactive_setup_makes_a_token():
     same(["rc_" in text for text in said], [True, False])
 
 
-def starts_without_tokens_and_says_so():
-    for options in "--http 127.0.0.1:8080", "--check-start":
-        said = typed(1, f"rollcallctl setup {options} 2>&1")
-        assert "open to all" in said and "rc_" not in said, said
+def a_scripted_setup_makes_a_token():
+    for number, options in enumerate(["", "--http 127.0.0.1:8080", "--cluster shop"]):
+        folder = STACK / f"scripted-{number}"
+        folder.mkdir()
+        said = shell(f"$ROLLCALL_BIN/rollcallctl setup {options} --config {folder}/rollcall.conf "
+                     "</dev/null")
+        assert "rc_" in said, said
+        assert f"\nROLLCALL_TOKENS={folder}/tokens\n" in (folder / "rollcall.conf").read_text()
+
+
+def starts_without_a_token_file_and_names_the_remedy():
+    (STACK / "etc-1/rollcall.conf").write_text("ROLLCALL_HTTP=127.0.0.1:8080\n")
+    for option in "--check", "--check-start":
+        said = typed(1, f"rollcallctl setup {option} 2>&1")
+        assert "are refused" in said and REMEDY in said, said
     typed(1, START)
-    wait_until(lambda: status() == 200)
+    wait_until(lambda: status() == 401)
 
 
-def stops_reading_its_log():
+def stops_reading_its_log(admin):
     def scrubbed():
-        page = send(HTTP[1], "GET", "/metrics", None, {}).body.decode()
+        page = send(HTTP[1], "GET", "/metrics", None, bearer(admin)).body.decode()
         return int(re.search(r"^rollcall_wal_scrubbed_bytes_total (\d+)", page, re.M)[1])
 
     def rests():
@@ -48,13 +60,14 @@ def stops_reading_its_log():
     wait_until(rests)
 
 
-def the_guide_switches_tokens_on():
+def the_remedy_gives_it_tokens():
     alice, line = typed(1, block("secure", "rollcallctl token")).splitlines()
     (STACK / "etc-1/tokens").write_text(line)
     assert "tokens is unused" in typed(1, "rollcallctl setup --check 2>&1")
-    admin = re.search(r"rc_\S+", typed(1, block("secure", "setup --token")))[0]
+    admin = re.search(r"rc_\S+", typed(1, REMEDY))[0]
     same([status(token) for token in ("", admin, alice)], [401, 200, 200])
     assert "warning" not in typed(1, "rollcallctl setup --check 2>&1")
+    return admin
 
 
 def gets_a_standby_that_lacks_the_copy_script():
@@ -95,9 +108,9 @@ def test_gets_tokens_grows_and_renews_by_the_guides() -> None:
     shell("mkdir asked {etc,node}-{1,4}")
     try:
         only_a_first_interactive_setup_makes_a_token()
-        starts_without_tokens_and_says_so()
-        stops_reading_its_log()
-        the_guide_switches_tokens_on()
+        a_scripted_setup_makes_a_token()
+        starts_without_a_token_file_and_names_the_remedy()
+        stops_reading_its_log(the_remedy_gives_it_tokens())
         gets_a_standby_that_lacks_the_copy_script()
         renews_its_own_certificate()
         gets_no_file_that_founds_a_cluster_on_its_empty_disk()

@@ -260,7 +260,11 @@ static char letter_of(enum access_verdict verdict)
         return 'G';
     case ACCESS_REPLICATED:
         return 'R';
+    case ACCESS_CLOSED:
     case ACCESS_GUARDED:
+    case ACCESS_FORWARDED:
+    case ACCESS_FOREIGN_HOST:
+    case ACCESS_CROSS_ORIGIN:
     case ACCESS_NO_TOKEN:
         return 'N';
     case ACCESS_UNKNOWN_TOKEN:
@@ -289,6 +293,7 @@ Test(access_table, is_what_the_functions_say)
         const struct guest *guest = &guests[g];
         struct access access;
         access_init(&access, NULL, guest->open);
+        access.trial = true;
         if (guest->tokens)
             load(&access);
         for (size_t i = 0; i < ARRAY_LEN(rows); i++)

@@ -125,8 +125,10 @@ void stage_app_start(struct stage *stage, struct stage_options options)
     snprintf(deadline, sizeof(deadline), "%u",
              options.deadline_ms > 0 ? options.deadline_ms : 2000);
     snprintf(workers, sizeof(workers), "%u", options.workers);
-    char tokens[128], *access = options.open_access ? "--open-access" : NULL;
+    char tokens[128], *access = options.open_access ? "--open-access" : "--trial";
     path_in(stage, "tokens", tokens);
+    if (options.closed)
+        access = NULL;
     if (options.tokens != NULL) {
         stage_write_tokens(stage, options.tokens);
         access = "--tokens";

@@ -30,6 +30,7 @@ struct stage_options {
     unsigned deadline_ms; /* 0: 2000 */
     const char *tokens;   /* what the file of the tokens holds; NULL: there is none */
     bool open_access;
+    bool closed; /* Without this, tokens or open access, the worker serves a trial. */
     bool without_node;
     bool nginx;
 };

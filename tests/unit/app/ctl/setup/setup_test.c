@@ -562,9 +562,11 @@ Test(setup, finds_missing_and_unused_tokens_but_lets_the_host_start)
     cr_assert(findings[SETUP_TOPIC_TOKENS].state == SETUP_UNCHECKED);
     cr_assert(eq(int, set_up((struct ctl_arguments){.token = true}), CTL_USAGE));
     write_text("");
-    expect_finding(SETUP_TOPIC_TOKENS, "open to all");
-    write_text("ROLLCALL_PUBLIC_URL=https://a.test\n");
+    expect_finding(SETUP_TOPIC_TOKENS, "requests without a token are refused");
+    write_text("ROLLCALL_PUBLIC_URL=https://a.test\nROLLCALL_OPEN_ACCESS=yes\n");
     expect_finding(SETUP_TOPIC_TOKENS, "ROLLCALL_PUBLIC_URL is set");
+    write_text("ROLLCALL_PUBLIC_URL=https://a.test\n");
+    expect_finding(SETUP_TOPIC_TOKENS, "requests without a token are refused");
     cr_assert(eq(int, setup_check(path), CTL_DONE));
     for (int again = 0; again < 3; again++)
         cr_assert(eq(int, set_up((struct ctl_arguments){.token = true}), CTL_DONE));

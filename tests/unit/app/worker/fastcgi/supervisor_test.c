@@ -247,7 +247,7 @@ Test(supervisor, runs_under_a_spawn_fcgi_that_leaves)
     cr_assert(eq(int, setenv("PROGRAM", program, 1), 0));
     snprintf(master, sizeof(master), "%s/app-master.pid", stage->dir);
     snprintf(command, sizeof(command),
-             "rm -f %s; spawn-fcgi -s %s -F 1 -P %s -- \"$PROGRAM\" --workers 2 "
+             "rm -f %s; spawn-fcgi -s %s -F 1 -P %s -- \"$PROGRAM\" --workers 2 --trial "
              "--pid-file %s/app.pid --node %s/raft.sock >/dev/null 2>%s/app.log </dev/null",
              stage->app_sock, stage->app_sock, master, stage->dir, stage->dir, stage->dir);
     FILE *shell = popen(command, "r");

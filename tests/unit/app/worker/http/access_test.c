@@ -257,7 +257,7 @@ Test(access, scope_is_the_tokens_own_and_zeros_without_one)
     cr_expect(memcmp(&scope, &none, sizeof(scope)) == 0);
 }
 
-Test(access, without_tokens_is_for_loopback_alone)
+Test(access, without_tokens_is_for_a_trial_on_loopback_alone)
 {
     static const struct {
         const char *address;
@@ -278,16 +278,16 @@ Test(access, without_tokens_is_for_loopback_alone)
         {"::ffff:127.0.0.1", ACCESS_GRANTED},
         {"", ACCESS_UNSET},
     };
-    struct access closed, open;
+    struct access closed, trial = {.trial = true}, open;
     access_init(&closed, NULL, false);
     access_init(&open, NULL, true);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct access_scope scope;
         struct request request = ask("");
         request.address = bytes_of_text(rows[i].address);
-        cr_expect(
-            eq(int, access_authorize(&closed, TOKEN_WRITE, &request, &scope), rows[i].verdict),
-            "%s", rows[i].address);
+        cr_expect(eq(int, access_authorize(&trial, TOKEN_WRITE, &request, &scope), rows[i].verdict),
+                  "%s", rows[i].address);
+        cr_expect(eq(int, access_authorize(&closed, TOKEN_WRITE, &request, &scope), ACCESS_CLOSED));
         cr_expect(eq(int, access_authorize(&open, TOKEN_WRITE, &request, &scope), ACCESS_GRANTED));
         cr_expect(eq(int, access_authorize(&closed, TOKEN_NONE, &request, &scope), ACCESS_GRANTED));
     }
@@ -360,6 +360,71 @@ Test(access, worker_without_tokens_answers_at_loopback_and_says_elsewhere_what_t
     stage_app_start(stage, (struct stage_options){.open_access = true});
     cr_expect(eq(int, status_of(stage, (struct fcgi_ask){BOB, .address = "192.0.2.1"}), 201));
     stage_stop(stage);
+}
+
+Test(access, worker_that_is_no_trial_says_how_to_get_a_token)
+{
+    struct stage *stage = stage_start((struct stage_options){.closed = true});
+    const char *challenge = "Bearer realm=\"rollcall\"";
+    expect_denied(stage, (struct fcgi_ask){BOB}, 401, challenge, "rollcallctl setup --token");
+    expect_denied(stage, (struct fcgi_ask){.uri = "/tokens"}, 401, challenge, "with --trial");
+    cr_expect(eq(int, status_of(stage, (struct fcgi_ask){.uri = "/livez"}), 200));
+    cr_expect(eq(uint, fake_node_record(&stage->node).created, 0));
+    stage_stop(stage);
+}
+
+Test(access, a_trial_serves_no_proxy_no_foreign_name_and_no_foreign_page)
+{
+    static const struct {
+        char *parameters[3];
+        enum access_verdict verdict;
+    } rows[] = {
+        {{"HTTP_X_FORWARDED_FOR=192.0.2.1"}, ACCESS_FORWARDED},
+        {{"HTTP_FORWARDED=for=192.0.2.1"}, ACCESS_FORWARDED},
+        {{"HTTP_X_REAL_IP=192.0.2.1"}, ACCESS_FORWARDED},
+        {{"HTTP_VIA=1.1 proxy"}, ACCESS_FORWARDED},
+        {{"HTTP_HOST=LOCALHOST.:99"}, ACCESS_GRANTED},
+        {{"HTTP_HOST=192.0.2.7:80"}, ACCESS_GRANTED},
+        {{"HTTP_HOST=[::1]:8080"}, ACCESS_GRANTED},
+        {{"HTTP_HOST=B.test:8080"}, ACCESS_GRANTED},
+        {{"HTTP_HOST=a.test.example"}, ACCESS_FOREIGN_HOST},
+        {{"HTTP_HOST=test"}, ACCESS_FOREIGN_HOST},
+        {{"HTTP_HOST=localhost.example"}, ACCESS_FOREIGN_HOST},
+        {{"HTTP_HOST=127.0.0.1.example"}, ACCESS_FOREIGN_HOST},
+        {{"HTTP_HOST=:80"}, ACCESS_FOREIGN_HOST},
+        {{"HTTP_SEC_FETCH_SITE=same-origin", "HTTP_ORIGIN=null"}, ACCESS_GRANTED},
+        {{"HTTP_SEC_FETCH_SITE=same-site"}, ACCESS_CROSS_ORIGIN},
+        {{"HTTP_SEC_FETCH_SITE=cross-site"}, ACCESS_CROSS_ORIGIN},
+        {{"HTTP_HOST=localhost:80", "HTTP_ORIGIN=null"}, ACCESS_CROSS_ORIGIN},
+        {{"HTTP_HOST=localhost:81", "HTTP_ORIGIN=http://localhost:81"}, ACCESS_GRANTED},
+        {{"HTTP_HOST=localhost:81", "HTTP_ORIGIN=http://localhost:810"}, ACCESS_CROSS_ORIGIN},
+        {{"HTTP_HOST=localhost", "HTTP_ORIGIN=http://localhost.example"}, ACCESS_CROSS_ORIGIN},
+        {{"HTTP_HOST=[::1]", "SERVER_PORT=81", "HTTP_ORIGIN=http://[::1]:81"}, ACCESS_GRANTED},
+        {{"HTTP_HOST=a.test", "SERVER_PORT=80", "HTTP_ORIGIN=http://a.test"}, ACCESS_GRANTED},
+        {{"HTTP_HOST=a.test", "SERVER_PORT=81", "HTTP_ORIGIN=http://a.test"}, ACCESS_CROSS_ORIGIN},
+        {{"HTTP_HOST=localhost", "SERVER_ORIGIN=http://a.test", "HTTP_ORIGIN=http://a.test"},
+         ACCESS_GRANTED},
+        {{"HTTP_ORIGIN=http://localhost"}, ACCESS_CROSS_ORIGIN},
+    };
+    const struct access trial = {.trial = true, .names = " a.test\tb.test "};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        char *const *more = rows[i].parameters;
+        char *environment[] = {"REQUEST_METHOD=POST",
+                               "REQUEST_URI=/users",
+                               "SERVER_ADDR=::1",
+                               more[0],
+                               more[1],
+                               more[2],
+                               NULL};
+        struct request request;
+        struct access_scope scope;
+        enum access_verdict verdict = rows[i].verdict;
+        cr_assert_null(request_read(environment, bytes_of_text(""), false, &request));
+        cr_expect_eq(access_authorize(&trial, TOKEN_WRITE, &request, &scope), verdict, "%zu", i);
+        request.method = METHOD_GET;
+        cr_expect_eq(access_authorize(&trial, TOKEN_READ, &request, &scope),
+                     verdict == ACCESS_CROSS_ORIGIN ? ACCESS_GRANTED : verdict, "%zu", i);
+    }
 }
 
 static bool has_status(const struct stage *stage, const char *authorization, int status)

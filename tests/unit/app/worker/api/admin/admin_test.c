@@ -97,7 +97,8 @@ Test(admin, a_proxy_closes_the_new_paths_and_no_others)
     stage_stop(stage);
     struct request request = {.address = bytes_of_text("127.0.0.1"), .route.guarded = true};
     struct access_scope scope;
-    cr_expect_eq(access_authorize(&(struct access){.proxied = true}, TOKEN_ADMIN, &request, &scope),
+    cr_expect_eq(access_authorize(&(struct access){.open = true, .proxied = true}, TOKEN_ADMIN,
+                                  &request, &scope),
                  ACCESS_GUARDED);
 }
 
