@@ -10,4 +10,12 @@ import pytest
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")
 def test_the_page_serves_users_and_loses_no_write() -> None:
-    subprocess.run(["bash", Path(__file__).with_suffix(".sh")], check=True)
+    subprocess.run(["bash", Path(__file__).with_suffix(".sh"), "check"], check=True)
+
+
+@pytest.mark.group("own_nginx/the_page_can_be_pasted_without_pauses")
+@pytest.mark.needs("namespaces")
+@pytest.mark.cluster(nodes=0)
+@pytest.mark.usefixtures("own_cluster")
+def test_the_page_can_be_pasted_without_pauses() -> None:
+    subprocess.run(["bash", Path(__file__).with_suffix(".sh"), "paste"], check=True)

@@ -1,10 +1,11 @@
 # shellcheck shell=bash disable=SC2154,SC2317 # The page's commands set variables and call these functions.
-# Types docs/start/users-api.md with its own paths and ports, against Debian's configuration of nginx and Redis.
+# Types docs/start/users-api.md with its own paths and ports, against Debian's configuration of nginx.
+# With the argument `paste`, it runs the whole page without a pause. Otherwise it checks the site after each section.
 [ "$PPID" -eq 1 ] || { echo 'this script needs the namespaces of own_nginx_test.py' && exit 1; }
 # shellcheck source=tests/e2e/operations/readme_test.sh
 . "$ROOT/tests/e2e/operations/readme_test.sh"
 trap '[ $? -eq 0 ] || tail -n 5 /var/log/users/* /var/log/nginx/error.log' EXIT
-P=8080 PATH=/usr/local/bin:/usr/bin:/usr/sbin
+mode=$1 P=8080 PATH=/usr/local/bin:/usr/bin:/usr/sbin
 umask 022
 
 make_host() {
@@ -12,16 +13,17 @@ make_host() {
     ip link set lo up
     mkdir layers && mount -t tmpfs layers layers && mkdir layers/{etc,work}
     mount -t overlay etc -o "lowerdir=/etc,upperdir=$D/layers/etc,workdir=$D/layers/work" /etc
-    for folder in /run /srv /usr/local /var/log /var/lib/{nginx,redis}; do
+    for folder in /run /srv /usr/local /var/log /var/lib/nginx; do
         mount -t tmpfs -o mode=755 empty "$folder"
     done
-    mkdir /var/log/{nginx,redis}
+    mkdir /var/log/nginx
     sed -i '/^rollcall:/d' /etc/{passwd,group}
     MAKEFLAGS='' make -s -C "$ROOT" -o all install B="$ROLLCALL_BIN" >/dev/null
-    redis-server /etc/redis/redis.conf --daemonize yes
-    await OK redis-cli set shop:cart kept
+    command nginx
+}
 
-    # This site uses names that Rollcall's nginx.conf has too, and changes defaults for all sites.
+# This site uses names that Rollcall's nginx.conf has too, and changes defaults for all sites.
+add_shop() {
     cat >/etc/nginx/sites-enabled/shop <<'END'
 map $host $cors { default shop; }
 upstream workers { server 127.0.0.1:81; }
@@ -53,18 +55,18 @@ addition_types *;
 gunzip on;
 server { listen 127.0.0.1:81; add_after_body ""; location / { return 200 $cors; } }
 END
-    command nginx
+    nginx -s reload
 }
 
-# A reader types more slowly than nginx reloads and spawn-fcgi opens a socket.
+# The checks of this test need more than the page waits for: that no worker has the old configuration.
 nginx() {
     local old pid
+    [ "$mode" != paste ] || { command nginx "$@"; return; }
     [ "$1" != -t ] || { command nginx -t -q; return; }
     old=$(pgrep -P "$(cat /run/nginx.pid)")
     prints '' eval 'command nginx -t -q 2>&1'
     command nginx "$@"
     for pid in $old; do tail --pid "$pid" -s 0.05 -f /dev/null; done
-    await 200 status localhost:8080/readyz
 }
 
 status() { curl -s -o /dev/null -w '%{http_code}\n' "$@"; }
@@ -87,7 +89,7 @@ kill_during_writes() {
     wait "${writers[@]}"
     diff <(jq -s 'sort_by(.id)' answers-*) <(curl -sS "$users" | jq '.[2:]')
     start_node "$leader" --members "$members"
-    start_workers "$leader"
+    start_workers "$leader" --trial
 }
 
 # This nginx was built without the modules ssi and sub.
@@ -116,7 +118,7 @@ allows_directives_beside_the_include() {
     prints 200 status localhost:8080/console/
 }
 
-has_snapshot() { redis-cli --scan | grep -o ^rollcall:single; }
+has_snapshot() { redis-cli -s /srv/users/redis.sock --scan | grep -o ^rollcall:single; }
 await_nodes() {
     local id
     for id in 1 2 3; do
@@ -124,10 +126,38 @@ await_nodes() {
     done
 }
 
+# The worker itself guards a trial, because a single location has none of deploy/site's rules.
+guards_the_location() {
+    prints 401 status "$users" -H 'Host: users.example.org'
+    prints 401 status "$users" -H 'X-Forwarded-For: 192.0.2.1'
+    prints 401 status -X DELETE "$users/9" -H 'Origin: http://localhost:3000'
+    prints 404 status -X DELETE "$users/9" -H 'Origin: http://localhost:8080'
+    prints 200 status localhost/
+}
+
+# A body that has not arrived whole stays in nginx' temporary file.
+buffers_files_in_memory() {
+    exec 5<>/dev/tcp/127.0.0.1/8080
+    printf 'POST /directories/fir/source/preview HTTP/1.0\r\nAuthorization: Bearer %s\r\n' "$token" >&5
+    printf 'Content-Length: 900000\r\n\r\n%0200000d' 0 >&5
+    await /run/rollcall-site-files eval "find /proc/[0-9]*/fd -lname '*/0* (deleted)' -printf '%l\n' | xargs -rd '\n' dirname"
+    exec 5>&-
+}
+
 make_host
+if [ "$mode" = paste ]; then
+    type_once '.*' 2> >(tee said >&2)
+    prints '' grep -i 'whoever connects' said
+    prints '' eval 'ss -Hltn sport = 6379'
+    setpriv --reuid www-data --regid www-data --clear-groups test ! -w /srv/users/redis.sock
+    exit 0
+fi
+type_once 'Start Redis, a node and its workers|Add a location to nginx|Create and list users'
+guards_the_location
+add_shop
 shop=$(ask_shop)
 [[ $shop == *'200 OK'*shop ]]
-type_once 'Start a node and its workers|Add a site to nginx|Create and list users'
+type_once 'Add retries, limits and the console'
 prints "$shop" ask_shop
 # The name of an upstream is also a key of the map that detects overload.
 prints '' grep -rwE 'workers|limited|feeds' /etc/nginx/rollcall
@@ -157,9 +187,9 @@ type_once 'Kill the leader'
 await_nodes
 kill_during_writes
 await_nodes
-type_once 'Require a token' 's|^for .*|&; await 200 status localhost:8080/readyz|'
-type_once "Accept customers' files" 's|^for .*|&; await 200 status localhost:8080/readyz|'
+type_once 'Require a token'
+type_once "Accept customers' files"
 "$ROOT/tests/installed/send_files.sh" http://localhost:8080/directories/fir "$token"
 setpriv --reuid nobody --regid nogroup --clear-groups test ! -w /run/users/edge.sock
 prints "$shop" ask_shop
-prints kept redis-cli get shop:cart
+buffers_files_in_memory
