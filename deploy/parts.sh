@@ -232,6 +232,27 @@ reload_nginx() { # the master's pid, its error log, what restarts it
 
 # --- nginx.conf and what it includes ---------------------------------------------------------------
 
+# nginx buffers a large body in a file, and a customer's file must reach no disk. Into DEPLOY_MEMORY a folder in memory,
+# unless that is set. nginx creates the folder at each start, and as root gives it to the user of its workers.
+find_memory() { # the folder's name
+    if [ -n "${DEPLOY_MEMORY-}" ]; then
+        return
+    elif [[ -w /run && $(stat -f -c %T /run) == tmpfs ]]; then
+        DEPLOY_MEMORY=/run/$1
+    elif [ -w /dev/shm ]; then
+        DEPLOY_MEMORY=/dev/shm/$1-$EUID
+    else
+        say "warning: /dev/shm is not writable, so nginx buffers customers' files on a disk: name a folder in memory in DEPLOY_MEMORY"
+    fi
+}
+
+# The same for the nginx of nginx_command. An ordinary user gets no folder of their own, because systemd would remove
+# it when they log out.
+find_own_memory() {
+    [[ $EUID -eq 0 || ! -w /dev/shm ]] || DEPLOY_MEMORY=${DEPLOY_MEMORY:-/dev/shm}
+    find_memory rollcall-node-files
+}
+
 # Validates ROLLCALL_READ_LOG. Sets `log_edits`, a sed script that divides the access log in two.
 read_log_setting() {
     case ${ROLLCALL_READ_LOG-no} in
@@ -293,8 +314,8 @@ check_network() { # setting, value
 # Writes them for this folder and address. A tls.conf that stands in the folder switches TLS on; names are
 # the address's own, the public URL's and ROLLCALL_NAMES, beside this machine ROLLCALL_WATCHERS may ask how it is, and
 # ROLLCALL_FRONTS are believed about requests. Each file is replaced whole: nginx may still be reading it for
-# the last reload. The container sets DEPLOY_ANY_NAME, which admits every host name, and DEPLOY_MEMORY, a folder in
-# memory where nginx buffers customers' files.
+# the last reload. The container sets DEPLOY_ANY_NAME, which admits every host name. nginx buffers customers' files
+# in DEPLOY_MEMORY, if that is set.
 write_edge() { # address:port, further sed script, another template than nginx.conf
     local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new workers proxy_edits log_edits
     count_nginx_workers

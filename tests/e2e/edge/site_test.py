@@ -127,6 +127,7 @@ def server_block():
 def folder(tmp_path_factory, monkeypatch):
     monkeypatch.chdir(tmp_path_factory.mktemp("site"))
     monkeypatch.setenv("PATH", f"{Path.cwd()}:{os.environ['PATH']}:/usr/sbin")
+    monkeypatch.setenv("DEPLOY_MEMORY", f"{Path.cwd()}/memory")
 
 
 def rename_directives(**names):
