@@ -115,7 +115,8 @@ const struct ctl_command ctl_commands[] = {
      .takes = BIT(SOCKET) | BIT(IGNORE_CLOCK),
      .run = ctl_directory_load,
      .summary = "take one directory from a backup",
-     .details = "The directory keeps its ids and tokens. If FILE is -, it reads standard input.",
+     .details = "The directory keeps its ids and tokens, except for what this cluster has revoked "
+                "or erased since the backup. If FILE is -, it reads standard input.",
      .example = "acme acme.backup"},
     {.words = {"directory", "reclaim"},
      .arguments = "NAME",
