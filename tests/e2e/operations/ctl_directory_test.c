@@ -17,13 +17,14 @@ Test(ctl_directory, has_texts_and_a_link, .timeout = 120)
     operator_does(&stack, 1, "has this customer id",
                   CTL "directory add other --customer-id c-1" AT_NODE);
     operator_does(&stack, 0,
-                  "quota_bytes=1073741824 display_name=\"Acmé\" customer_id=\"c-1\"\n"
+                  "quota_bytes=1073741824 display_name=\"Acmé\" customer_id=\"c-1\" "
+                  "match=externalId unclaimed_users=0\n"
                   "directory=default users=0 groups=0 bytes=0 quota_bytes=0\n",
                   CTL "directory list" AT_NODE);
     operator_does(&stack, 2, "is missing", CTL "directory set acme" AT_NODE);
     operator_does(&stack, 2, "control", CTL "directory set acme --display-name $'\\e[2J'" AT_NODE);
     operator_does(&stack, 1, "no such directory", CTL "directory set no --customer-id 2" AT_NODE);
-    operator_does(&stack, 0, "quota_bytes=1073741824 display_name=\"\\\"\\u009b2J\"\n",
+    operator_does(&stack, 0, "quota_bytes=1073741824 display_name=\"\\\"\\u009b2J\" match=",
                   CTL "directory set acme --display-name $'\"\\xc2\\x9b2J' --customer-id ''" AT_NODE
                       "&& " CTL "directory list" AT_NODE);
     operator_does(

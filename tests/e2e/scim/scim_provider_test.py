@@ -101,7 +101,8 @@ def test_life_cycle_loses_nothing(d: Directory) -> None:
     copy = _Copy(d)
 
     # The first sync looks for each user, creates it, and adds it to a team.
-    teams = _while_the_leader_dies(lambda n: d.group(name=f"team {n}"), range(GROUPS))
+    teams = _while_the_leader_dies(lambda n: d.group(name=f"team {n}", externalId=f"g{n}"),
+                                   range(GROUPS))
     people: dict[str, Object] = {}
     members: dict[str, set[str]] = {team: set() for team in teams}
 
@@ -119,7 +120,7 @@ def test_life_cycle_loses_nothing(d: Directory) -> None:
     copy.follow()
 
     # A group that is larger than any page, and than 64 KiB, keeps its members when one is added.
-    everybody = d.group(name="everybody", members=[
+    everybody = d.group(name="everybody", externalId="all", members=[
         {"value": user, "display": people[user]["userName"], "$ref": "../.." + path_of(user)}
         for user in users] + refs(*teams[1:]))
     d.patch(everybody, ("Add", "members", refs(teams[0])))

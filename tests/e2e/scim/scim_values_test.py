@@ -198,7 +198,7 @@ def _without_path(verb, value):
 def test_a_patch_deactivates_although_it_repeats_read_only_attributes(d: Directory, verb):
     core = "urn:ietf:params:scim:schemas:core:2.0:User"
     user = d.user()
-    group, other = d.group(user, name="a"), d.group(name="b")
+    group, other = d.group(user, name="a", externalId="ga"), d.group(name="b")
     read = d.get(user)
     echoes = [read, {"GROUPS": read["groups"]}, {"groups": group}, {"groups": refs(group, other)},
               {"groups": read["groups"][0]}, {f"{core}:groups": read["groups"][0]},
