@@ -22,7 +22,7 @@ async function fill() {
 
 async function checkApi() {
   const {token} = await send('POST', '/tokens', {name: 'sam', role: 'read'});
-  assert.deepEqual((await send('GET', '/directories?offset=0', undefined, token))[0].marks, ['frozen', 'no_request_yet', 'nearly_full']);
+  assert.deepEqual((await send('GET', '/directories?offset=0', undefined, token))[0].marks, ['frozen', 'no_request_yet', 'nearly_full', 'unclaimed_users']);
   assert.deepEqual(await send('GET', '/directories?search=expires', undefined, token), []);
   await assert.rejects(send('GET', '/tokens?offset=0', undefined, token), /"status":403/);
   for (const role of ['setup', 'write']) {
@@ -45,7 +45,7 @@ async function browse(page) {
   await has(rows(page), 'no token');
   const filter = page.getByLabel('Which directories');
   assert.deepEqual(await rows(page).getByRole('row').first().locator('.badge').allTextContents(),
-    ['events held up', 'frozen', 'no request yet', 'nearly full', 'token expires soon']);
+    ['events held up', 'frozen', 'no request yet', 'nearly full', 'unclaimed users', 'token expires soon']);
   await button(page, 'Last').click();
   await has(page, '51 to 60 of 60');
   await filter.selectOption('With warnings');

@@ -12,7 +12,7 @@ const ACME = '/directories/acme', REVIEW = 'Download access review', NURSES = 'T
 const tick = page => page.locator('#stages li', {hasText: 'Give roles'}).getByRole('img');
 
 async function populate() {
-  await send('POST', '/directories', {name: 'acme', display_name: 'Acme Clinics', live: false});
+  await send('POST', '/directories', {name: 'acme', display_name: 'Acme Clinics', live: false, checks_sign_ins: false});
   for (let i = 0; i < 64; i++)
     await Promise.all([send('POST', '/roles', {name: i ? `app:task-${i}` : 'member'}),
       ...['Editor', 'Viewer', 'Owner', 'Guest'].slice(0, i ? 4 : 3).map(title =>
