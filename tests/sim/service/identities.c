@@ -18,6 +18,7 @@ enum trait { REF, NAME, KEY, EMAIL, ACTIVE, GROUPS, TRAITS };
 struct identity {
     uint64_t is[TRAITS];
     uint64_t version;
+    uint64_t kept_groups; /* those of a user's groups that have a key or a mark */
     bool is_marked;
 };
 
@@ -34,7 +35,7 @@ struct identities {
             uint64_t manager_by;
             bool by_key, loses_groups, rehearses, skips_sign_ins, was_never_live, was_released;
         } settings;
-        bool is_known;
+        bool is_known, has_defaults; /* The latter is true from FORMAT_DEFAULTS on. */
         uint64_t last_event;
         struct roster users, groups;
     } at[SERVICE_NAMES];
@@ -140,7 +141,7 @@ static void read_rosters(const struct state_view *view, const struct roster *kno
                                    ? *old
                                    : read_identity(ref, values_document(view, &row.user, &scratch));
         user.version = row.user.version;
-        user.is[GROUPS] = 0;
+        user.is[GROUPS] = user.kept_groups = 0;
         add(&now->users, user);
     }
     row = row_of_directory(TABLE_GROUPS, now->settings.number);
@@ -150,8 +151,12 @@ static void read_rosters(const struct state_view *view, const struct roster *kno
     row = row_of_directory(TABLE_MEMBERS, now->settings.number);
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
         struct identity *user = find(&now->users, REF, row.member.member).any;
-        if (user != NULL && find(&now->groups, REF, ref_of(ITEM_GROUP, row.member.group)).count > 0)
-            user->is[GROUPS] = 1000003 * user->is[GROUPS] + row.member.group;
+        struct identity *group = find(&now->groups, REF, ref_of(ITEM_GROUP, row.member.group)).any;
+        if (user == NULL || group == NULL)
+            continue;
+        user->is[GROUPS] = 1000003 * user->is[GROUPS] + row.member.group;
+        if (group->is[KEY] != 0 || group->is_marked)
+            user->kept_groups = 1000003 * user->kept_groups + row.member.group;
     }
 }
 
@@ -159,10 +164,14 @@ static void read_rosters(const struct state_view *view, const struct roster *kno
 
 static void set_active(const struct customer_model *model, struct identity *user, bool is_active)
 {
-    if (model->settings.loses_groups && user->is[ACTIVE] != 0 && !is_active &&
-        user->is[GROUPS] != 0) {
+    bool leaves_groups = user->is[ACTIVE] != 0 && !is_active && user->is[GROUPS] != 0;
+    if (leaves_groups && model->settings.loses_groups) {
         user->is[GROUPS] = 0;
         COUNT(COUNT_LOST_GROUPS);
+    } else if (leaves_groups && model->has_defaults && model->settings.by_key &&
+               user->is[GROUPS] != user->kept_groups) {
+        user->is[GROUPS] = user->kept_groups;
+        COUNT(COUNT_QUIT_GROUPS);
     }
     user->is[ACTIVE] = is_active;
 }
@@ -250,13 +259,16 @@ static bool predict_scim(struct customer_model *model, const struct users_comman
 {
     const struct users_scim *scim = &command->scim;
     bool is_done = answer->kind == USERS_SCIM_DONE;
+    unsigned refusal = answer->kind == USERS_SCIM_REFUSED ? answer->scim_refused.refusal : 0;
+    if (refusal == SCIM_GROUP_HELD)
+        return false;
     if (scim->verb == SCIM_DELETE || scim->verb == SCIM_PATCH ||
         (!is_done && answer->kind != USERS_SCIM_REFUSED))
         return !is_done;
     struct identity wanted =
         read_identity(is_done ? answer->scim_done.ref : ref_of(scim->type, 0), scim->change);
-    if (scim->type == ITEM_GROUP && scim->verb == SCIM_CREATE &&
-        (is_done || answer->scim_refused.refusal != SCIM_OTHER_PROVIDER))
+    if (scim->type == ITEM_GROUP && scim->verb == SCIM_CREATE && refusal != SCIM_OTHER_PROVIDER &&
+        refusal != SCIM_GROUP_REPLACED)
         check_new_group(model, wanted);
     if (scim->type == ITEM_GROUP ||
         (model->settings.by_key && find(&model->users, KEY, wanted.is[KEY]).count > 1))
@@ -377,6 +389,7 @@ static void check_directory(const struct state_view *view, const struct row *row
         model->users.count = model->last_event = 0;
         model->is_known = false;
     }
+    model->has_defaults = view->counters.format >= FORMAT_DEFAULTS;
     struct customer_model now = {.settings = model->settings};
     read_rosters(view, &model->users, &now);
     if (command != NULL && answer->kind == USERS_OBJECT)
@@ -408,12 +421,14 @@ void identities_record(const struct state_view *view, const struct users_command
 {
     bool is_fresh = command != NULL && !answer->replayed && answer->index == view->index;
     uint32_t target = is_fresh ? target_of(command) : SERVICE_NAMES;
+    /* A staged write may take a group's mark without an event. */
+    bool may_be_silent = is_fresh && command->kind == USERS_FINISH;
     for (uint32_t name = 0; name < world_now->service->names; name++) {
         struct customer_model *model = &world_now->service->identities->at[name];
         struct row row = {.table = TABLE_DIRECTORIES};
         if (directory_find(view, service_name(name), &row.directory) &&
             (name == target || !model->is_known || model->settings.number != row.directory.number ||
-             model->last_event != row.directory.last_event))
+             model->last_event != row.directory.last_event || may_be_silent))
             check_directory(view, &row, model, name == target ? command : NULL, answer);
     }
 }

@@ -41,6 +41,8 @@ uint64_t people_set_of(struct bytes list);
 uint64_t people_known(const struct state_view *view, uint64_t directory);
 /* Returns the set of roles that any user gets from a group or a rule, as of people_record. */
 uint64_t people_mapped_roles(uint32_t name);
+/* Returns the set of roles that a group gives, or will give once the directory is live. */
+uint64_t people_roles_of_group(const struct state_view *view, uint64_t directory, uint64_t ref);
 /* Returns the value of a fact for a JSON array of roles, or 0 for null. */
 uint64_t people_read_roles(struct bytes array);
 

@@ -106,8 +106,12 @@ static void read_write(struct step *step, const struct users_command *command,
         step->written = ref_of(ITEM_USER, answer->replaced.id);
     if (answer->kind == USERS_PATCHED)
         step->written = ref_of(ITEM_USER, answer->patched.id);
-    if (answer->kind != USERS_SCIM_DONE ||
-        (command->kind != USERS_SCIM && command->kind != USERS_FINISH))
+    if (command->kind != USERS_SCIM && command->kind != USERS_FINISH)
+        return;
+    if (answer->kind == USERS_SCIM_REFUSED && answer->scim_refused.refusal != SCIM_PARTS_MISSING)
+        step->refused =
+            command->kind == USERS_SCIM ? command->scim : join_stages(step, &command->finish);
+    if (answer->kind != USERS_SCIM_DONE)
         return;
     step->written = answer->scim_done.ref;
     step->is_of_google = command->scope.token.len > 0 && step->token.id == 0;

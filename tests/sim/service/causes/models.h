@@ -27,6 +27,7 @@ struct step {
     struct token_row token;       /* of the command; zeros unless it had a replicated one */
     uint64_t written;             /* the user or group that it has written, or 0 */
     struct users_scim scim;       /* that has succeeded, also in stages; otherwise its verb is 0 */
+    struct users_scim refused;    /* the same, if it got SCIM_REFUSED with all of its stages */
     struct patch_operation patch; /* A simulated PATCH has one operation. */
     bool sets_active;             /* It is a write at /users that names `active`. */
     bool has_note;                /* A simulated worker's entry has one. */
@@ -36,7 +37,7 @@ struct step {
 
 /* What the models remember of a user or a group. Roles are sets, as in people.h. */
 struct item {
-    bool is_refused, is_removal, is_marked, is_replaced;
+    bool is_refused, is_removal, is_marked, is_replaced, is_held;
     uint64_t last_key; /* of a mapped group, as a hash */
     enum announcer announcer;
     uint64_t written; /* the last entry that wrote or changed it */

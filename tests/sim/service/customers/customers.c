@@ -39,7 +39,10 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
         (CHANCE(8) ? node_client_cancel : node_client_more)(c->node, call);
     void (*then)(struct customer *, const struct users_answer *) = c->then;
     c->then = NULL;
-    if (then != NULL && (result.kind == USERS_SCIM_DONE || result.kind == USERS_OBJECT ||
+    /* A provider goes on with a group's members although its key was refused. */
+    bool goes_on =
+        result.kind == USERS_SCIM_REFUSED && result.scim_refused.refusal == SCIM_GROUP_REPLACED;
+    if (then != NULL && (goes_on || result.kind == USERS_SCIM_DONE || result.kind == USERS_OBJECT ||
                          result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND ||
                          result.kind == USERS_CREATED || result.kind == USERS_PATCHED))
         then(c, &result);

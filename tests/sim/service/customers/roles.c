@@ -1,5 +1,6 @@
 /* The operations on roles, mappings and rules, and the reads that show roles. */
 #include "raft/directory/protocol/login.h"
+#include "raft/directory/store/links.h"
 #include "tests/sim/service/customers/customer.h"
 
 #include <stdio.h>
@@ -152,17 +153,30 @@ void customer_reassign_group(struct customer *c)
     write_team(c, c->leaver);
 }
 
+static void write_other_members(struct customer *c, const struct users_answer *answer)
+{
+    uint8_t members[128];
+    struct writer out = writer_of(members, sizeof(members));
+    (void)answer;
+    put_u8(&out, MEMBERS_REPLACE);
+    for (uint64_t id = 1, previous = 0; id <= 24; id += 1 + service_below(6))
+        member_change_put(&out, &previous, (struct member_change){ref_of(ITEM_USER, id), false});
+    customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_PATCH, ITEM_GROUP, c->leaver,
+                                                    .members = writer_bytes(&out)}));
+}
+
 static void write_new_key(struct customer *c, const struct users_answer *answer)
 {
     char document[128];
-    (void)answer;
+    c->then = answer == NULL ? write_new_key : write_other_members;
     snprintf(document, sizeof(document), "{\"displayName\":\"%s\",\"externalId\":\"k%u\"}", c->mark,
              (unsigned)++ALL->serial);
     customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_REPLACE, ITEM_GROUP, c->leaver,
                                                     .change = bytes_of_text(document)}));
 }
 
-/* A mapped group gets a key, which may be its first, and then another. */
+/* A mapped group, or a group within it, gets a key, which may be its first. Then it gets another
+ * key and other members. */
 void customer_replace_group(struct customer *c)
 {
     struct row row = row_of_directory(TABLE_MAPPINGS, c->directory.number);
@@ -170,8 +184,8 @@ void customer_replace_group(struct customer *c)
         customer_map_group(c);
         return;
     }
-    c->leaver = row.mapping.group;
-    c->then = write_new_key;
+    uint64_t inner = links_subgroups_next(c->view, c->directory.number, row.mapping.group, 0);
+    c->leaver = inner != 0 && CHANCE(3) ? inner : row.mapping.group;
     write_new_key(c, NULL);
 }
 
