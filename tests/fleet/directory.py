@@ -224,8 +224,7 @@ class Directory:
                withdrawn: str = "") -> None:
         """Tells the model of an acknowledged write."""
         told, self.cursor = self.follow("/events?limit=1000", self.cursor)
-        if self.settings.leavers_lose_groups:
-            changes = changes | settings.lost_memberships(self.rows, changes)
+        changes = changes | settings.lost_memberships(self.rows, changes, self.settings)
         expected = [*model.apply(self.rows, changes, withdrawn), *further]
         expected += grants.update(self.rows, self.choices_in_force(), do_roles_begin)
         self.record(told, expected)

@@ -50,8 +50,14 @@ def unclaimed(rows: Rows) -> list[str]:
             if kind_of(key) == "user" and row["active"] and "externalId" not in row]
 
 
-def lost_memberships(rows: Rows, changes: Changes) -> Changes:
-    """Returns the removal of all memberships of the users whom the changes deactivate."""
+def lost_memberships(rows: Rows, changes: Changes, settings: Settings) -> Changes:
+    """Returns the removal of the memberships that end for the users whom the changes deactivate."""
+    def is_quit(group: str) -> bool:
+        return settings.leavers_lose_groups or (
+            settings.match == "externalId" and group not in settings.marked
+            and "externalId" not in rows.get(group, {}))
+
     leavers = {key for key, new in changes.items()
                if new and rows.get(key, {}).get("active") and not new["active"]}
-    return {key: None for key in rows if key.partition("/")[2] in leavers}
+    return {key: None for key in rows
+            if key.partition("/")[2] in leavers and is_quit(key.partition("/")[0])}

@@ -7,7 +7,7 @@ from operations.connecting import add_mapped_group
 from operations.mistakes import begin, dismiss, expect
 from operations.roles import change_member, link_of
 from operations.rules import set_attribute
-from scim import patch_body, path_of
+from scim import patch_body, path_of, refs
 
 
 def dismiss_by_link(d: Directory, kind: str) -> None:
@@ -79,15 +79,19 @@ def demote_as_entra(a: Actor, d: Directory) -> None:
 
 @operation("careless")
 def replace_mapped_group(a: Actor, d: Directory) -> None:
-    """Only the second key causes the warning, which outlasts a load."""
-    begin(a, d)
+    """The second key is refused. The warning and the group's hold outlast a load."""
+    user, other, _ = begin(a, d)
     name, roles = d.text(), sorted(a.some(d.catalogue(), 2))
     group = add_mapped_group(d, {"displayName": name}, roles)
     d.change(group, externalId=d.text())
+    change_member(d, "add", group, user)
+    d.scim("PATCH", path_of(group), patch_body(("remove", "externalId")), (204,))
     expect(d, "group_replaced", False)
-    d.change(group, externalId=d.text())
+    d.scim("PATCH", path_of(group), patch_body(("replace", "externalId", d.text())), (409,))
     if a.randrange(2):
         delete_and_load(a, d)
+    d.scim("PUT", path_of(group), d.rows[group] | {"members": refs(other)}, (409,))
+    d.commit({f"{group}/{user}": None})
     wanted = {"groups": 1, "group": group, "group_name": name, "roles": roles}
     shown = d.warnings().get("group_replaced", {})
     assert wanted.items() <= shown.items(), f"{d.name} shows {shown} instead of {wanted}"
@@ -96,3 +100,4 @@ def replace_mapped_group(a: Actor, d: Directory) -> None:
     else:
         d.choose(group, [])
     expect(d, "group_replaced", False)
+    change_member(d, "add", group, other)
