@@ -120,7 +120,7 @@ export async function keyboard() {
   await shows(page, 'Choose your provider', 'first');
   assert.equal(await page.locator(':is(.marked, .warning, #status):visible').count(), 0);
   await press(page.getByRole('radio', {name: 'Okta'}), 'ArrowRight');
-  await has(page, 'That is right for Entra ID');
+  assert.ok(await page.getByRole('radio', {name: 'Entra ID'}).isChecked());
   await press(button(page, 'Continue'));
   await page.reload();
   await shows(page, 'Connect', 'connect');
@@ -165,11 +165,11 @@ export async function preselected() {
     await page.reload();
     await has(page, `Steps for ${title}`);
   }
-  assert.equal((await get(ACME)).leavers_lose_groups, false);
   await button(page, 'Create a token').click();
   await has(page, 'Copy it now');
   await entry(page, 'Choose your provider').click();
-  await has(page, 'That is right for Okta');
+  await lacks(page, 'When people leave');
+  assert.equal((await get(ACME)).leavers_lose_groups, false);
 
   for (const name of await page.locator('#providers label').allTextContents()) {
     await choose(page, name);

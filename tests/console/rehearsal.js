@@ -58,19 +58,15 @@ export async function path() {
   assert.deepEqual(await stages(page), ['Choose your provider', 'Connect', 'Provision people', 'Sign in once', 'Give roles', 'Go live']);
 
   await page.getByLabel('Okta').click();
-  await has(page, 'That is right for Okta');
-  await button(page, 'Let leavers keep their groups').click();
-  await has(page, 'Please change this');
   await askToGoLive(page);
-  for (const text of ['This deactivates 4 accounts', 'nobody would be active', 'would regain old roles',
-    /No group with members has the roles “.Admin.”, “.Billing.”\./])
+  for (const text of ['This deactivates 4 accounts', 'nobody would be active', /No group with members has the roles “.Admin.”, “.Billing.”\./])
     await has(dialog(page), text);
+  await lacks(dialog(page), 'would regain old roles');
   await button(page, 'Cancel').click();
   assert.deepEqual(await settings(), ['externalId', false, false]);
   await has(unclaimed, 'Ann Lee');
   await openStep(page, 'Choose your provider');
-  await button(page, 'Remove leavers from groups').click();
-  await has(page.locator('#leavers'), 'push the groups again');
+  await lacks(page, 'When people leave');
   await isForCustomers(page, 'path-chosen');
   await openStep(page, 'Connect');
   await button(page, 'Create a token').click();
@@ -79,6 +75,7 @@ export async function path() {
   await scim('GET', '/Users');
   await isAt(page, 'Provision people');
   await has(page, 'Nobody has arrived yet');
+  await has(page, 'push the groups again');
 
   await scim('POST', '/Users', person('Ann Lee'));
   await scim('POST', '/Users', person('Bob+it Ray', 'e1041'));
@@ -105,7 +102,7 @@ export async function path() {
   await isForCustomers(page, 'dialog-path-live');
   await button(dialog(page), 'Go live').click();
   await has(dialog(page), 'Tick the box');
-  assert.deepEqual(await settings(), ['externalId', false, true]);
+  assert.deepEqual(await settings(), ['externalId', false, false]);
   await confirm(page, '2 accounts');
   await has(page, 'You are done');
   await has(page.locator('#person'), 'is deactivated.');
@@ -131,9 +128,11 @@ export async function otherLinks() {
   assert.deepEqual(await stages(page), ['Choose your provider', 'Connect', 'Provision people', 'Sign in once', 'Go live']);
   assert.equal(await button(page, 'Review and go live').count(), 0);
   await isForCustomers(page, 'path-plain-link');
+  const saved = page.waitForResponse(answer => answer.request().method() === 'PATCH');
   await choose(page, 'Entra ID');
+  await saved;
   await button(page, 'Back').click();
-  await has(page, 'That is right for Entra ID');
+  await lacks(page, 'When people leave');
   assert.deepEqual(await settings(), ['externalId', false, false]);
   await send('PATCH', ACME, {live: true});
   await openStep(page, 'Go live');
@@ -154,6 +153,29 @@ export async function otherLinks() {
   await button(dialog(named), 'Go live').click();
   await has(named, 'You are done');
   await has(named, 'cy has arrived.');
+}
+
+export async function leaversSetting() {
+  await send('POST', '/directories', {name: 'acme', match: 'userName', live: false, provider: 'okta'});
+  const page = await newLink({may_map: true});
+  await button(page, 'Create a token').click();
+  await has(page, 'Copy it now');
+  await openStep(page, 'Choose your provider');
+  await has(page, 'That is right for Okta');
+  await button(page, 'Let leavers keep their groups').click();
+  await has(page, 'Please change this');
+  await askToGoLive(page);
+  await has(dialog(page), 'would regain old roles');
+  await button(page, 'Cancel').click();
+  await openStep(page, 'Choose your provider');
+  await button(page, 'Remove leavers from groups').click();
+  await has(page, 'That is right for Okta');
+  assert.deepEqual(await settings(), ['userName', false, true]);
+
+  await send('PATCH', ACME, {match: 'externalId'});
+  await button(page, 'Let leavers keep their groups').click();
+  await lacks(page, 'When people leave');
+  assert.deepEqual(await settings(), ['externalId', false, false]);
 }
 
 export async function manyUnclaimed() {
@@ -181,16 +203,19 @@ export async function forgotten() {
   const page = await open({hash: 'directories'});
   await button(page, 'Create directory').click();
   await field(page, 'Name').fill('acme');
+  await lacks(dialog(page), 'Leavers lose their groups');
   await isAccessible(page, 'dialog-create-directory');
   await button(page, 'Create the directory').click();
   await titled(page, 'Overview');
   assert.deepEqual(await settings(), ['externalId', false, false]);
+  await send('PATCH', ACME, {leavers_lose_groups: true});
+  await has(page.locator('dl'), 'lose their groups');
   await showMoreActions(page);
   await button(page, 'Matching').click();
-  await page.getByLabel('Leavers lose their groups').check();
+  await page.getByLabel('Leavers lose their groups').uncheck();
   await button(page, 'Save').click();
-  await has(page.locator('dl'), 'lose their groups');
-  assert.deepEqual(await settings(), ['externalId', false, true]);
+  await has(page.locator('dl'), 'lose the groups that have no external ID');
+  assert.deepEqual(await settings(), ['externalId', false, false]);
 
   const scim = await provider('acme');
   for (const name of ['Ann Lee', 'Bob Ray'])
@@ -229,7 +254,7 @@ export async function forgotten() {
   await showMoreActions(page);
   await act(page, 'Rehearse', {}, 'Go back');
   await has(page, 'The directory was taken back to a rehearsal');
-  assert.deepEqual(await settings(), ['externalId', false, true]);
+  assert.deepEqual(await settings(), ['externalId', false, false]);
 
   await go(page, 'History');
   await has(page, 'Bob Ray');

@@ -116,9 +116,10 @@ export async function groupReplaced() {
     await send('PUT', `${ZETA}/mappings/${id}`, {roles: [name]});
   }
   const newLink = async may_map => openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'zeta', may_map})).url);
-  await scim('PATCH', '/Groups/g1', replace('externalId', '00g-paris'));
+  await assert.rejects(scim('PATCH', '/Groups/g1', replace('externalId', '00g-paris')));
   const plain = await newLink(false);
-  await has(plain, 'Connected, but a group with roles was replaced');
+  await has(plain, 'Connected, but a group with roles was sent with another ID');
+  await has(plain, 'it gives roles, so it keeps its external ID');
   assert.equal(await button(plain, 'Dismiss').count(), 0);
   await isForCustomers(plain, 'replaced-plain-link');
   await plain.close();
@@ -132,15 +133,16 @@ export async function groupReplaced() {
   await isAccessible(support, 'replaced-console');
   await support.close();
 
-  await scim('PATCH', '/Groups/g2', replace('externalId', '00g-berlin'));
-  await has(page, /and of 1 other group. They give the roles “.Administrator.”, “.Editor.”/);
+  await assert.rejects(scim('PATCH', '/Groups/g2', replace('externalId', '00g-berlin')));
+  await has(page, /and for 1 other group. They give the roles “.Administrator.”, “.Editor.”/);
   await openStep(page, 'Give roles');
   await has(page.locator('#roles li'), /Writers.*replaced/);
   await isForCustomers(page, 'replaced-two');
   await button(page, 'Dismiss').click();
   await button(page, 'Dismiss the notice').click();
-  await lacks(page, 'replaced');
-  assert.deepEqual((await get(ZETA)).warnings, []);
+  await lacks(page, 'with another ID');
+  await lacks(page.locator('#roles'), 'replaced');
+  assert.ok(!(await get(ZETA)).warnings.some(({kind}) => kind === 'group_replaced'));
 }
 
 export async function restored() {

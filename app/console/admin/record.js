@@ -43,7 +43,7 @@ const VERBS = {
 const FLAGS = {
   live: ['It went live.', 'It began a rehearsal.'],
   frozen: ['It was frozen.', 'It was thawed.'],
-  leavers_lose_groups: ['Leavers lose their groups.', 'Leavers keep their groups.'],
+  leavers_lose_groups: ['Leavers lose their groups.', 'Leavers no longer lose all their groups.'],
   checks_sign_ins: ['The application checks sign-ins.', 'The application checks no sign-ins.'],
   paused: ['Delivery was paused.', 'Delivery was resumed.'],
   sync: ['Sync was turned on.', 'Sync was turned off.'],

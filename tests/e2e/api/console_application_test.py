@@ -25,6 +25,7 @@ STORIES = {
     "says_what_the_access_review_omits": "reviewOfTheDirectory",
     "names_the_provider_that_the_application_knows": "otherProviderChosen",
     "names_a_replaced_group_and_its_roles": "groupReplaced",
+    "offers_the_setting_for_leavers_only_where_it_counts": "leaversSetting",
 }
 
 
