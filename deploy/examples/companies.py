@@ -106,8 +106,7 @@ def add(url: str, admin: str, company: Company) -> None:
     """Connects a company in the usual order: rehearsal, provisioning, roles and going live."""
     name = company.directory
     settings = {"name": name, "display_name": company.display_name, "provider": company.provider,
-                "live": False, "default_role": DEFAULT_ROLE,
-                "checks_sign_ins": False, "leavers_lose_groups": company.provider == "okta"}
+                "live": False, "default_role": DEFAULT_ROLE, "checks_sign_ins": False}
     if not create(f"{url}/directories", admin, settings):
         print(f"{name}: it exists already, and is left alone")
         return

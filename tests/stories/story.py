@@ -296,7 +296,7 @@ class Story:
         self.log.append(f"the provider is {kind}, with {variants}")
         self.provider = (SOURCES[kind](self.world, self.name, variants) if kind in SOURCES else
                          self.world.provider(self.name, kind, variants))
-        lose_groups = self.rng.random() < 0.5 if kind in SOURCES else kind == "okta"
+        lose_groups = kind in SOURCES and self.rng.random() < 0.5
         self.world.api("PATCH", self.path, {"leavers_lose_groups": lose_groups})
 
     def begin(self):
