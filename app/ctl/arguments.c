@@ -85,10 +85,12 @@ const struct setting ctl_options[CTL_OPTIONS] = {
                   "the directory is not live until `directory go-live`"},
     [LOSE_GROUPS] = {"leavers-lose-groups", NULL, NULL, NULL, SETTING_YES_NO,
                      AT(leavers_lose_groups), 0, 0,
-                     "deactivating a user ends its memberships, as Okta needs"},
+                     "deactivating a user ends all its memberships, as Okta needs with --match "
+                     "userName"},
     [KEEP_GROUPS] = {"leavers-keep-groups", NULL, NULL, NULL, SETTING_YES_NO,
                      AT(leavers_keep_groups), 0, 0,
-                     "a deactivated user keeps its memberships, as Entra ID needs; the default"},
+                     "a deactivated user keeps its memberships; with --match externalId, only in "
+                     "groups that have an external ID; the default"},
     [REVOKE_TOKENS] = {"revoke-tokens", NULL, NULL, NULL, SETTING_YES_NO, AT(revoke_tokens), 0, 0,
                        "also revoke the providers' tokens"},
     [CONFIG] = {"config", "FILE", NULL, CTL_CONFIG, SETTING_TEXT, AT(config), 1, 4000,
