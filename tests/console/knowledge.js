@@ -88,7 +88,7 @@ export async function pausedEndpoint() {
   const {scim, page} = await newCustomer({checks_sign_ins: false});
   const receiver = createServer((_request, response) => response.writeHead(500, {Connection: 'close'}).end());
   await once(receiver.listen(0, '127.0.0.1').unref(), 'listening');
-  await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`});
+  await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`, sync: false});
   await scim('PATCH', '/Users/2', replace('active', false));
   await has(page, 'changes are held up');
 
@@ -105,7 +105,7 @@ export async function pausedEndpoint() {
   await has(page, 'may not be in the application');
   await lacks(page, 'You are done');
 
-  await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/second`});
+  await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/second`, sync: false});
   assert.deepEqual(await get(`${ACME}/delivery`), {oldest_waiting: null, failing: false});
   await has(page, 'You are done');
   await lacks(page, 'may not be in the application');

@@ -179,7 +179,7 @@ export async function offboarding() {
   await once(receiver.listen(0, '127.0.0.1').unref(), 'listening');
   await scim('DELETE', '/Users/3');
   await has(leavers, 'Cy was deleted');
-  const {id} = await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`});
+  const {id} = await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`, sync: false});
   await scim('PATCH', '/Users/2', replace('active', false));
   await has(leavers, /Bob was deactivated.*may not be in the application/);
   await has(page, 'People 2');
