@@ -77,8 +77,9 @@ def provision(twins, name, count, **settings):
         send(name, "POST", "/Users", EVERY_ATTRIBUTE | {
             "schemas": [USER], "userName": email, "externalId": str(count + 1 - number),
             "emails": [{"value": email, "type": "work", "primary": True}]})
-    send(name, "POST", "/Groups", {"schemas": [GROUP], "displayName": "All", "members": [
-        {"value": str(number)} for number in range(1, count + 1)]})
+    send(name, "POST", "/Groups", {
+        "schemas": [GROUP], "displayName": "All", "externalId": "all",
+        "members": [{"value": str(number)} for number in range(1, count + 1)]})
     return send
 
 
@@ -118,6 +119,13 @@ def live_through_a_customer(twins, document):
     read_everything(twins, document, "life")
     ask("POST", "/release-keys", {})
     twins.contents("released keys", "life")
+
+
+def leave_a_group_without_an_external_id(twins):
+    send = provision(twins, "leaver", 1, match="externalId")
+    send("leaver", "POST", "/Groups", {"displayName": "Okta's", "members": [{"value": "1"}]})
+    send("leaver", "PATCH", "/Users/1?attributes=active", patch_body(("replace", "active", False)))
+    send("leaver", "GET", "/Users/1?attributes=groups")
 
 
 def create_with_the_defaults(twins):

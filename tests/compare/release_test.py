@@ -41,6 +41,7 @@ def test_the_same_inputs_give_the_same_results(own_cluster, dns):
         compared_routes.compare(twins)
         compared_commands.compare(twins)
         compared_connectors.compare(twins, google)
+        compared_routes.leave_a_group_without_an_external_id(twins)
         compared_routes.create_with_the_defaults(twins)
     assert twins.compared > 3000
     if faults := faults_of(twins.found, ENTRIES):
