@@ -18,9 +18,9 @@ async function populate() {
       ...['Editor', 'Viewer', 'Owner', 'Guest'].slice(0, i ? 4 : 3).map(title =>
         send('POST', `${ACME}/roles`, {name: `_ward-${i}:${title.toLowerCase()}`, display_name: title}))]);
   const scim = await provider('acme');
-  for (const [userName, displayName, title] of [['ann', 'Ann Lee', 'Nurse'], ['@bob', '=SUM(1,"2")', 'ＮURSE'],
-    ['cy', 'Cy Fox', 'Doctor']])
-    await scim('POST', '/Users', {userName, displayName, title});
+  for (const [userName, externalId, displayName, title] of [['ann', '00u1', 'Ann Lee', 'Nurse'], ['@bob', '00u2', '=SUM(1,"2")', 'ＮURSE'],
+    ['cy', '00u3', 'Cy Fox', 'Doctor']])
+    await scim('POST', '/Users', {userName, externalId, displayName, title});
   await scim('POST', '/Users', {userName: 'gone', title: 'Nurse', active: false});
   await scim('POST', '/Groups', {displayName: 'Night shift', members: [{value: '1'}]});
 }
@@ -32,9 +32,9 @@ async function review(page) {
 }
 
 const expectedReview = effect => [
-  `"1","Ann Lee","ann","","","_ward-17:editor","Editor","group “Night shift”, rule ${NURSES}","${effect}"`,
-  `"2","'=SUM(1,""2"")","'@bob","","","_ward-17:editor","Editor","rule ${NURSES}","${effect}"`,
-  `"3","Cy Fox","cy","","","member","","default role","${effect}"`];
+  `"1","Ann Lee","ann","","00u1","_ward-17:editor","Editor","group “Night shift”, rule ${NURSES}","${effect}"`,
+  `"2","'=SUM(1,""2"")","'@bob","","00u2","_ward-17:editor","Editor","rule ${NURSES}","${effect}"`,
+  `"3","Cy Fox","cy","","00u3","member","","default role","${effect}"`];
 
 async function addRule(page) {
   await page.getByText('Give roles by an attribute').click();

@@ -30,6 +30,6 @@ def test_a_stored_directory_keeps_its_setting_and_a_new_one_has_the_default(own_
         provider = bearer(ask(201, "POST", "/tokens", token, CLOSE, OLD_HOST)["token"]) | CLOSE
         for port in NEW_HOST, OLD_HOST:
             root = f"/directories/{name}"
-            same(ask(200, "GET", root, None, provider, port)["match"], match)
+            same(ask(200, "GET", root, None, CLOSE, port)["match"], match)
             ask(status, "POST", root + "/scim/v2/Users", person(f"at-{port}", externalId=None),
                 provider, port)

@@ -53,7 +53,7 @@ def test_bobs_story_is_told_as_of_each_event(d):
     same([event["sequence"] for event in found], list(range(1, 10)))
     same({event["actor"] for event in found} == {"idp"}, True)
     same(found[2]["data"], {
-        "group": {"id": sales, "displayName": "Sales", "externalId": None},
+        "group": {"id": sales, "displayName": "Sales", "externalId": "00g1"},
         "user": {"id": bob, "userName": "bob@acme.example", "externalId": "00u1",
                  "name": "bob@acme.example", "email": "bob@acme.example", "active": True}})
     same([found[3]["data"]["previous"], found[3]["data"]["resource"]["title"]],
