@@ -40,12 +40,12 @@ check_owner() { # folder, this command…
     local owner group mode folder=$1
     shift
     [ -d "$folder" ] || make_for_rollcall "$folder" || return 0
-    read -r owner group mode < <(stat -c '%u %g %a' -- "$folder")
+    read -r owner group mode < <(stat -L -c '%u %g %a' -- "$folder")
     [ "$((8#$mode & 8#22))" -eq 0 ] ||
         fail "others may write to $folder (mode $mode), so its files cannot be trusted: chmod go-w $folder, if all files in it are yours"
     [ "$owner" != "$EUID" ] || return 0
     [ "$EUID" -eq 0 ] ||
-        fail "$folder belongs to $(stat -c %U -- "$folder") and not to $(id -un): do this as that user, or choose another --dir"
+        fail "$folder belongs to $(stat -L -c %U -- "$folder") and not to $(id -un): do this as that user, or choose another --dir"
     exec setpriv --reuid "$owner" --regid "$group" --init-groups -- "$@"
 }
 
@@ -82,6 +82,18 @@ is_fit_dir() {
     [ ${#socket} -le 107 ] || unfit=" is too long: a unix socket's path has at most 107 bytes, and $socket has ${#socket}; choose a shorter one"
     [[ $1 =~ ^[A-Za-z0-9/._+@:,=~-]+$ ]] || unfit=': only letters, digits and / . _ + @ : , = ~ - are allowed'
     [ -z "$unfit" ]
+}
+
+# Makes `dir` absolute. For a build/state whose path is unfit, deploy/local has made a link with a fit one, and has
+# written that into the file `link`. The folder and those of its nodes are then known by that link.
+resolve_dir() {
+    local folder link unfit
+    dir=$(realpath -m -- "$dir")
+    for folder in "$dir" "${dir%/*}"; do
+        ! is_fit_dir "$folder/node-1" && { read -r link <"$folder/link"; } 2>/dev/null && [ "$link" -ef "$folder" ] || continue
+        dir=$link${dir#"$folder"}
+        return
+    done
 }
 
 check_dir() { # folder, advice
@@ -413,7 +425,7 @@ find_tokens() {
         [ ! -e "$dir/tokens" ] || export ROLLCALL_TOKENS=$dir/tokens
     else
         [ -r "$ROLLCALL_TOKENS" ] || fail "ROLLCALL_TOKENS=$ROLLCALL_TOKENS: there is no such file to read"
-        ROLLCALL_TOKENS=$(realpath -- "$ROLLCALL_TOKENS")
+        [[ $ROLLCALL_TOKENS == /* ]] || ROLLCALL_TOKENS=$(realpath -- "$ROLLCALL_TOKENS")
         export ROLLCALL_TOKENS
     fi
 }
@@ -538,14 +550,15 @@ is_part() { # part, pid
 # killed. A pid file may be of before a reboot and its number be anybody's since: they are ours only if
 # they run the part's program as this user with a file of this very folder open.
 find_orphans() { # part, pid
-    local file
+    local file pattern
     left=()
     kill -0 -- "-$2" 2>/dev/null || return 0 # its process group is empty, as a rule: /proc is not read
+    pattern=$(realpath -- "$dir" | sed 's/[][*?\\]/\\&/g')/*
     # After the name come state, parent, group and session.
     for file in $(grep -lsE "\) [^Z] [0-9]+ [0-9]+ $2 " /proc/[0-9]*/stat); do
         file=${file%/stat}
         is_program "$1" "${file#/proc/}" &&
-            [ -n "$(find "$file/fd" -lname "$dir/*" -print -quit 2>/dev/null)" ] || continue
+            [ -n "$(find "$file/fd" -lname "$pattern" -print -quit 2>/dev/null)" ] || continue
         left+=("${file#/proc/}")
     done
 }

@@ -1,4 +1,4 @@
-"""Where a local cluster keeps its state, if the path of the source tree is unfit for it."""
+"""How a local cluster reaches its state, if the path of the source tree is unfit for it."""
 import os
 import shutil
 import subprocess
@@ -30,25 +30,37 @@ def run(tree, command, code=0):
 
 @pytest.mark.parametrize("name", ["My Projects/josé", "R&D (O'Brien)", "long" * 20,
                                   '"$x" #1 50% a:b|c\\t', "Projects [old]"])
-def test_the_state_moves_and_its_usual_path_leads_there(own_cluster, name):
+def test_the_state_is_reached_through_a_link_and_deleted_with_its_folder(own_cluster, name):
     tree = copy_tree(own_cluster / name)
     try:
         said = run(tree, "deploy/local up --nodes 1 --port $P")
-        elsewhere = (tree / "build/state").readlink()
-        assert elsewhere.parent == own_cluster / "home" and f"the data lies in {elsewhere}" in said
+        assert f"through the link {own_cluster}/home/rollcall-trial-" in said
         run(tree, "curl -sf localhost:$P/users && curl -sf localhost:$P/console/")
         run(tree, '"$ROLLCALL_BIN"/rollcallctl status --socket build/state/node-1/raft.sock')
-        assert "the data lies" not in run(tree, "deploy/local up")
+        run(tree, "deploy/node status --dir build/state/node-1")
+        run(tree, "kill -KILL $(cat build/state/node-1/nginx.pid)")
+        run(tree, '"$ROLLCALL_BIN"/rollcallctl token a --role read | tail -1 >build/state/tokens')
+        assert "through the link" not in run(tree, "deploy/local up")
+        assert '"status":401' in run(tree, "curl -s localhost:$((P + 1))/users")
     finally:
         run(tree, "deploy/local down")
+    shutil.rmtree(tree / "build/state")
+    assert not [path for path in (own_cluster / "home").iterdir() if path.exists()]
+
+
+def test_a_lost_link_is_made_again(own_cluster):
+    tree = copy_tree(own_cluster / "My Projects")
+    run(tree, "deploy/local check && rm -r $D/home && deploy/local check")
+    [link] = (own_cluster / "home").iterdir()
+    assert link.samefile(tree / "build/state")
 
 
 def test_an_unfit_home_is_passed_over(own_cluster):
     tree = copy_tree(own_cluster / "josé")
     run(tree, "XDG_STATE_HOME=$PWD/state deploy/local check")
-    elsewhere = (tree / "build/state").readlink()
-    elsewhere.rmdir()
-    assert elsewhere.parent == Path("/var/tmp").resolve()
+    link = Path((tree / "build/state/link").read_text().strip())
+    link.unlink()
+    assert link.parent == Path("/var/tmp").resolve()
 
 
 def test_a_fit_tree_gets_no_link(own_cluster):
@@ -58,10 +70,9 @@ def test_a_fit_tree_gets_no_link(own_cluster):
 
 
 @pytest.mark.parametrize("command", ["make run DIR='my state'", "make run DIR=state",
-                                     "make run 'DIR=~/my state'",
-                                     "mkdir -p build/state && make run"])
-def test_a_folder_that_was_chosen_or_exists_is_refused_before_the_build(own_cluster, command):
+                                     "make run 'DIR=~/my state'"])
+def test_a_folder_that_was_chosen_is_refused_before_the_build(own_cluster, command):
     tree = copy_tree(own_cluster / "My Projects")
     said = run(tree, command, code=2)
     assert "only letters, digits" in said and "make run DIR=" in said
-    assert not (tree / "build/release").exists() and not (tree / "build/state").is_symlink()
+    assert not (tree / "build/release").exists() and not (tree / "build/state").exists()
