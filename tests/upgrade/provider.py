@@ -77,7 +77,7 @@ class Directory:
 
     def write(self, number: int) -> None:
         email = {"type": "work", "value": f"u{number}@example.org"}
-        user = self.create("User", userName=f"u{number}", externalId=f"key-{number}", emails=[email])
+        user = self.create("User", userName=f"u{number}", externalId=f"k{number}", emails=[email])
         self.patch(200, f"Users/{user}", "add", "emails", [{**email, "primary": True}])
         self.patch(400, f"Users/{user}", "replace", 'emails[value eq "none"].type', "home")
         self.rename(user, f"first {user}")
