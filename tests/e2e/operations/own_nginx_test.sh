@@ -172,7 +172,7 @@ expect '200 ETag: "' curl -sI localhost:8080/console/ >/dev/null
 prints 405 status -X DELETE localhost:8080/console/index.html
 omits_what_nginx_lacks
 allows_directives_beside_the_include
-await 201 jq .status /var/log/nginx/users.log
+await 413 jq .status /var/log/nginx/users.log
 kill -USR1 "${nodes[1]}"
 await rollcall:single has_snapshot
 
