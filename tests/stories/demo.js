@@ -55,6 +55,12 @@ async function signIn(page, name, ...accountAndRoles) {
     assert.deepEqual(await page.locator('#account, #roles').allTextContents(), accountAndRoles);
 }
 
+async function aSignInMayBeginAtLocalhost(page) {
+    await page.goto(printed.match(/http\S+login\S+/)[0].replace('127.0.0.1', 'localhost'));
+    await page.getByRole('button', { name: 'Max Berg' }).click();
+    await sees(page, 'Signed in as Max Berg');
+}
+
 /** Runs commands with the function `okta` that the demo has printed. */
 function run(...commands) {
     const input = ['set -e', printed.match(/.*okta\(\).*/)[0], ...commands].join('\n');
@@ -132,6 +138,7 @@ try {
     const ann = await newPage();
     const colleague = await newPage();
 
+    await aSignInMayBeginAtLocalhost(colleague);
     await signIn(ann, 'Ann Lee', '1', 'admin');
     await openMembers(ann);
     await row(ann, 'Bob Varga bob@acme.example member Never signed in').waitFor();

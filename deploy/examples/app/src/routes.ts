@@ -75,6 +75,10 @@ export function createApp(
     response.send(page(`Project ${project}`, '<p>You are an editor of this project.</p>'));
   });
   app.get('/login', async (request, response) => {
+    // A browser keeps the cookies of localhost and 127.0.0.1 apart, and the callback needs one.
+    const { hostname } = new URL(base);
+    if (['localhost', '127.0.0.1'].includes(hostname) && request.hostname !== hostname)
+      return response.redirect(`${base}/login${new URL(request.originalUrl, base).search}`);
     const customer = customerNamed(
       String(request.query.customer ?? '')
         .trim()
