@@ -183,6 +183,9 @@ export async function token() {
   await type(writer.token);
   await has(page, 'Token acme-write');
   await act(page, 'Add user', {'User name': 'bob'}, 'Save');
+  await has(dialog(page), 'externalId');   // Rollcall takes this token for a provider's.
+  await send('PATCH', '/directories/acme', {match: 'userName'}, admin);
+  await button(dialog(page), 'Save').click();
   await titled(page, 'bob');
   assert.equal((await scim('GET', '/Users/2')).userName, 'bob');
   await page.goto(`${at}/console/#/directories/default/users`);
