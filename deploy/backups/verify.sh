@@ -28,12 +28,13 @@ export_settings() { # file
 
 # On an installed host, the script starts again with the settings and the user of rollcall-backup-copy.service.
 enter_service() { # the script's arguments…
-    local owner group
-    if [ -z "$folder" ]; then
-        [[ -n ${ROLLCALL_DIR-} || ! -e /etc/rollcall/rollcall.conf ]] || export DEPLOY_BACKUP_DIR=/var/lib/rollcall/backups
+    local owner group is_installed=no
+    [[ -n ${ROLLCALL_DIR-}${ROLLCALL_BACKUP_DIR+set} || ! -e /etc/rollcall/rollcall.conf ]] || is_installed=yes
+    if [[ -z $folder || $is_installed == yes ]]; then
+        [ $is_installed = no ] || export ROLLCALL_BACKUP_DIR=/var/lib/rollcall/backups # The settings may replace it.
         export_settings /etc/rollcall/rollcall.conf
         export_settings /etc/rollcall/backup-copy.env
-        [[ ${ROLLCALL_BACKUP_DIR-${DEPLOY_BACKUP_DIR-}} != /* ]] || exec "$here/backup" "$@"
+        [[ ${ROLLCALL_BACKUP_DIR-} != /* ]] || exec "$here/backup" "$@"
     elif [[ $EUID -eq 0 && -d $log && ! -O $log ]]; then
         read -r owner group < <(stat -Lc '%u %g' -- "$log")
         exec env -C / -u XDG_CONFIG_HOME "HOME=$(getent passwd "$owner" | cut -d: -f6)" \
