@@ -286,6 +286,7 @@ def test_a_value_that_thousands_share_does_not_shorten_a_page(d, by):
 def test_leavers_with_the_values_of_managers_do_not_shorten_a_page(d, by):
     """A page ends after a fixed amount of work. Each of three values has 1,000 holders."""
     _match_by_user_name(d)
+
     def holder(number):
         value = f"desk{number % 3}@x.org"
         return {"active": number in (1500, 2998), "externalId": value, "emails": [{"value": value}]}
