@@ -116,10 +116,10 @@ export async function groupReplaced() {
     await send('PUT', `${ZETA}/mappings/${id}`, {roles: [name]});
   }
   const newLink = async may_map => openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'zeta', may_map})).url);
-  await assert.rejects(scim('PATCH', '/Groups/g1', replace('externalId', '00g-paris')));
+  const {token: vendor} = await send('POST', '/tokens', {name: 'vendor', role: 'write'});
+  await send('PATCH', `${ZETA}/scim/v2/Groups/g1`, replace('externalId', '00g-paris'), vendor);
   const plain = await newLink(false);
   await has(plain, 'Connected, but a group with roles was sent with another ID');
-  await has(plain, 'it gives roles, so it keeps its external ID');
   assert.equal(await button(plain, 'Dismiss').count(), 0);
   await isForCustomers(plain, 'replaced-plain-link');
   await plain.close();
@@ -135,10 +135,11 @@ export async function groupReplaced() {
 
   await assert.rejects(scim('PATCH', '/Groups/g2', replace('externalId', '00g-berlin')));
   await has(page, /and for 1 other group. They give the roles “.Administrator.”, “.Editor.”/);
+  await has(page, 'it gives roles, so it keeps its external ID');
   await openStep(page, 'Give roles');
   await has(page.locator('#roles li'), /Writers.*replaced/);
   await isForCustomers(page, 'replaced-two');
-  await button(page, 'Dismiss').click();
+  await button(page.locator('.warning').filter({hasText: 'with another ID'}), 'Dismiss').click();
   await button(page, 'Dismiss the notice').click();
   await lacks(page, 'with another ID');
   await lacks(page.locator('#roles'), 'replaced');
