@@ -3,7 +3,7 @@
 
 # Into `customer` the token of a new directory.
 add_customer() { # number of the host, name
-    customer=$(at "$1" "rollcallctl directory add $2 --match externalId" | sed -n 's/^Token: *//p') && [ -n "$customer" ]
+    customer=$(at "$1" "rollcallctl directory add $2" | sed -n 's/^Token: *//p') && [ -n "$customer" ]
 }
 
 sends_files() { # number of the host, name of a new directory
