@@ -32,12 +32,15 @@ bool sign_ins_row_valid(const struct miss_row *miss)
            json_utf8_fits(miss->key, NOTE_KEY_BYTES_MAX);
 }
 
-/* Returns true if the user has the externalId or the email that was looked up. */
-static bool would_find(const struct miss_row *miss, const struct row *user)
+/* Returns true if the user has the externalId or the main email that was looked up. Before
+ * FORMAT_DEFAULTS, a secondary email counts too. */
+static bool would_find(const struct state_view *view, const struct miss_row *miss,
+                       const struct row *user)
 {
     if (miss->by == LOGIN_EMAIL)
-        return person_has_email(&user->user, miss->key) ||
-               person_has_main_email(&user->user, miss->key);
+        return person_has_main_email(&user->user, miss->key) ||
+               (view->counters.format < FORMAT_DEFAULTS &&
+                person_has_email(&user->user, miss->key));
     struct bytes key = value_of_row(user, VALUE_USER_EXTERNAL_ID);
     return bytes_equal(json_utf8_cut(key, NOTE_KEY_BYTES_MAX), miss->key);
 }
@@ -224,7 +227,7 @@ uint64_t sign_ins_count_missed(const struct state_view *view, const struct profi
         for (uint64_t i = 0; i < count; i++)
             counts &= users[i] != row.miss.user;
         if (counts && view_get(view, &user) && (user.user.flags & PERSON_INACTIVE) == 0 &&
-            !person_is_unclaimed(&user.user) && !would_find(&row.miss, &user))
+            !person_is_unclaimed(&user.user) && !would_find(view, &row.miss, &user))
             users[count++] = row.miss.user;
     }
     return count;

@@ -76,6 +76,28 @@ Test(evidence, a_miss_counts_only_while_its_user_is_active_with_another_key)
     must(warns(WARNING_KEYS, 0, 0));
 }
 
+static void miss_the_secondary_email_of_ann(uint32_t format)
+{
+    end();
+    begin_with_ann(format);
+    (void)put_user(&s, 1, "{'userName':'ann','emails':[{'value':'m@x.org'},{'value':'b@x.org'}]}");
+    struct writer out = room(NOTE_BYTES_MAX);
+    put_sign_in(&out, (struct sign_in){T("acme"), s.view->index, ++s.time_ms * 1000, 1, true, 1, 0,
+                                       LOGIN_EMAIL, T("b@x.org")});
+    (void)RUN(&s, USERS_EVIDENCE, evidence, .sign_ins = writer_bytes(&out));
+    must(rows_in(&s, TABLE_MISSES) == 1);
+}
+
+Test(evidence, a_missed_email_counts_until_it_is_the_main_one)
+{
+    miss_the_secondary_email_of_ann(FORMAT_DEFAULTS - 1);
+    must(warns(WARNING_KEYS, 0, 0));
+    miss_the_secondary_email_of_ann(FORMAT_DEFAULTS);
+    must(warns(WARNING_KEYS, 1, KEYS_MISSED));
+    (void)put_user(&s, 1, "{'userName':'ann','emails':[{'value':'b@x.org'}]}");
+    must(warns(WARNING_KEYS, 0, 0));
+}
+
 Test(evidence, a_found_sign_in_outweighs_the_misses_of_a_day)
 {
     (void)run(&s, sign_in("", 0));
