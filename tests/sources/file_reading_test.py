@@ -227,6 +227,13 @@ def test_t_is_terminated_only_beside_a_or_l(fir):
     assert listed(fir.preview(rows.edit(1, status="T"))) == {"refused": ["1"]}
 
 
+def test_t_in_an_unused_column_of_other_codes_delays_no_leaver(fir):
+    fir.begin(2)
+    lines = csv_of([person(1, status="Terminated"), person(2)]).splitlines()
+    file = b"%s,Contract Status\n%s,P\n%s,T\n" % tuple(lines)
+    assert listed(fir.preview(file)) == {"leave": ["1"]}
+
+
 def test_a_refused_row_changes_nothing(fir):
     rows = fir.begin(3, groups="Shop").plus(person(4))
     with fir.unchanged():

@@ -112,8 +112,9 @@ static void survey_page(struct survey *survey, struct lines *lines)
 static void settle_letters(struct lines *lines)
 {
     struct import_row *row = &lines->row;
-    (void)status_settle_letters(row->status_field, row->status_fields);
-    if (!status_settle_letters(lines->columns.at, lines->columns.count))
+    bool is_roster = lines->columns.roster != NULL;
+    (void)status_settle_letters(row->status_field, row->status_fields, is_roster);
+    if (!status_settle_letters(lines->columns.at, lines->columns.count, is_roster))
         return;
     while (next_row(lines))
         status_survey_row(row);

@@ -43,7 +43,7 @@ void status_survey_letters(const struct import_row *row);
  * Decides what `T` means in each column, once all letters are surveyed. Returns true if that is not
  * `true` everywhere. The results of status_survey() are then forgotten, so survey the rows again.
  */
-bool status_settle_letters(struct column *columns, uint32_t count);
+bool status_settle_letters(struct column *columns, uint32_t count, bool is_roster);
 /* Appends to the reason of a refused row in which columns `T` means terminated. */
 void status_add_notes(const struct column *columns, uint32_t count, char why[static WHY_BYTES]);
 /* Treats the column as one with `A` or `L` if such a reason names it. */

@@ -102,7 +102,8 @@ def test_blanks_and_chosen_columns_do_not_explain_t(d, options):
     same(_active(d), [True, True])
 
 
-@pytest.mark.parametrize("values", [["1,T", "1,A"], ["1,T"], ["1,Active", "1,T"]])
+@pytest.mark.parametrize("values", [
+    ["1,T", "1,A"], ["1,T"], ["1,Active", "1,T"], ["1,On leave", "1,T"], ["1,T", "1,Y"]])
 @pytest.mark.parametrize("header", ["Employee Status", "HR_STAT"])
 def test_t_in_an_unused_column_stops_all(d, header, values):
     said = _import(d, "-", text=_csv(f"active,{header}", values), code=1)
