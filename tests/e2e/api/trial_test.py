@@ -72,3 +72,15 @@ def test_a_host_without_a_token_file_refuses_and_still_removes_leavers(own_clust
     os.remove(own_cluster / "node-1/tokens")
     assert "are refused" not in restart_as_a_host("--trial")
     assert ask("GET", "/users", {}).status == 200
+
+
+@pytest.mark.group("trial/ends_and_begins_at_the_next_up")
+def test_running_workers_follow_the_options_of_up() -> None:
+    restart_as_a_host("--trial")
+    for command, status in [(NODE_UP, 401), (f"ROLLCALL_OPEN_ACCESS=yes {NODE_UP}", 200),
+                            (NODE_UP, 401), (f"{NODE_UP} --trial", 200)]:
+        shell(command)
+        assert ask("GET", "/users", {}).status == status, command
+    workers = shell("cat $N/app.pid")
+    shell(f"{NODE_UP} --trial")
+    assert shell("cat $N/app.pid") == workers
