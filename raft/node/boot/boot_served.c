@@ -55,6 +55,8 @@ bool boot_has_lost_log(const struct node *node)
                   "If the disk is not mounted, mount it, and start again.\n"
                   "If the data is lost, restore a backup with `rollcallctl restore`, as "
                   "docs/operate/restore.md shows.\n"
+                  "A snapshot in Redis also stops an empty start. If one is left, stop Redis and "
+                  "move its folder away, or delete this cluster's keys in a remote Redis.\n"
                   "To start empty on purpose, run this, and start again: rm %s/" SERVED_FILE "\n",
                   config->dir, folder);
     return true;

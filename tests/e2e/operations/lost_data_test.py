@@ -62,6 +62,19 @@ def test_it_waits_for_its_disk_a_restore_or_the_command_that_it_names() -> None:
     assert "acme" not in directories()
 
 
+def test_it_says_what_an_empty_start_needs_if_only_the_log_is_lost() -> None:
+    shell("kill -USR1 $(cat node-1/raft.pid)")
+    wait_until(lambda: ":meta" in shell("redis-cli -s node-1/redis.sock --scan"))
+    deploy("down")
+    shell("rm -r node-1/wal")
+    said = deploy("up", code=1)
+    assert "has served alone" in said and "stop Redis and move its folder away" in said
+    [command] = re.findall(r"on purpose.*: (.*)", said)
+    shell(f"{command} && rm -r node-1/redis")
+    deploy("up")
+    assert "acme" not in directories()
+
+
 def test_a_node_with_data_gets_its_record_which_does_not_stop_a_member() -> None:
     deploy("down")
     shell("rm -f node-1/served")
