@@ -5,6 +5,7 @@ The first cluster has three nodes. The same nginx has the example of docs/operat
 import os
 import re
 import signal
+import socket
 import subprocess
 from pathlib import Path
 
@@ -28,6 +29,14 @@ def nginx(cluster):
     sub_path = re.findall(r"location /directory/ {.*?}", manual, re.S)[0]
     with proxy(PORTS["brightwater"], sub_path.replace("8080", str(FRONT))):
         yield
+
+
+def status_of_half_a_file(directory):
+    """A proxy that buffers would wait for the rest, and write the file to its disk."""
+    with socket.create_connection(("127.0.0.1", PROXY), timeout=30) as connection:
+        connection.sendall(f"PUT {directory}/source/file HTTP/1.1\r\nHost: localhost\r\n"
+                           "Content-Length: 2000000\r\n\r\nsalary".encode())
+        return int(connection.makefile("rb").readline().split()[1])
 
 
 def test_each_directory_reaches_its_cluster(nginx):
@@ -54,7 +63,10 @@ def test_each_directory_reaches_its_cluster(nginx):
         same(request("GET", path, port=PROXY).status, 404)
     astray = request("GET", "/scim/v2/Users", port=PROXY)
     assert astray.status == 404 and "/directories/{name}/scim/v2" in astray.json["detail"]
-    same(request("GET", "/directory/users", port=PROXY).status, 200)
+    same(request("GET", "/directory/users", port=PROXY).status, 401)
+    own = "/directory/directories/alder-mills"
+    same(request("GET", f"{own}/users", None, bearers["alder-mills"], PROXY).status, 200)
+    same(status_of_half_a_file(own), 401)
     admin = {"name": "anybody", "role": "admin"}
     same(request("POST", "/directory/tokens", admin, port=PROXY).status, 401)
 
