@@ -234,7 +234,7 @@ enum scim_refusal {
     SCIM_KEY_TOO_LATE,
     SCIM_OTHER_PROVIDER, /* has written the group `other` (scim/takeover.h) */
     SCIM_GROUP_REPLACED, /* These two concern the group `other` (roles/replaced.h). */
-    SCIM_GROUP_HELD,     /* The command's removals of members have been carried out. */
+    SCIM_GROUP_HELD,
 };
 
 USERS_COMMANDS(SCHEMA_FAMILY_STRUCT)

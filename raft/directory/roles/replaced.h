@@ -18,7 +18,7 @@
  *  4. A write that omits or removes the group's externalId keeps it.
  *  5. A provider's write with another externalId is refused, and the group is then held.
  *  6. No provider can add a member to a held group, because its next request would bring the
- *     members of the second group. Such a request is refused, but its removals are carried out.
+ *     members of the second group. A request that only removes members is carried out.
  *  7. A group is held while its `held_round` equals the round of rule 3. The hold also ends when
  *     the group gives no roles, and when the keys are released. It takes the place of a mark.
  */

@@ -78,7 +78,7 @@ def test_a_write_without_the_external_id_keeps_it(d: Company) -> None:
 
 
 @pytest.mark.parametrize("way", ["operations", "replace", "put"])
-def test_a_request_that_also_adds_still_removes(d: Company, way: str) -> None:
+def test_a_request_that_adds_changes_nothing_and_one_that_removes_works(d: Company, way: str) -> None:
     d.is_refused(d.it, NEW_KEY)
     members, since = refs(d.bob, d.eve), now(d)
     body = {"operations": patch_body(("add", "members", members),
@@ -86,10 +86,10 @@ def test_a_request_that_also_adds_still_removes(d: Company, way: str) -> None:
             "replace": patch_body(("replace", "members", members)),
             "put": {"displayName": "Other", "externalId": "first", "members": members}}[way]
     assert "removals" in d.is_refused(d.it, body, "PUT" if way == "put" else "PATCH")
-    d.holds(d.it, d.bob)
+    d.holds(d.it, d.ann, d.bob)
     d.shows(d.it, displayName="IT")
-    same(told(d, since), [("group.member_removed", d.ann), ("user.roles_changed", d.ann)])
     d.put(d.it, {"displayName": "IT", "members": refs(d.bob)})
+    same(told(d, since), [("group.member_removed", d.ann), ("user.roles_changed", d.ann)])
     d.patch(d.it, ("remove", "members"))
     d.holds(d.it)
 

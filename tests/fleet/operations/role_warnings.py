@@ -91,7 +91,7 @@ def replace_mapped_group(a: Actor, d: Directory) -> None:
     if a.randrange(2):
         delete_and_load(a, d)
     d.scim("PUT", path_of(group), d.rows[group] | {"members": refs(other)}, (409,))
-    d.commit({f"{group}/{user}": None})
+    change_member(d, "remove", group, user)
     wanted = {"groups": 1, "group": group, "group_name": name, "roles": roles}
     shown = d.warnings().get("group_replaced", {})
     assert wanted.items() <= shown.items(), f"{d.name} shows {shown} instead of {wanted}"

@@ -260,15 +260,13 @@ static bool predict_scim(struct customer_model *model, const struct users_comman
     const struct users_scim *scim = &command->scim;
     bool is_done = answer->kind == USERS_SCIM_DONE;
     unsigned refusal = answer->kind == USERS_SCIM_REFUSED ? answer->scim_refused.refusal : 0;
-    if (refusal == SCIM_GROUP_HELD)
-        return false;
     if (scim->verb == SCIM_DELETE || scim->verb == SCIM_PATCH ||
         (!is_done && answer->kind != USERS_SCIM_REFUSED))
         return !is_done;
     struct identity wanted =
         read_identity(is_done ? answer->scim_done.ref : ref_of(scim->type, 0), scim->change);
     if (scim->type == ITEM_GROUP && scim->verb == SCIM_CREATE && refusal != SCIM_OTHER_PROVIDER &&
-        refusal != SCIM_GROUP_REPLACED)
+        refusal != SCIM_GROUP_REPLACED && refusal != SCIM_GROUP_HELD)
         check_new_group(model, wanted);
     if (scim->type == ITEM_GROUP ||
         (model->settings.by_key && find(&model->users, KEY, wanted.is[KEY]).count > 1))

@@ -163,11 +163,11 @@ static void explain_group(const struct users_scim_refused *refused, struct scim_
                     ref_id(refused->other));
     else
         scim_refuse(ret_fault, "mutability",
-                    "members: none was added, because another externalId was sent for the group "
-                    "g%" PRIu64
-                    ", which gives roles. Only the removals of members were applied. Make sure "
-                    "that no second group has its name, dismiss the warning group_replaced on the "
-                    "set-up page, and send the group again",
+                    "members: none can be added, because another externalId was sent for the "
+                    "group g%" PRIu64
+                    ", which gives roles. Nothing was changed. Check that no second group has its "
+                    "name, dismiss the warning group_replaced on the set-up page, and send the "
+                    "group again. Until then, send removals in a request of their own",
                     ref_id(refused->other));
     ret_fault->status = 409;
 }

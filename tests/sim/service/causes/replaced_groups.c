@@ -10,7 +10,7 @@
  *     depth and awaits no takeover never loses its key. A provider's write with another key is
  *     refused, and no other write is refused in that way. The group is then held, and not replaced.
  *  5. A provider's write that would add a member to a held group is refused, and no other write is
- *     refused in that way. Its removals are applied, and nothing else.
+ *     refused in that way. It changes nothing.
  *  6. A hold ends with the group's roles, with a release of the keys, or with a dismissal.
  */
 #include "raft/directory/admin/query.h"
@@ -116,29 +116,22 @@ static void follow_refused_key(const struct step *step, struct cause_model *mode
 static void check_refused_members(const struct step *step, struct cause_model *model, uint64_t ref)
 {
     struct reader in = reader_of(step->refused.members);
-    bool replaces = get_u8(&in) == MEMBERS_REPLACE || step->refused.verb == SCIM_CREATE;
-    uint64_t additions = 0, kept = 0, removals = 0, number = model->number;
+    uint64_t additions = 0, number = model->number;
+    (void)get_u8(&in); /* It says whether the members replace the stored ones. */
     for (uint64_t previous = 0; reader_left(&in) > 0;) {
         struct member_change change = member_change_get(&in, &previous);
         bool was_in = links_has(step->before, number, ref, change.ref);
         additions += !was_in && !change.remove && links_exists(step->before, number, change.ref);
-        removals += was_in && change.remove;
-        kept += was_in && !change.remove;
-        RULE(world_now,
-             links_has(step->view, number, ref, change.ref) == (was_in && !change.remove),
-             "a held group has a wrong member");
     }
-    if (replaces)
-        removals = links_count_members(step->before, number, ref_id(ref)) - kept;
     RULE(world_now, additions > 0 && causes_item(model, ref)->is_held && is_of_provider(step),
          "a group's members are wrongly refused");
     RULE(world_now,
-         count_only_in(step->before, step->view, number, ref) == removals &&
+         count_only_in(step->before, step->view, number, ref) == 0 &&
+             count_only_in(step->view, step->before, number, ref) == 0 &&
              bytes_equal(group_in(step->before, step, ref).document,
                          group_in(step->view, step, ref).document),
-         "a refused write has not just removed its members");
+         "a refused write has changed its group");
     COUNT(COUNT_HELD_ADDITIONS)++;
-    COUNT(COUNT_HELD_REMOVALS) += removals > 0;
 }
 
 /* Rule 6. Returns the roles that the group gives, if it is still held. */

@@ -76,16 +76,17 @@ Test(held, a_refused_key_stops_additions_until_the_dismissal)
     must(replace_key(1) == SCIM_GROUP_REPLACED && warned_groups() == 1);
 }
 
-Test(held, a_request_that_also_adds_has_only_its_removals_applied)
+Test(held, a_request_that_adds_changes_nothing_and_one_that_removes_works)
 {
     begin_with_a_mapping(FORMAT_DEFAULTS, false);
     must(replace_key(1) == SCIM_GROUP_REPLACED);
+    uint64_t version = stored(1).version;
     struct users_command put = keyed(SCIM_REPLACE, 1, 1, users_between(MEMBERS_REPLACE, 2, 4, 0));
     put.scim.change = quoted("{'displayName':'Other'}");
     must(provide(put) == SCIM_GROUP_HELD);
-    must(is_in(2, 1) && links_count_members(s.view, 1, 1) == 1);
+    must(is_in(1, 1) && is_in(2, 1) && links_count_members(s.view, 1, 1) == 2);
     must(bytes_equal(stored(1).document, keyed(SCIM_REPLACE, 1, 1, NOBODY).scim.change));
-    must(stored(1).version == s.view->index);
+    must(stored(1).version == version);
     must(provide(group_command(SCIM_PATCH, 1, users_between(MEMBERS_AMEND, 2, 2, true))) == 0);
     must(!is_in(2, 1) && warned_groups() == 1);
 }
