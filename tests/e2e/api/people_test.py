@@ -289,8 +289,8 @@ def test_keys_that_were_shared_before_admit_nobody(d):
 
 def test_a_shared_email_gives_only_its_active_claimed_owner(d):
     _by_key(d)
-    for number in range(20):
-        _leaver(d, f"old{number}", f"old{number}", emails=_emails(ANN, BOB, CY))
+    for number, email in enumerate([ANN, BOB, CY] * 20):
+        _leaver(d, f"old{number}", f"old{number}", emails=_emails(email))
     access(d, 409, email=ANN)
     ann = d.user("ann", externalId="a", emails=_emails(ANN, BOB))
     record(d, "twin", emails=_emails(CY))
@@ -301,6 +301,8 @@ def test_a_shared_email_gives_only_its_active_claimed_owner(d):
     access(d, 409, email=ANN)
     _by_key(d)
     d.user("deputy", externalId="d", emails=_emails("deputy@x.example", ANN))
+    same(entry(d, email=ANN), [ann, True, None])
+    d.user("second", externalId="s", emails=_emails(ANN))
     access(d, 409, email=ANN)
 
 
