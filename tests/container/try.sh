@@ -141,6 +141,7 @@ start_compose() { # the number of the README's command, what it prints last, the
 }
 start_demo() { start_compose 1 'Ctrl-C stops the demo' "$work/demo-terminal"; }
 start_run() { start_compose 2 'Rollcall runs on' "$work/terminal"; }
+shows_line() { sed 's/\x1b\[2K//g' "$work/terminal" | grep -xF -- "$1"; } # Compose erases each line before it writes it.
 has_returned() { within 70 eval "! kill -0 $foreground"; }
 press_ctrl_c() { kill -INT -- "-$foreground" && has_returned; }
 
@@ -220,7 +221,7 @@ cluster() {
     step 'one command starts the cluster' start_run
     step 'its port is published on loopback only' publishes_only rollcall-run 8080
     step 'it says that it is a trial' says_it_is_a_trial rollcall-run
-    step 'in lines that can be pasted' grep '^    docker exec -it rollcall-run bash' "$work/terminal"
+    step 'in lines that can be pasted' shows_line '    docker exec -it rollcall-run bash'
     step 'it serves the console' status_is 200 localhost:8080/console/
     step "the README's lines and tour print what they say" follows_readme in_container 'Rollcall|A tour'
     step 'all three nodes run again' docker exec rollcall-run deploy/local status
