@@ -9,7 +9,7 @@ from schedule import git
 #: These groups read all files, including the other groups' tests.
 READ_EVERYTHING = ["step:@(linters|check|check-gates|check-docs|mutants)", "ci/*"]
 #: These files decide whether a group runs and whether its skips count, but not what it finds.
-DECIDE_NO_RESULT = ["tests/schedule", ".ci/skips"]
+DECIDE_NO_RESULT = ["tests/schedule", "tests/gate-base", ".ci/skips"]
 #: These groups consist of C, and do not read the files that follow.
 IN_C = ["unit:*", "@(sim|crash)/@(quick|long)", "rot/all", "step:@(analysers|unit-asan)"]
 NOT_READ_IN_C = ["*.md", "docs/*", "app/clients/*", "deploy/examples/*",

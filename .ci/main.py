@@ -18,7 +18,7 @@ import runner  # noqa: E402
 import schedule  # noqa: E402
 import times  # noqa: E402
 from groups import PROGRAMS, Group, groups_of  # noqa: E402
-from needs import LAST_COMMIT, LAST_RELEASE, NEEDS, ROOT, enter_tree, is_met, prepare  # noqa: E402
+from needs import LAST_RELEASE, NEEDS, ROOT, enter_tree, is_met, prepare  # noqa: E402
 from results import Results  # noqa: E402
 from runner import Result  # noqa: E402
 from steps import GATE_JOBS, RELEASE_JOBS, repetitions, step, steps  # noqa: E402
@@ -125,7 +125,7 @@ class Run:
             return times.add(self.times, runner.run_group(group, BUILD))
 
         use_seed("1")
-        os.environ.update(ANALYSED=LAST_COMMIT, SIM_LONG_SEEDS="25")
+        os.environ.update(ANALYSED=schedule.GATE_BASE, SIM_LONG_SEEDS="25")
         with self.timing("the build"):
             groups = self.groups()
         first = []

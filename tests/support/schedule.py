@@ -7,9 +7,11 @@ from itertools import groupby
 from typing import NamedTuple
 
 from groups import Group, matches
-from needs import LAST_COMMIT, ROOT
+from needs import ROOT
 
 TIMES = ["quick", "gate", "changed", "release"]
+#: A commit that has passed the gate. A costly group runs only if it has changed since then.
+GATE_BASE = (ROOT / "tests/gate-base").read_text().strip()
 
 
 class Row(NamedTuple):
@@ -47,9 +49,9 @@ def git(*words: str) -> list[str]:
 
 @cache
 def changed_files() -> list[str] | None:
-    """Returns the files that differ from the last release, or None if git cannot tell."""
+    """Returns the files that differ from GATE_BASE, or None if git cannot tell."""
     try:
-        return (git("diff", "-z", "--name-only", "--no-renames", LAST_COMMIT, "--")
+        return (git("diff", "-z", "--name-only", "--no-renames", GATE_BASE, "--")
                 + git("ls-files", "-z", "--others", "--exclude-standard"))
     except (OSError, subprocess.CalledProcessError):
         return None
