@@ -1,10 +1,7 @@
 // The authorization code flow of OpenID Connect, with PKCE, at each customer's own issuer.
-import { webcrypto } from 'node:crypto';
 import * as client from 'openid-client';
 import { setting } from './settings.js';
 import { Refusal, type Claims, type Customer } from './store.js';
-
-globalThis.crypto ??= webcrypto as Crypto; // Node.js 18 lacks this global.
 
 const configurations = new Map<string, client.Configuration>();
 const usesBasic = new Set<string>(); // The issuers of these customers have refused a secret in the body.

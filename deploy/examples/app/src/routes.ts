@@ -1,5 +1,5 @@
 // The application's HTTP routes.
-import { parse } from 'cookie';
+import { parseCookie } from 'cookie';
 import express, { type NextFunction, type Request, type Response } from 'express';
 import { membersRoutes, type MemberCalls } from './members-routes.js';
 import * as oidc from './oidc.js';
@@ -17,7 +17,7 @@ import {
 } from './store.js';
 
 function cookie(request: Request, name: string): string {
-  return parse(request.headers.cookie ?? '')[name] ?? '';
+  return parseCookie(request.headers.cookie ?? '')[name] ?? '';
 }
 
 function showError(
