@@ -23,9 +23,7 @@ type Addressed = Message & { directory?: string };
 type Listing = { names: string[]; after: string | null; through: string | null; from: number };
 
 export type Webhook =
-  | { type: 'batch'; data: Addressed[] }
-  | { type: 'sync.directories'; data: Listing }
-  | Addressed;
+  { type: 'batch'; data: Addressed[] } | { type: 'sync.directories'; data: Listing } | Addressed;
 
 /**
  * Applies a webhook. Each customer is locked, read and saved once, however many messages a batch

@@ -4,8 +4,7 @@ import { atomically, inTurn, withBorrow, type Database, type Values } from '../d
 type Statement = { all(...values: Values): unknown[]; run(...values: Values): unknown };
 
 export type SqliteConnection = { exec(sql: string): unknown } & (
-  | { all(sql: string, values: Values): unknown[] }
-  | { prepare(sql: string): Statement }
+  { all(sql: string, values: Values): unknown[] } | { prepare(sql: string): Statement }
 );
 
 /**
