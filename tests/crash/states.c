@@ -287,12 +287,13 @@ static bool is_damaged(const struct states *states, const struct unit *unit)
 /* A sector of this file was written to, and says that it is still unused. */
 static bool shows_a_torn_write(const struct states *states, int file)
 {
-    static const char unused[8] = "not used";
+    static const char unused[] = "not used";
+    const size_t length = sizeof(unused) - 1;
     for (uint32_t i = 0; i < states->units; i++) {
         const struct unit *unit = &states->unit[i];
-        if (unit->kind == UNIT_SECTOR && unit->file == file && unit->len >= sizeof(unused) &&
-            memcmp(unit->bytes, unused, sizeof(unused)) != 0 &&
-            memcmp(states->state.file[file].bytes + unit->offset, unused, sizeof(unused)) == 0)
+        if (unit->kind == UNIT_SECTOR && unit->file == file && unit->len >= length &&
+            memcmp(unit->bytes, unused, length) != 0 &&
+            memcmp(states->state.file[file].bytes + unit->offset, unused, length) == 0)
             return true;
     }
     return false;
