@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The result says whether the call failed and must be looked at. (A cast silences [[nodiscard]].) */
+/* The result says whether the call failed and must be looked at. */
 #define NODISCARD __attribute__((warn_unused_result))
 
 /* Calls the function with the address of a local variable when that goes out of scope. */
