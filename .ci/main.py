@@ -26,7 +26,7 @@ from steps import GATE_JOBS, RELEASE_JOBS, repetitions, step, steps  # noqa: E40
 BUILD = Path("build/release")
 #: These would narrow a job, or let it test something other than this tree's usual build.
 IGNORED_VARIABLES = ["ANALYSED", "CASES", "COMPILER", "DRIVERS", "LIBRARIES", "LINT_ONLY", "LTO",
-                     "ROLLCALL_BIN", "SIM_LONG_SEEDS", "T", "TESTS_PYTHON", "VARIANT", "WITHOUT"]
+                     "ROLLCALL_BIN", "SIM_LONG_SEEDS", "T", "VARIANT", "WITHOUT"]
 
 
 def refuse(message: str) -> NoReturn:

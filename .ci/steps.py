@@ -6,10 +6,9 @@ from glob import glob
 from groups import Group, matches
 
 GATE_JOBS = ["static", "quick", "simulations", "clients", "browser", "server"]
-RELEASE_JOBS = ["installed", "interop", "frameworks", "old_python", "senders", "containers",
-                "machines", "schema", "sanitizers", "mutants"]
+RELEASE_JOBS = ["installed", "interop", "frameworks", "senders", "containers", "machines",
+                "schema", "sanitizers", "mutants"]
 
-DEBIAN = "TESTS_PYTHON=/usr/bin/python3 DRIVERS='psycopg2 django sqlalchemy asyncpg'"
 ASAN = "VARIANT=asan CFLAGS=-g1"
 
 
@@ -55,9 +54,6 @@ def steps() -> list[Group]:
         *each_file("frameworks", "tests/frameworks/run", ["frameworks"],
                    "tests/frameworks/*_test.js", "tests/frameworks/*/*_test.js",
                    "tests/frameworks/*_test.py", "tests/frameworks/*/*_test.py"),
-        *each_file("old_python", f"{DEBIAN} tests/frameworks/run", ["debian", "clients", "browser"],
-                   *(f"tests/frameworks/{name}_test.py" for name in
-                     ("django/install", "guides/django", "package/async_fake", "python/fastapi"))),
         *each_file("senders", "tests/senders/run", ["senders"], "tests/senders/*_test.py"),
         step("schema", "schema", "make schema", slots="last", files=["tests/schema/"]),
         step("sanitizers", "threads", "make test-threads", slots="last",
@@ -66,25 +62,14 @@ def steps() -> list[Group]:
         step("sanitizers", "unit-asan", f"make {ASAN} all build/asan/{{reap,test-unit}} && "
              "tests/run --quick build/asan/test-unit", files=["tests/unit/"]),
         step("mutants", "mutants", 'tests/mutants/run --draw 100 "$SEED"',
-             ["browser", "clients", "debian", "mirror"], "last", ["tests/mutants/"]),
+             ["browser", "clients", "mirror"], "last", ["tests/mutants/"]),
         step("mutants", "mutants-clients", "make mutants-clients", ["npm"], "processor",
              ["tests/clients/mutation/"]),
     ]
 
 
 def repetitions(tests: list[Group]) -> list[Group]:
-    """Returns the groups that run once more with other programs or packages."""
-    def repeat(job: str, kind: str, pattern: str, need: str, **variables: str) -> list[Group]:
-        return [replace(test, job=job, kind=kind, needs=[*test.needs, need],
-                        variables=test.variables | variables)
-                for test in tests if matches(test.label, pattern)]
-
-    return [
-        *repeat("interop", "calc:", "review/its_file_*", "calc", SPREADSHEET_CALC="yes"),
-        *repeat("frameworks", "django:", "@(clients/the_django_app_*|database/*_with_each_driver)",
-                "frameworks", TESTS_PYTHON="build/frameworks/django/bin/python",
-                DRIVERS="django psycopg"),
-        # Debian 12 has Django 3.2 and SQLAlchemy 1.4.
-        *repeat("old_python", "debian:", "@(clients|database)/!(*typescript*|*express*)", "debian",
-                TESTS_PYTHON="/usr/bin/python3", DRIVERS="psycopg2 django sqlalchemy asyncpg"),
-    ]
+    """Returns the groups that run once more, with LibreOffice as the reader of their files."""
+    return [replace(test, job="interop", kind="calc:", needs=[*test.needs, "calc"],
+                    variables=test.variables | {"SPREADSHEET_CALC": "yes"})
+            for test in tests if matches(test.label, "review/its_file_*")]

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Times a leaver's webhook at two clusters in turn, from the request until its arrival.
 
 One cluster has 1,000 unverified claims, whose lookups hang during the whole measurement.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """file_runs.py URL WORKERS_PID_FILE ROUNDS LARGE SMALL prints the results for file.sh."""
 import http.client
 import json

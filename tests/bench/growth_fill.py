@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """growth_fill.py PORT FIRST LAST USERS: fills the directories c-FIRST to c-LAST, as providers do.
 
 Each user is one SCIM create, and joins one of 20 teams and one of 4 sites. Teams are nested in two

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """A customer who costs as much as it can, at all nodes:
 
     hostile.py KIND MEMBERS URL...

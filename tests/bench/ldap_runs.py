@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """ldap_runs.py CONNECTOR URL ROUNDS LARGE SMALL prints the results for ldap.sh."""
 import http.client
 import json

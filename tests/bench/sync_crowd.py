@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """sync_crowd.py PORT TOKEN DIRECTORIES slow|refused: times deactivations during a whole sync.
 
 The receiver takes events at once. The first deactivation is in the directory of the latest page."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """sync_receiver.py PORT TOKEN DIRECTORY USERS DEACTIVATIONS: times the sync of a new endpoint.
 
 Each deactivation is written while a page awaits its answer. That page counts among those that the

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """webhook_delay.py PORT TOKEN MS: times lone SCIM creates, and then how long after the answer of
 each its webhook has arrived. It is client and receiver in one thread, on plain sockets."""
 import json

@@ -16,7 +16,6 @@ pytestmark = [pytest.mark.group("clients/the_django_guide_ends_old_addresses_in_
 
 
 def test_the_cases_pass_on_postgresql(tmp_path: Path) -> None:
-    pytest.importorskip("allauth", reason="only the pinned environment has django-allauth")
     shutil.copytree(ROOT / "tests/clients/allauth_app", tmp_path, dirs_exist_ok=True)
     shop = tmp_path / "shop"
     shop.mkdir()

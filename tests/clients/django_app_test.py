@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from old_django import for_installed_django
 from postgres import postgres
 
 pytestmark = [pytest.mark.group("clients/the_django_app_works_as_any_other"),
@@ -29,7 +28,7 @@ def _write_project():
     Path("shop").mkdir()
     Path("shop/__init__.py").touch()
     Path("shop/models.py").write_text(MODELS)
-    whole = for_installed_django((ROOT / "docs/guides/django.md").read_text())
+    whole = (ROOT / "docs/guides/django.md").read_text()
     page, _ = whole.split("\n## Invite people outside the domains\n")
     for name, code in re.findall(r"```python\n# (\S+)\n(.*?)```", page, re.S):
         with open(name, "a") as file:

@@ -1,9 +1,5 @@
-"""One set of cases for each kind of `db`: only the call fails, and the pool loses nothing.
-
-DRIVERS names the packages to try, for an interpreter that lacks some.
-"""
+"""One set of cases for each kind of `db`: only the call fails, and the pool loses nothing."""
 import json
-import os
 from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 from functools import partial
@@ -23,7 +19,6 @@ pytestmark = [
     pytest.mark.needs("clients"),
 ]
 
-DRIVERS = os.environ.get("DRIVERS", "psycopg2 psycopg django sqlalchemy asyncpg").split()
 TABLES = """
     CREATE TABLE members (id text PRIMARY KEY);
     CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''No.''; END'"""
@@ -79,7 +74,7 @@ def database() -> Iterator[None]:
         yield
 
 
-@pytest.fixture(params=[label for label in KINDS if label.split()[0] in DRIVERS])
+@pytest.fixture(params=list(KINDS))
 def app(request: pytest.FixtureRequest, database: None) -> Iterator[_Application]:
     with closing(KINDS[request.param]()) as kind:
         yield _Application(kind)

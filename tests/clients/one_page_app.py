@@ -14,7 +14,6 @@ from tempfile import TemporaryDirectory
 from typing import Any
 from urllib.parse import urlencode
 
-from old_django import for_installed_django
 from packages import LANGUAGES, ROOT, install, tree_of
 from postgres import postgres, query
 from scim import FRONT, same
@@ -62,7 +61,7 @@ class Guide:
         self.language = LANGUAGES[framework]
         self.hosts = tree_of(release) / "tests/clients/one_page"
         guides = tree_of(release) / "docs/guides"
-        self.page = for_installed_django((guides / f"{framework}.md").read_text())
+        self.page = (guides / f"{framework}.md").read_text()
         self.install, *commands = _commands_of(self.page)
         shared = _commands_of((guides / "provisioning.md").read_text())
         roles_and_token, self.assign, self.go_live, self.leave = shared

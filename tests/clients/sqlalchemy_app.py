@@ -1,4 +1,4 @@
-"""A small application on SQLAlchemy 1.4 or 2, for each kind of `db` that the library takes."""
+"""A small application on SQLAlchemy, for each kind of `db` that the library takes."""
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial

@@ -1,7 +1,7 @@
 """An OpenAPI 3.1 document, and a client that knows nothing else of the service.
 
 Which method and path an operation has, where an argument goes and of what type a body is, it reads
-in the document. python3-jsonschema judges what is sent, and what is answered. Each fault is a line
+in the document. jsonschema judges what is sent, and what is answered. Each fault is a line
 on stdout, and finish() fails the test when there was one.
 """
 import http.client

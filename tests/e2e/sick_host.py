@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """One host of three falls sick and stays so, behind the manual's HAProxy and under Prometheus.
 
 cluster/sick_test.py runs this program with a role and a fault, such as `leader-disk_full`.

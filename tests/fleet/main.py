@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """One random test of the real stack, with everything at once. See tests/README.md."""
 import argparse
 import importlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Verifies a domain at an installed host or a container.
 
     TOKEN=… verify_domain.py PORT

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Measures the processor time of an idle run of the mirror, with one node and PostgreSQL.
 
 It needs `make`, `deploy/packages mirror`, and setup-go and setup-java in this folder. Each job's

@@ -4,7 +4,8 @@ A file has the guide's SQL, and the rows of one customer. Rollcall gives the dir
 new ids in each test, so the file has names in braces instead. All languages store the same links.
 Never edit these files. This command records the file of the tree's version, for its release:
 
-    pytest-3 -o python_functions=record_the_tables tests/mirror/released_tables_test.py -k go-
+    tests/python -m pytest -o python_functions=record_the_tables \\
+        tests/mirror/released_tables_test.py -k go-
 """
 import re
 from pathlib import Path

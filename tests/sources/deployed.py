@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Copies a person from a source into an installed host or a container.
 
     TOKEN=… deployed.py google|ldap FOLDER COMMAND…

@@ -21,6 +21,17 @@ from pathlib import Path
 
 SUFFIX = "dc=corp,dc=test"
 PASSWORD = "Gr\u00fcn und 7 blau"
+#: Prints a security descriptor with one more rule. Only Debian's Python has Samba's modules.
+ADD_RULE = """
+import sys
+from samba.dcerpc.security import descriptor, dom_sid
+from samba.ndr import ndr_pack, ndr_unpack
+before, sid, rule = sys.argv[1:]
+reader = ndr_unpack(dom_sid, bytes.fromhex(sid))
+rules = ndr_unpack(descriptor, bytes.fromhex(before)).as_sddl()
+rules = rules.replace("(", f"({rule};;{reader})(", 1)
+print(ndr_pack(descriptor.from_sddl(rules, reader.split()[0])).hex())
+"""
 
 
 def with_sbin(environment):
@@ -276,16 +287,13 @@ class Samba(Server):
     @contextmanager
     def denying(self, dn, attribute=None, rights="LC"):
         """Meanwhile the reader may not read that attribute, or else lacks these rights."""
-        from samba.dcerpc.security import descriptor, dom_sid
-        from samba.ndr import ndr_pack, ndr_unpack
-        reader = ndr_unpack(dom_sid, self.get(self.reader_dn, "objectSid"))
         rule = f"D;CI;{rights};"
         if attribute:
             guid = self.get(f"cn={attribute},cn=Schema,cn=Configuration,{SUFFIX}", "schemaIDGUID")
             rule = f"OD;;RP;{uuid.UUID(bytes_le=guid)}"
-        before, domain = self.get(dn, "nTSecurityDescriptor"), reader.split()[0]
-        rules = ndr_unpack(descriptor, before).as_sddl().replace("(", f"({rule};;{reader})(", 1)
-        self.change(dn, nTSecurityDescriptor=ndr_pack(descriptor.from_sddl(rules, domain)))
+        before, reader = self.get(dn, "nTSecurityDescriptor"), self.get(self.reader_dn, "objectSid")
+        after = call("/usr/bin/python3", "-Ic", ADD_RULE, before.hex(), reader.hex(), rule)
+        self.change(dn, nTSecurityDescriptor=bytes.fromhex(after))
         yield
         self.change(dn, nTSecurityDescriptor=before)
 

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Stories of careless customers, late webhooks, and a restore of the whole cluster.
 
 Addresses pass on at once, and people sign in rarely. So an account may have nothing that tells its

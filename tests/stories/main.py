@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Tells life stories to the example application, in one directory for each seed and provider.
 
 A story without mistakes raises no warning, and the application's warnings end when the server's

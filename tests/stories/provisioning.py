@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Stories of an application that invites, removes, reuses ids, fails and is restored.
 
 After each round of steps, accounts, teams and profiles must equal what Rollcall has, and no leaver

@@ -2,7 +2,6 @@
 import os
 import resource
 import subprocess
-import sys
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -40,7 +39,6 @@ NEEDS = {
     # This packs the libraries too, so it must precede the tests that install them.
     "frameworks": _for_ci("tests/frameworks/setup"),
     "senders": _for_ci("tests/senders/setup"),
-    "debian": _for_ci("deploy/packages django fastapi"),
     "calc": _for_ci("deploy/packages calc browser"),
     "node": Need("command -v node && command -v npm", "Node.js or npm is not installed",
                  "deploy/packages demo"),
@@ -50,7 +48,7 @@ NEEDS = {
     "browser": Need("tests/console/setup --check", "tests/console/setup found no browser",
                     "tests/console/setup", "make example"),
     "clients": Need("tests/clients/setup --check",
-                    "tests/clients/setup has not installed PostgreSQL and the packages",
+                    "tests/clients/setup has not installed PostgreSQL and the npm packages",
                     "tests/clients/setup", "make clients"),
     "mirror": Need("deploy/packages --check mirror && tests/mirror/setup-go --check",
                    "`make test-long` has not installed Go, Ruby, PHP and the databases",
@@ -116,12 +114,6 @@ def enter_tree() -> None:
     lift_user_limits()
     script = '. tests/valkey.sh; printf %s "$PATH"'
     os.environ["PATH"] = subprocess.check_output(["bash", "-c", script], text=True)
-
-
-def python_for(names: list[str], chosen: str | None) -> str:
-    """Returns the interpreter for tests with these needs. Only `clients` has packages from PyPI."""
-    python = ROOT / (chosen or "build/python/bin/python")
-    return str(python) if "clients" in names and (chosen or python.exists()) else sys.executable
 
 
 def prepare(name: str) -> str:

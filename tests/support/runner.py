@@ -8,7 +8,6 @@ import os
 import re
 import shlex
 import subprocess
-import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -17,7 +16,7 @@ from queue import PriorityQueue
 from typing import NamedTuple
 
 from groups import Group
-from needs import NEEDS, ROOT, python_for
+from needs import NEEDS, ROOT
 
 CORES = len(os.sched_getaffinity(0))
 #: How many groups run at once. Those with a real clock mostly wait, and the others use the
@@ -45,8 +44,6 @@ def run_group(group: Group, build: Path) -> Result:
     log.parent.mkdir(parents=True, exist_ok=True)
     variables = {**SANITIZERS, **os.environ, **group.variables}
     command = group.command
-    if command[0] == sys.executable:
-        command = [python_for(group.needs, variables.get("TESTS_PYTHON")), *command[1:]]
     if group.kind != "step:":
         variables.setdefault("ROLLCALL_BIN", str(ROOT / build))
         command = [str(build / "reap"), *command]

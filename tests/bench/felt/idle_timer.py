@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Measures the timer of `Members` for many customers, beside the last release.
 
 It needs `make LTO=yes all clients` and tests/console/setup. tests/bench/README.md has the method.

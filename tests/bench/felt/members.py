@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Measures `Members` with the guides' code, beside the last release and Polis.
 
 It needs `make LTO=yes all clients` and tests/frameworks/setup.

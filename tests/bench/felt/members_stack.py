@@ -38,13 +38,13 @@ class Side(NamedTuple):
 
 
 def prepare() -> None:
-    """Installs gunicorn, and packs the released libraries once."""
+    """Packs the released libraries once."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers stop then, too.
     if not any(ROOT.glob("build/clients/*.tgz")):
         sys.exit("The libraries are not packed; run make clients.")
-    subprocess.run([ROOT / "deploy/packages", "django", "gunicorn"], check=True)
     subprocess.run([ROOT / "tests/upgrade/build", "--libraries"], check=True)
     if not any(RELEASE_TREE.glob("build/clients/*.tgz")):
+        subprocess.run([RELEASE_TREE / "deploy/packages", "clients"], check=True)
         command = ["app/clients/pack", ROOT / "deploy/examples/app/node_modules", "build/clients"]
         subprocess.run(command, cwd=RELEASE_TREE, stdout=subprocess.DEVNULL, check=True)
 

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Measures what an application on PostgreSQL feels with Rollcall's libraries, and with Polis.
 
 It needs `make LTO=yes all clients` and tests/frameworks/setup.

@@ -19,7 +19,6 @@ import psycopg2
 from client import Client
 
 sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("e2e", "clients")]
-from old_django import for_installed_django  # noqa: E402
 from waiting import wait_until  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
@@ -48,7 +47,7 @@ def free_ports() -> range:
 
 def files_of(tree: Path, guide: str, languages: str) -> dict[str, str]:
     """Returns the first block of code for each file that a guide names."""
-    page = for_installed_django((tree / f"docs/guides/{guide}.md").read_text())
+    page = (tree / f"docs/guides/{guide}.md").read_text()
     return dict(reversed(re.findall(rf"```(?:{languages})\n\S+ (\S+)\n(.*?)```", page, re.S)))
 
 

@@ -1,8 +1,5 @@
 """The project's settings, to which the test appends those of the guide."""
-from importlib.util import find_spec
 from os import environ
-
-import django
 
 SECRET_KEY = "test"
 DEFAULT_AUTO_FIELD = "django.db.models.AutoField"
@@ -19,5 +16,5 @@ if "SECOND_DATABASE" in environ:
     DATABASES["second"] = DATABASES["default"] | {
         "NAME": "second_db",
         "ATOMIC_REQUESTS": True,
-        "OPTIONS": {"pool": True} if django.VERSION >= (5, 1) and find_spec("psycopg_pool") else {},
+        "OPTIONS": {"pool": True},
     }

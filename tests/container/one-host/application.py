@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """A vendor's application with `Members` on SQLite. A login's id is its email's local part.
 
     application.py DATABASE serve ADDRESS | connect CUSTOMER | members CUSTOMER | status CUSTOMER

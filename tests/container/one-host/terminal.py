@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Runs a command at a terminal, and types the secret key at its prompt. Fails if the key is shown.
 
     terminal.py KEY_FILE COMMAND…

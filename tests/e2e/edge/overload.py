@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """What nginx answers to crowds. The arguments are the name of a test, and the ports to ask.
 
 A stranger comes from 127.0.0.2, which the stack does not trust (front_test.c).

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Compares the timeouts of the C sources with those of a running node and both fronts."""
 import os
 import re

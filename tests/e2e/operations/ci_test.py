@@ -1,8 +1,10 @@
 """The scripts of .ci, in a repository whose `make`, test programs and installers only print."""
 import os
 import re
+import shlex
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -64,6 +66,7 @@ class Repository:
                 self.write(file, "")
         self.write("build/release/reap", '#!/bin/sh\nexec "$@"\n')
         self.write("bin/id", "#!/bin/sh\necho ${USER_ID:-0}\n")
+        self.write("tests/python", f'#!/bin/sh\nexec {shlex.quote(sys.executable)} -B "$@"\n')
         self.write("pytest.py", PYTEST)
         self.write("tests/valkey.sh", "")
         self.write("tests/schedule", SCHEDULE)
