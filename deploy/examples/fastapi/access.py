@@ -1,4 +1,5 @@
 """Admits sign-ins, checks sessions, and receives webhooks."""
+
 import logging
 from os import environ
 

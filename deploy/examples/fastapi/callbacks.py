@@ -1,4 +1,5 @@
 """Copies accounts, groups and warnings into the application's tables."""
+
 import logging
 
 from rollcall_client import Account, Group

@@ -1,4 +1,5 @@
 """The routes. Authlib signs people in by OpenID Connect, with one client for each customer."""
+
 from os import environ
 from typing import Any
 

@@ -1,4 +1,5 @@
 """Usage: manage.py migrate | connect PROVIDER | catch-up | remove MEMBER"""
+
 import asyncio
 import sys
 from os import environ

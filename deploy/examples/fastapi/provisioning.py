@@ -2,6 +2,7 @@
 
 This file stands alone. The other files of the example check each sign-in instead.
 """
+
 from datetime import datetime
 from os import environ
 from typing import Any

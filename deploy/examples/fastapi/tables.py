@@ -1,4 +1,5 @@
 """The application's own tables. A member is one person's account at one customer."""
+
 from sqlalchemy import ARRAY, Column, ForeignKey, Integer, MetaData, Table, Text
 
 metadata = MetaData()

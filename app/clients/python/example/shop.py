@@ -1,4 +1,5 @@
 """A `LoginStore` for a shop on SQLite. Adapt its nine methods to your own tables."""
+
 from sqlite3 import Connection
 
 from rollcall_client import LoginRow, LoginStore

@@ -1,4 +1,5 @@
 """The application of ../../logins.json, on SQLite."""
+
 import json
 import sqlite3
 import unicodedata

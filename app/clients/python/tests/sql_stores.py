@@ -2,6 +2,7 @@
 
 The mirrors' tests use this module too, so it imports nothing of the library.
 """
+
 import json
 import re
 from pathlib import Path

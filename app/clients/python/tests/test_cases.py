@@ -1,4 +1,5 @@
 """Runs the cases that both libraries share. The README beside cases.json has their format."""
+
 import json
 import sqlite3
 from contextlib import closing

@@ -1,4 +1,5 @@
 """`check_logins` passes the right stores of ../../stores.json, and names the others' faults."""
+
 import sqlite3
 from dataclasses import replace
 from functools import partial

@@ -1,4 +1,5 @@
 """Tests the example's store, as an application tests its own."""
+
 import sqlite3
 
 from example.shop import SCHEMA, Shop

@@ -1,4 +1,5 @@
 """Tests that `connect` warns of a store or options that do not fit Rollcall."""
+
 import json
 
 import pytest

@@ -1,4 +1,5 @@
 """Plays ../../logins.json against the fake server. ../../README.md describes the format."""
+
 import json
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta

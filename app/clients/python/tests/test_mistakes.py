@@ -1,4 +1,5 @@
 """Tests that a webhook's wrong set-up names itself in each answer, and once in the log."""
+
 import json
 import sqlite3
 from collections.abc import Callable

@@ -1,4 +1,5 @@
 """Tests that a placeholder which is named after its email does not rename the login."""
+
 from functools import partial
 
 from login_store import Store, open_database

@@ -1,4 +1,5 @@
 """Tests `profiles` with a `LoginStore`, against the fake server."""
+
 from functools import partial
 
 import pytest

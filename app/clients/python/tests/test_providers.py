@@ -1,4 +1,5 @@
 """Tests the providers that `connect` accepts, against the fake server."""
+
 from functools import partial
 
 from login_store import Store, open_database

@@ -1,4 +1,5 @@
 """Erases from Rollcall the directory users that are or were linked to an account."""
+
 from ..engine.engine import Engine
 from ..http.api import path_of
 from ..rules import Account

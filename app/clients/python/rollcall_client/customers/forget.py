@@ -1,4 +1,5 @@
 """Deletes all of a customer's data, in the library's tables and in Rollcall."""
+
 from ..engine.engine import Engine, Transaction
 from ..errors import ApiError
 from ..http.api import path_of

@@ -1,4 +1,5 @@
 """The custom roles of one customer."""
+
 from collections.abc import Iterable
 
 from ..errors import ApiError

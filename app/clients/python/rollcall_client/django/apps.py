@@ -1,4 +1,5 @@
 """Registers the app with Django."""
+
 # mypy: disable-error-code="import, misc"
 from django.apps import AppConfig
 from django.core import checks

@@ -2,6 +2,7 @@
 
 Applications should call `Members`, and not use these models.
 """
+
 # mypy: disable-error-code="import, misc"
 from typing import Any
 

@@ -1,4 +1,5 @@
 """Reads and checks ROLLCALL_MEMBERS, the dotted path of the application's `Members` object."""
+
 # mypy: disable-error-code="import, misc"
 from django.conf import settings
 from django.core import checks

@@ -1,4 +1,5 @@
 """The view that receives webhooks. It also works if the app is not in INSTALLED_APPS."""
+
 # mypy: disable-error-code="import, misc"
 from typing import Any
 

@@ -2,6 +2,7 @@
 
 Otherwise one failing callback would block the customer's webhooks, including deactivations.
 """
+
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import replace

@@ -1,4 +1,5 @@
 """Does the work that webhooks have postponed, in short transactions."""
+
 import time
 from collections.abc import Callable
 from functools import partial

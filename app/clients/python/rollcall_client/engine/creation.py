@@ -1,4 +1,5 @@
 """Calls `create` to get a new account's id, which may be the id of a removed account."""
+
 import re
 import uuid
 from copy import copy

@@ -1,4 +1,5 @@
 """Runs the library's operations (`Step`), and fetches from Rollcall the users that they need."""
+
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace

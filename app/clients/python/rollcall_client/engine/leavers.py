@@ -3,6 +3,7 @@
 A change to a large group causes one event per member, and a later deactivation would otherwise wait
 behind all of them.
 """
+
 from dataclasses import replace
 
 from ..http.api import Api, path_of

@@ -1,4 +1,5 @@
 """Looks up users in Rollcall when the functions in `rules/` need them for a decision."""
+
 from ..errors import Unavailable
 from ..http.api import Api, path_of
 from ..rules import Customer

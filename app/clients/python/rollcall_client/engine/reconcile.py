@@ -2,6 +2,7 @@
 
 Each transaction does a limited amount of this work.
 """
+
 from collections.abc import Container
 from dataclasses import replace
 

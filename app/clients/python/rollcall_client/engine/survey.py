@@ -5,6 +5,7 @@ lost its account, or the record dates from release 0.8.0. The scan holds no lock
 transaction may request a new scan while one is running. Requests are stored as a counter rather
 than a flag, so that finishing one scan does not cancel the next.
 """
+
 from operator import attrgetter
 
 from ..rules.records import Account, Customer, Survey

@@ -4,6 +4,7 @@ The session is valid while the account stores the same ticket. The secret is ran
 ticket never becomes valid again. A counter could repeat if the database were restored from a
 backup, or if an account's id were reused.
 """
+
 import re
 import secrets
 from urllib.parse import quote, unquote

@@ -3,6 +3,7 @@
 A faulty proxy may answer 200 with other JSON, such as `{}`. If that passed for an empty list, the
 library would overlook leavers, or take present people for leavers.
 """
+
 import re
 from collections.abc import Callable
 from typing import Any

@@ -1,4 +1,5 @@
 """The interface to the application's tables of logins and memberships."""
+
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,4 +1,5 @@
 """Calls the application's `LoginStore` for one customer, and validates what it returns."""
+
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any

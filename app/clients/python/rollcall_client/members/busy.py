@@ -1,4 +1,5 @@
 """Finds the customers that have pending work. One SQL statement checks many customers."""
+
 from collections.abc import Iterator
 from contextlib import suppress
 

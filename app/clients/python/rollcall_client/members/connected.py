@@ -1,4 +1,5 @@
 """Lists the customers that are connected to an identity provider."""
+
 import json
 
 from ..storage.sql import Sql

@@ -8,6 +8,7 @@ A restore can also bring back a stored call, although the customer has connected
 job does not repeat a call if Rollcall has received a report after it. The call's time is the
 database's, which all hosts of the application share. The header `Date` relates it to Rollcall's.
 """
+
 import time
 from dataclasses import asdict, dataclass
 from datetime import datetime

@@ -2,6 +2,7 @@
 
 The time is stored, because other processes need it too.
 """
+
 import math
 import time
 from dataclasses import dataclass

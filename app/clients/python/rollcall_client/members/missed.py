@@ -5,6 +5,7 @@ never resends an acknowledged webhook, so a gap remains in the sequence numbers.
 job then requests a full sync. It also deactivates the leavers directly, because the webhook
 endpoint may be down, or may not have `sync` enabled.
 """
+
 from bisect import bisect_left, bisect_right
 from dataclasses import replace
 from functools import partial

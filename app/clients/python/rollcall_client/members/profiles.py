@@ -4,6 +4,7 @@ A user's id alone does not identify a person. A placeholder has one too, and aft
 change of provider the id may be another person's. So the user must also have the external ID that
 the library knows for that member.
 """
+
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -2,6 +2,7 @@
 
 The position is stored in the database, because each run may be a new process.
 """
+
 from collections.abc import Callable
 from dataclasses import dataclass
 

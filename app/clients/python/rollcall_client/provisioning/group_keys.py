@@ -3,6 +3,7 @@
 When a group is deleted, the library looks for another group with the same external ID. The index
 avoids reading all groups for that.
 """
+
 import hashlib
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

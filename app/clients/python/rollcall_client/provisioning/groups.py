@@ -8,6 +8,7 @@ directory. These "former teams" are stored separately, because a new directory r
 other groups. When the customer reconnects, the library deactivates the former teams without
 removing their members.
 """
+
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
 

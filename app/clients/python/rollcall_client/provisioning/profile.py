@@ -1,4 +1,5 @@
 """The attributes that an account's `profile` has by default."""
+
 from ..rules.messages import Json
 from ..rules.records import Profile
 

@@ -2,6 +2,7 @@
 
 Nothing in this package uses the database, the network or a clock.
 """
+
 from .decide import decide
 from .records import Account, Customer
 

@@ -1,4 +1,5 @@
 """The rules for the application's own calls on an account: `add`, `bind` and `erase`."""
+
 from .binding import Evidence, attach, forget_identity, is_invitation, key_of, set_open, update
 from .draft import Draft
 from .forgotten import end_warning_about

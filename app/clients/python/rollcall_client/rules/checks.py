@@ -1,4 +1,5 @@
 """Decides whether an account that the application has already identified may be used."""
+
 from .binding import Evidence, is_invitation, update
 from .draft import Draft
 from .events import find_account, follow

@@ -5,6 +5,7 @@ A login is a person's credentials in the application. While a customer is discon
 during that time, the login may be the leaver's. So the library stores the people who had the email
 in `claimants`, and matches nobody else to the login.
 """
+
 from .binding import has_name_of
 from .draft import Draft
 from .identity import hash_key

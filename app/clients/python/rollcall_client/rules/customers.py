@@ -1,4 +1,5 @@
 """A customer's lifecycle: it connects, goes live, changes its provider, and leaves."""
+
 from .binding import awaits_user, set_user_id
 from .draft import Draft
 from .forgotten import resume_unassigned, second_account_warnings

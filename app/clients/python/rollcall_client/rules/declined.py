@@ -2,6 +2,7 @@
 
 Without the warning, the customer would see only that the provider has provisioned the person.
 """
+
 import json
 
 from .draft import Draft

@@ -1,4 +1,5 @@
 """A working copy of a customer and its accounts, which the rules modify during `decide`."""
+
 from collections.abc import Callable
 from copy import copy
 

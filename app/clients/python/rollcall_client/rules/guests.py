@@ -4,6 +4,7 @@ A guest, such as a contractor, has an account that needs no directory user. But 
 later hire and provision that person. When the person leaves, the guest account must be deactivated
 too, or its password would go on working.
 """
+
 from .binding import key_of, set_open, set_user_id
 from .draft import Draft
 from .identity import Identity, same_address

@@ -1,4 +1,5 @@
 """Extracts a person's identity from the claims of a sign-in."""
+
 import base64
 import hashlib
 import re

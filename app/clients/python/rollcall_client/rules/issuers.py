@@ -3,6 +3,7 @@
 One tenant of an identity provider often has several issuers, or several spellings of one. Issuers
 are stored as given, and normalised only for comparison.
 """
+
 import re
 
 from .records import Account, Customer

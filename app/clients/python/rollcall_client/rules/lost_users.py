@@ -5,6 +5,7 @@ ID, and the library never stores one that equals the userName or email. So when 
 deleted, each account saves its user's id in `lost_id`. Without that id, some members would stay
 locked out, and an erased leaver would get a new account.
 """
+
 from .binding import RESTORE_GAP, attach, has_name_of, key_of
 from .draft import Draft
 from .logins import hash_email

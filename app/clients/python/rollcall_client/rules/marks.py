@@ -4,6 +4,7 @@ An import brings such users: those whom the customer's former server had deactiv
 removes an unassigned member by deactivating the member's placeholder. So the class `Members` marks
 a member who cannot get one, and removes that member itself.
 """
+
 from .binding import awaits_user
 from .draft import Draft
 from .logins import close_second_login, hash_email

@@ -1,4 +1,5 @@
 """Decides which users get an account before their first sign-in."""
+
 from .binding import Evidence, attach, awaits_user, has_name_of, update
 from .declined import end_declined_warning
 from .draft import Draft

@@ -1,4 +1,5 @@
 """Finds the account of the person who is signing in."""
+
 from .binding import entered_with_another_key, invitation_for
 from .draft import Draft
 from .identity import Identity, same_address

@@ -1,4 +1,5 @@
 """Decides whether to accept a single sign-on, and stores its identifiers in the account."""
+
 from .binding import Evidence, attach, forget_identity, key_of, update
 from .checks import NOBODY, ask_for_own_user, decide_by_answer, decide_locally, refuse_closed
 from .draft import Draft

@@ -1,4 +1,5 @@
 """Backlogs: queues of work for later transactions, stored as rows of `rollcall_items`."""
+
 import sys
 import time
 from dataclasses import dataclass, field

@@ -4,6 +4,7 @@ Lookups also see the saves that are not yet written, so a batch gives the same r
 `Store`. A batch cannot roll back a single callback. After any error, the caller rolls back the
 whole batch, and repeats the work on a plain `Store`, where each callback has its own savepoint.
 """
+
 from collections.abc import Callable
 from contextvars import ContextVar
 from typing import TypeVar

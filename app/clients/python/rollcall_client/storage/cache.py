@@ -1,4 +1,5 @@
 """An in-memory cache of a customer's accounts, indexed by the same columns as the table."""
+
 import json
 from collections import defaultdict
 from typing import NamedTuple

@@ -1,4 +1,5 @@
 """Stores a customer's verified domains, so that callbacks can check an email without a request."""
+
 from dataclasses import dataclass
 
 from ..rules.identity import fold

@@ -1,4 +1,5 @@
 """The table `rollcall_items`, which stores JSON records such as a customer's users and groups."""
+
 import json
 from collections.abc import Callable, Iterable
 from typing import Generic, Protocol, TypeVar

@@ -1,4 +1,5 @@
 """The table `rollcall_memberships`: the direct members of a customer's groups."""
+
 from collections.abc import Callable, Iterable
 
 from ..rules.messages import Membership

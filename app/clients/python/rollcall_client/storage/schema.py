@@ -2,6 +2,7 @@
 
 `data` is the whole record as JSON, and the other columns are for lookups.
 """
+
 from typing import NamedTuple
 
 INDEXED = ("user_id", "entered_key", "user_key", "subject", "address")

@@ -2,6 +2,7 @@
 
 Undoing this migration keeps the tables, because they may have existed before it ran.
 """
+
 # mypy: disable-error-code="import, misc"
 from typing import Any
 

@@ -2,6 +2,7 @@
 
 Undoing this migration grants nothing.
 """
+
 # mypy: disable-error-code="import, misc"
 from typing import Any
 

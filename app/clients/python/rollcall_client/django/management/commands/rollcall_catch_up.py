@@ -1,4 +1,5 @@
 """The reconciliation job of `Members` as a management command."""
+
 # mypy: disable-error-code="import, misc"
 import math
 import signal
