@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Writes the reference of both libraries from their doc comments, with TypeDoc and Griffe.
 
 The pages go to build/reference, and render.py takes them into the site.
@@ -10,14 +9,13 @@ import subprocess
 import textwrap
 from collections import Counter
 from collections.abc import Iterator
-from importlib import import_module
 from itertools import takewhile
 from typing import Any
 
+import griffe
+
 from generate import ROOT
 
-# Griffe is imported by name, because `make lint` checks this file without installing it.
-griffe = import_module("griffe")
 SECTION = re.compile(r"^(Args|Attributes|Raises|Returns):\n((?:    .*\n?)+)", re.M)
 LINE_LENGTH = 88
 BUILD = ROOT / "build/reference"

@@ -78,7 +78,8 @@ def test_a_write_without_the_external_id_keeps_it(d: Company) -> None:
 
 
 @pytest.mark.parametrize("way", ["operations", "replace", "put"])
-def test_a_request_that_adds_changes_nothing_and_one_that_removes_works(d: Company, way: str) -> None:
+def test_a_request_that_adds_changes_nothing_and_one_that_removes_works(
+        d: Company, way: str) -> None:
     d.is_refused(d.it, NEW_KEY)
     members, since = refs(d.bob, d.eve), now(d)
     body = {"operations": patch_body(("add", "members", members),
