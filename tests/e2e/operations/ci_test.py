@@ -73,6 +73,7 @@ class Repository:
         self.write("tests/covers", COVERS)
         self.write(".gitignore", "build\n")
         self.write("tests/upgrade/releases", f"0.1.0 {self.commit()}\n")
+        self.write("tests/gate-base", self.commit())
         self.commit()
 
     def write(self, name: str, text: str) -> None:
@@ -183,7 +184,7 @@ def test_a_job_that_ends_early_fails_and_is_not_kept(ci):
         assert named("FAIL", output) == {"step:schema"} and "make schema" in ci.calls
 
 
-def test_the_gate_runs_a_costly_group_if_it_differs_from_the_last_release(ci):
+def test_the_gate_runs_a_costly_group_if_it_differs_from_its_base(ci):
     def costly():
         ran = named("OK", ci.run(".ci/run server simulations"))
         return ran & {"feed/storms", "sim/long", "upgrade/from_long_ago"}
@@ -198,8 +199,8 @@ def test_the_gate_runs_a_costly_group_if_it_differs_from_the_last_release(ci):
     assert costly() == {"feed/storms", "sim/long"}
 
 
-def test_everything_has_changed_without_the_last_release(ci):
-    ci.write("tests/upgrade/releases", f"0.1.0 {'1' * 40}\n")
+def test_everything_has_changed_without_the_base(ci):
+    ci.write("tests/gate-base", "1" * 40)
     assert named("OK", ci.run(".ci/run server simulations")) >= {"feed/storms", "sim/long"}
 
 
@@ -218,7 +219,7 @@ END_TO_END = {"scim/patches", "feed/storms", "failover/nothing_at_all", "example
 ])
 def test_covering_runs_the_tests_of_a_path_though_it_has_not_changed(ci, path, selected):
     ci.write("app/worker/http/request.c" if path == "app" else path, "changed")
-    ci.write("tests/upgrade/releases", f"0.1.0 {ci.commit()}\n")
+    ci.write("tests/gate-base", ci.commit())
     assert named("OK", ci.run(f".ci/run --covering {path}")) == selected
     assert set(ci.run(f".ci/run --list --covering {path} 2>/dev/null").split()) == selected
     assert ci.calls == ["deploy/packages build run test", "make all tests"]
