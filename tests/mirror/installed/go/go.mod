@@ -1,4 +1,4 @@
 // installing.py adds the driver, in the version of ../../jobs/go.mod.
 module shop
 
-go 1.25.0
+go 1.27

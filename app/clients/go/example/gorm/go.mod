@@ -1,7 +1,7 @@
 // This example is a module of its own, so that the mirror does not depend on GORM.
 module rollcall/example/gorm
 
-go 1.19
+go 1.27
 
 require (
 	gorm.io/gorm v1.31.2
