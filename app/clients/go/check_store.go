@@ -4,6 +4,7 @@ package rollcall
 
 import (
 	"fmt"
+	"slices"
 )
 
 func (c *storeCheck) email(name string) string { return name + "." + c.suffix + "@check.example" }
@@ -148,7 +149,7 @@ func (c *storeCheck) expectHolder(duty, name, id string, holds bool) {
 		expected = "ids with "
 	}
 	found := c.holders(c.org, name)
-	c.require(includes(found, id) == holds, duty, expected+id+" for "+c.email(name), fmt.Sprint(found))
+	c.require(slices.Contains(found, id) == holds, duty, expected+id+" for "+c.email(name), fmt.Sprint(found))
 }
 
 // expectRoles takes nil for no membership. Login always gets the first customer, because it must return the roles at
@@ -215,7 +216,7 @@ func rolesIn(login *LoginRow, org string) string {
 func describeRoles(roles []string, org string) string {
 	var distinct []string
 	for _, role := range roles {
-		if !includes(distinct, role) {
+		if !slices.Contains(distinct, role) {
 			distinct = append(distinct, role)
 		}
 	}

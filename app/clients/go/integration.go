@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
-	"sort"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -37,7 +37,7 @@ func (m LoginsMirror) ownerProblem(ctx context.Context, org string) string {
 	for _, login := range members {
 		held = append(held, login.Roles[org]...)
 	}
-	if includes(held, ownerRole) {
+	if slices.Contains(held, ownerRole) {
 		return ""
 	}
 	return fmt.Sprintf(`Members returns nobody with the role "owner"; it returns the roles %s. `+
@@ -63,7 +63,7 @@ func (m LoginsMirror) sharedRolesProblem(ctx context.Context) string {
 	}
 	var missing []string
 	for _, role := range mapped {
-		if !includes(shared, role) {
+		if !slices.Contains(shared, role) {
 			missing = append(missing, role)
 		}
 	}
@@ -106,10 +106,7 @@ func (m LoginsMirror) defaultRoleProblem() string {
 func quoteRoles(roles []string) string {
 	var names []string
 	for _, role := range roles {
-		if name := strconv.Quote(role); !includes(names, name) {
-			names = append(names, name)
-		}
+		names = append(names, strconv.Quote(role))
 	}
-	sort.Strings(names)
-	return "[" + strings.Join(names, ", ") + "]"
+	return "[" + strings.Join(sortedSet(names), ", ") + "]"
 }

@@ -3,9 +3,8 @@ package rollcall
 import (
 	"context"
 	"database/sql"
-	"math/rand"
+	"math/rand/v2"
 	"strings"
-	"time"
 )
 
 // Rule 19: a renamer is an App that is made from a LoginStore, and so can repeat a rename alone.
@@ -23,7 +22,7 @@ func (r *run) repeatRenames(ctx context.Context) {
 		return
 	}
 	steps := r.skippedRenames()
-	for _, i := range rand.New(rand.NewSource(time.Now().UnixNano())).Perm(len(steps)) {
+	for _, i := range rand.Perm(len(steps)) {
 		revision := r.revision
 		if !r.isLate() && r.attempt(ctx, steps[i]) && r.revision != revision {
 			delete(r.status.Differing, steps[i].login)

@@ -67,9 +67,7 @@ func (s Shop) SetEmail(ctx context.Context, db rollcall.Querier, _, id, email st
 // EndCredentials stores a bcrypt hash whose password nobody knows. A session must end when the hash changes.
 func (s Shop) EndCredentials(ctx context.Context, db rollcall.Querier, _, id string) error {
 	random := make([]byte, 27)
-	if _, err := rand.Read(random); err != nil {
-		return err
-	}
+	rand.Read(random)
 	digest := "$2a$12$" + hex.EncodeToString(random)[1:]
 	return s.exec(ctx, db, "UPDATE logins SET password_digest = ? WHERE id = ?", digest, id)
 }

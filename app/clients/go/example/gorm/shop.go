@@ -108,9 +108,7 @@ func (s Shop) SetEmail(ctx context.Context, tx rollcall.Querier, _, id, email st
 // EndCredentials stores a bcrypt hash whose password nobody knows. A session must end when the hash changes.
 func (s Shop) EndCredentials(ctx context.Context, tx rollcall.Querier, _, id string) error {
 	random := make([]byte, 27)
-	if _, err := rand.Read(random); err != nil {
-		return err
-	}
+	rand.Read(random)
 	digest := "$2a$12$" + hex.EncodeToString(random)[1:]
 	return s.Join(ctx, tx).Model(&Login{}).Where("id = ?", id).Update("password_digest", digest).Error
 }
