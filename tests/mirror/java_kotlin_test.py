@@ -29,7 +29,7 @@ def _compile(source: str, folder: Path) -> subprocess.CompletedProcess:
     return subprocess.run(
         ["java", "-XX:TieredStopAtLevel=1", "-cp", JAVA / "kotlin/*",
          "org.jetbrains.kotlin.cli.jvm.K2JVMCompiler", "-no-stdlib", "-no-reflect",
-         "-jvm-target", "17", "-cp", ":".join(map(str, jars)), STORE.name],
+         "-jvm-target", "25", "-cp", ":".join(map(str, jars)), STORE.name],
         cwd=folder, capture_output=True, text=True)
 
 

@@ -99,7 +99,7 @@ class TestWithoutJava:
 @pytest.mark.group("mirror/java_package_is_built")
 @pytest.mark.needs("java")
 class TestBuild:
-    def test_it_has_the_pom_the_sources_and_classes_for_java_17(self) -> None:
+    def test_it_has_the_pom_the_sources_and_classes_for_java_25(self) -> None:
         files, name = _files_in(_archive(ROOT)), f"rollcall-mirror-{_version()}"
         assert files[f"{name}.pom"] == (LIBRARY / "pom.xml").read_bytes()
         sources = ZipFile(io.BytesIO(files[f"{name}-sources.jar"]))
@@ -107,7 +107,7 @@ class TestBuild:
         jar = ZipFile(io.BytesIO(files[f"{name}.jar"]))
         assert jar.read("META-INF/LICENSE") == (ROOT / "LICENSE").read_bytes()
         major_version = int.from_bytes(jar.read("rollcall/mirror/Mirror.class")[6:8], "big")
-        assert major_version == 61
+        assert major_version == 69
 
     def test_a_first_build_follows_the_users_settings_and_writes_only_under_build(
             self, tree: Path) -> None:

@@ -56,12 +56,6 @@ final class Http {
       throw new IllegalArgumentException(
           "Rollcall: the HttpClient must not follow redirects, which could leak the token");
     }
-    // See JDK-8326949.
-    if (client.authenticator().isPresent() && Runtime.version().feature() < 24) {
-      throw new IllegalArgumentException(
-          "Rollcall: before Java 24, an HttpClient with an Authenticator does not send the token;"
-              + " remove the Authenticator, or upgrade Java");
-    }
   }
 
   /** Returns a copy with a fifth of the timeout. */

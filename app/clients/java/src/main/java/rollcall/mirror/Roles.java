@@ -31,7 +31,7 @@ record Roles(List<String> assignable, String guest, boolean publicMembers) {
   }
 
   String defaultRole() {
-    return assignable.get(assignable.size() - 1);
+    return assignable.getLast();
   }
 
   /** Returns the person's assignable roles, highest first, or else the default role. */

@@ -124,16 +124,12 @@ class HttpTest {
   }
 
   @Test
-  void aClientWithAnAuthenticatorIsRefusedUnlessItSendsTheToken() throws IOException {
+  void aClientWithAnAuthenticatorSendsTheToken() throws IOException {
     HttpClient client = HttpClient.newBuilder().authenticator(new Authenticator() {}).build();
     try (var server = new FakeServer(FakeServer.answer(418, ""))) {
       Mirror.Builder builder = Fakes.builder(server.url("http"), TOKEN).httpClient(client);
-      if (Runtime.version().feature() < 24) {
-        assertRefused("Authenticator", builder);
-      } else {
-        assertEquals(418, failureOfConnect(builder).status());
-        assertTrue(server.heads.get(0).contains("Bearer " + TOKEN));
-      }
+      assertEquals(418, failureOfConnect(builder).status());
+      assertTrue(server.heads.get(0).contains("Bearer " + TOKEN));
     }
   }
 

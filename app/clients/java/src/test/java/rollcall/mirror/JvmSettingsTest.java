@@ -85,12 +85,10 @@ class JvmSettingsTest {
     }
   }
 
-  /** With fewer than three processors, Java 17 would not use that pool for its futures. */
   @Test
   void aBusyCommonPoolDelaysNoAnswer() throws Exception {
     try (var server = new FakeServer(ANSWER)) {
-      List<String> options = List.of("-XX:ActiveProcessorCount=4", "-DoccupyCommonPool=true");
-      String answer = request(options, server.url("http"));
+      String answer = request(List.of("-DoccupyCommonPool=true"), server.url("http"));
       assertTrue(answer.contains("status 418"), answer);
     }
   }
