@@ -100,16 +100,15 @@ record Traps(
   void inTransaction(String org, String method) {
     var guest = new Invitation("guest@elsewhere.example", Instant.MAX, true, false);
     var caller = new TransactionTemplate(manager);
-    caller.executeWithoutResult(
-        transaction -> {
-          transaction.setRollbackOnly();
-          switch (method) {
-            case "catchUp" -> mirror.catchUp(org);
-            case "accept" -> mirror.accept(org, guest);
-            case "disconnect" -> mirror.disconnect(org);
-            default -> throw new IllegalArgumentException(method);
-          }
-        });
+    caller.executeWithoutResult(transaction -> {
+      transaction.setRollbackOnly();
+      switch (method) {
+        case "catchUp" -> mirror.catchUp(org);
+        case "accept" -> mirror.accept(org, guest);
+        case "disconnect" -> mirror.disconnect(org);
+        default -> throw new IllegalArgumentException(method);
+      }
+    });
   }
 
   /**
@@ -153,25 +152,23 @@ record Traps(
   @PostMapping("/concurrent_edit")
   void concurrentEdit(String org, long id) {
     var request = new TransactionTemplate(manager);
-    request.executeWithoutResult(
-        unused -> {
-          Login login = logins.findById(id).orElseThrow();
-          runElsewhere(org);
-          login.name = "edited";
-        });
+    request.executeWithoutResult(unused -> {
+      Login login = logins.findById(id).orElseThrow();
+      runElsewhere(org);
+      login.name = "edited";
+    });
   }
 
   /** The login's holder accepts an invitation while changing the email to somebody else's. */
   @PostMapping("/concurrent_email")
   void concurrentEmail(String org, long id, String email) {
     var request = new TransactionTemplate(manager);
-    request.executeWithoutResult(
-        unused -> {
-          Login login = logins.findById(id).orElseThrow();
-          var invitation = new Invitation(login.email, Instant.MAX, true, false);
-          CompletableFuture.runAsync(() -> mirror.accept(org, invitation)).join();
-          logins.setEmail(id, email, false);
-        });
+    request.executeWithoutResult(unused -> {
+      Login login = logins.findById(id).orElseThrow();
+      var invitation = new Invitation(login.email, Instant.MAX, true, false);
+      CompletableFuture.runAsync(() -> mirror.accept(org, invitation)).join();
+      logins.setEmail(id, email, false);
+    });
   }
 
   /** Runs the guide's job. Another run overtakes it after its first change, or all changes fail. */

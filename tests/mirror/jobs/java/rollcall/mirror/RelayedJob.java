@@ -22,11 +22,10 @@ record RelayedJob(DataSource pool) {
   private static final Logger LOGGER = Logger.getLogger("rollcall.mirror");
 
   public static void main(String[] arguments) {
-    LOGGER.setFilter(
-        line -> {
-          Protocol.ask(Map.of("callback", "report", "arguments", List.of(line.getMessage())));
-          return false;
-        });
+    LOGGER.setFilter(line -> {
+      Protocol.ask(Map.of("callback", "report", "arguments", List.of(line.getMessage())));
+      return false;
+    });
     Protocol.serve(new RelayedJob(Protocol.pool(arguments[0]))::perform);
   }
 

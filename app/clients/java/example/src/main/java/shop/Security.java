@@ -47,13 +47,12 @@ record Security(Logins logins, Memberships memberships) {
   @Bean
   SecurityFilterChain filters(HttpSecurity http) throws Exception {
     http.addFilterBefore(endOutdatedSession(), AnonymousAuthenticationFilter.class);
-    http.authorizeHttpRequests(
-        routes -> {
-          routes.requestMatchers("/error").permitAll();
-          routes.requestMatchers("/orgs/{org}/provisioning/**").access(member("owner"::equals));
-          routes.requestMatchers("/orgs/{org}/**").access(member(role -> true));
-          routes.anyRequest().authenticated();
-        });
+    http.authorizeHttpRequests(routes -> {
+      routes.requestMatchers("/error").permitAll();
+      routes.requestMatchers("/orgs/{org}/provisioning/**").access(member("owner"::equals));
+      routes.requestMatchers("/orgs/{org}/**").access(member(role -> true));
+      routes.anyRequest().authenticated();
+    });
     return http.formLogin(Customizer.withDefaults()).build();
   }
 

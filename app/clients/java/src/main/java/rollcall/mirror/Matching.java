@@ -58,13 +58,12 @@ final class Matching {
     facts.assigned().forEach(person -> byKey.put(person.key(), person));
     facts
         .links()
-        .forEach(
-            (login, link) -> {
-              Person person = byId.getOrDefault(link.id(), byKey.get(linkOf(login).key()));
-              if (person != null) {
-                match(login, person);
-              }
-            });
+        .forEach((login, link) -> {
+          Person person = byId.getOrDefault(link.id(), byKey.get(linkOf(login).key()));
+          if (person != null) {
+            match(login, person);
+          }
+        });
   }
 
   /** Members have no link if they were invited, or joined before directory sync. */

@@ -39,12 +39,11 @@ public interface Transactions {
    */
   @SuppressWarnings("try") // The limit is only closed.
   default <T> T run(Duration timeout, Work<T> work) throws Exception {
-    return run(
-        (connection, flush) -> {
-          try (NetworkLimit limit = NetworkLimit.set(connection, timeout)) {
-            return work.run(connection, flush);
-          }
-        });
+    return run((connection, flush) -> {
+      try (NetworkLimit limit = NetworkLimit.set(connection, timeout)) {
+        return work.run(connection, flush);
+      }
+    });
   }
 
   /** Returns true if the calling thread is known to be in a transaction of the application. */

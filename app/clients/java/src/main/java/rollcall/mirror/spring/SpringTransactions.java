@@ -72,18 +72,17 @@ public final class SpringTransactions implements Transactions {
   /** Spring completes a transaction after its commit or rollback, and before it releases it. */
   @Override
   public <T> T run(Duration timeout, Work<T> work) throws Exception {
-    return run(
-        (connection, flush) -> {
-          NetworkLimit limit = NetworkLimit.set(connection, timeout);
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void afterCompletion(int status) {
-                  limit.close();
-                }
-              });
-          return work.run(connection, flush);
-        });
+    return run((connection, flush) -> {
+      NetworkLimit limit = NetworkLimit.set(connection, timeout);
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+              limit.close();
+            }
+          });
+      return work.run(connection, flush);
+    });
   }
 
   /**
