@@ -32,12 +32,11 @@ record Database(Transactions transactions, Duration timeout) {
   }
 
   /** Rule 17: runs a transaction that waits for a lock no longer than the patience. */
-  @SuppressWarnings("try") // The limit is only closed.
   <T> T limited(String task, Duration patience, Work<T> work) {
     return run(
         task,
         (db, flush) -> {
-          try (LockLimit limit = LockLimit.set(db, patience)) {
+          try (var _ = LockLimit.set(db, patience)) {
             T result = work.run(db);
             // An ORM would otherwise write at the commit, after MySQL's limit has ended.
             flush.run();

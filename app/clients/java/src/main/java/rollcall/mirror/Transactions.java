@@ -37,10 +37,9 @@ public interface Transactions {
    * timeout. The mirror calls this method. Its default limits only the work, so override it to keep
    * a {@link NetworkLimit} until the commit or rollback has ended.
    */
-  @SuppressWarnings("try") // The limit is only closed.
   default <T> T run(Duration timeout, Work<T> work) throws Exception {
     return run((connection, flush) -> {
-      try (NetworkLimit limit = NetworkLimit.set(connection, timeout)) {
+      try (var _ = NetworkLimit.set(connection, timeout)) {
         return work.run(connection, flush);
       }
     });

@@ -83,7 +83,7 @@ class NetworkLimitTest {
   @ParameterizedTest
   @CsvSource({"PT0.0001S, 1", "P30D, 2147483647", "PT9223372036854775807S, 2147483647"})
   void anExtremeLimitStaysALimit(Duration timeout, int expected) throws SQLException {
-    try (NetworkLimit limit = NetworkLimit.set(connection, timeout)) {
+    try (var _ = NetworkLimit.set(connection, timeout)) {
       assertEquals(expected, limitMs);
     }
   }
