@@ -51,10 +51,11 @@ NEEDS = {
                     "tests/clients/setup has not installed PostgreSQL and the npm packages",
                     "tests/clients/setup", "make clients"),
     "mirror": Need("deploy/packages --check mirror && tests/mirror/setup-go --check",
-                   "`make test-long` has not installed Go, Ruby, PHP and the databases",
+                   "Go 1.27 is missing, or `make test-long` has not installed Ruby, PHP and the "
+                   "databases",
                    "deploy/packages mirror && tests/mirror/setup-go"),
     "java": Need("deploy/packages --check java && test -e build/java/drivers/of",
-                 "tests/mirror/setup-java has not installed a JDK, Maven and the JDBC drivers",
+                 "JDK 25 or Maven 3.10 is missing, or tests/mirror/setup-java has not run",
                  "deploy/packages java && tests/setup-jars drivers tests/mirror/drivers.pom",
                  "tests/mirror/setup-java"),
     "gradle": Need("test -e build/gradle/installed",

@@ -115,6 +115,20 @@ def test_utf8proc_is_judged_by_its_header(system, major, minor, is_fit):
         assert system.check("build") == ""
 
 
+@pytest.mark.parametrize("group, program, output, minimum, found", [
+    ("mirror", "go", "go version go1.19.8 linux/amd64", "Go 1.27", "1.19.8"),
+    ("lint", "go", "", "Go 1.27", "none"),
+    ("java", "javac", "javac 17.0.15", "JDK 25", "17.0.15"),
+    ("lint", "mvn", "Apache Maven 3.8.7", "Maven 3.10", "3.8.7")])
+def test_an_old_toolchain_is_named(system, group, program, output, minimum, found):
+    system.has("go", "echo go version go1.27.0 linux/amd64")
+    system.has("javac", "echo javac 25")
+    system.has(program, f"echo '{output}'")
+    [sentence] = system.check(group).splitlines()
+    assert f"install {minimum} or later" in sentence and sentence.endswith(f"has {found}")
+    assert system.check("build run") == ""
+
+
 def test_the_compiler_is_the_one_that_cc_names(system):
     system.has("gcc", "exit 1")
     # A compiler cache looks for gcc on the PATH again, where it would find the stand-in.
