@@ -29,11 +29,8 @@ def run(language: str) -> Iterator[Run]:
         command = [install(language, "installed")]
         os.chdir("installed")
         if language == "typescript":
-            driver = "node_modules/node-sqlite3-wasm"
-            Path(driver).symlink_to(ROOT / "deploy/examples/app" / driver)
-            # A recent Node.js can also require an ES module, which would hide a missing build.
-            if b"-require-module" in subprocess.check_output(["node", "--help"]):
-                command.append("--no-experimental-require-module")
+            # Node.js can also require an ES module, which would hide a missing build.
+            command.append("--no-require-module")
         yield lambda *arguments: subprocess.run([*command, *arguments], check=True)
 
 

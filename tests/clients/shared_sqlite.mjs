@@ -3,16 +3,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
+import { DatabaseSync } from 'node:sqlite';
 
-const require = createRequire(new URL('../../deploy/examples/app/', import.meta.url));
-const { Database } = require('node-sqlite3-wasm');
 const { Rollcall, sqlite } = await import(process.argv[2]);
 const { secret, customer, claims, answer, webhook } = JSON.parse(process.argv[3]);
-const db = new Database();
+const db = new DatabaseSync(':memory:');
 
 const server = createServer(async (_, response) => {
-    if (db.inTransaction) {
+    if (db.isTransaction) {
         db.exec("INSERT INTO notes VALUES ('kept')");
         response.statusCode = 403;
     } else {
@@ -30,5 +28,5 @@ db.exec('CREATE TABLE notes (note TEXT)');
 await rollcall.migrate();
 await rollcall.adopt(customer, { issuer: claims.iss, provider: 'okta' });
 await assert.rejects(rollcall.admit(customer, claims), { status: 403 });
-assert.deepEqual(db.all('SELECT note FROM notes'), [{ note: 'kept' }]);
+assert.deepEqual(db.prepare('SELECT note FROM notes').all().map(row => row.note), ['kept']);
 process.exit();

@@ -2,13 +2,11 @@
 
 import {once} from 'node:events';
 import {createServer} from 'node:http';
-import {createRequire} from 'node:module';
+import {DatabaseSync} from 'node:sqlite';
 import {buffer} from 'node:stream/consumers';
 import {SAML} from '@node-saml/node-saml';
 import {fromSaml, Members, Rollcall, sqlite} from '../../deploy/examples/app/dist/rollcall-client/index.js';
 import {at, send} from './stack.js';
-
-const {Database} = createRequire(new URL('../../deploy/examples/app/', import.meta.url))('node-sqlite3-wasm');
 
 /** Returns the library's object. New accounts get the ids `new-1`, `new-2` and so on. */
 export const startVendor = () => start(Rollcall, {tickets: true});
@@ -28,7 +26,7 @@ async function start(Library, settings) {
   const {id, secret} = await send('POST', '/webhooks', hook);
   let created = 0;
   const rollcall = new Library({
-    url: at, token, secret, timeoutMs: 60_000, database: sqlite(new Database()), ...settings,
+    url: at, token, secret, timeoutMs: 60_000, database: sqlite(new DatabaseSync(':memory:')), ...settings,
     create: () => `new-${++created}`,
     // The library soon gives a report up, which would lose it on a busy machine.
     fetch: (url, options) => fetch(url, {...options, signal: null}),

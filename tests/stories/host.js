@@ -105,7 +105,7 @@ const commands = {
     async awaitWebhooks(name) {
         while (delayed.get(name)?.length) await rollcall.receive(...delayed.get(name).shift());
         delayed.delete(name);
-        const applied = () => JSON.parse(store.db.get('SELECT data FROM rollcall_customers WHERE name = ?', name)?.data ?? '{}').sequence ?? 0;
+        const applied = () => JSON.parse(store.db.prepare('SELECT data FROM rollcall_customers WHERE name = ?').get(name)?.data ?? '{}').sequence ?? 0;
         for (const last = await sequence(name); applied() < last;)
             await new Promise(resolve => webhooks.once(name, resolve));
     },
@@ -117,7 +117,7 @@ const commands = {
         .then(() => null, error => error instanceof Refused ? error.reason : Promise.reject(error)),
     delay: name => { delayed.set(name, delayed.get(name) ?? []); },
     refuseWebhooks: (name, refuses) => { refusing.set(name, refuses); },
-    query: (sql, ...values) => store.db.all(sql, values),
+    query: (sql, ...values) => store.db.prepare(sql).all(...values),
     signIn,
     signInAll: (name, people) => Promise.all(people.map(claims => (isDirect ? signInDirectly : signIn)(name, claims))),
     profiles: secrets => secrets.map(secret => secret && store.accountOfSession(secret)).map(account => account && profile(account)),

@@ -24,10 +24,6 @@ export function plainFetch(url, { method, headers, body }) {
 /** Makes the database compile each statement only once. */
 export function cacheStatements(db) {
     const statements = new Map();
-    const prepared = sql => statements.get(sql) ?? statements.set(sql, db.prepare(sql)).get(sql);
-    const exec = db.exec.bind(db);
-    db.exec = sql => sql.includes(';') ? exec(sql) : db.run(sql);
-    db.run = (sql, values) => prepared(sql).run(values);
-    db.all = (sql, values) => prepared(sql).all(values);
-    db.get = (sql, values) => db.all(sql, values)[0] ?? null;
+    const prepare = db.prepare.bind(db);
+    db.prepare = sql => statements.getOrInsertComputed(sql, prepare);
 }

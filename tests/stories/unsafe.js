@@ -11,8 +11,8 @@ export async function admitByName(customer, claims) {
         { headers: { Authorization: `Bearer ${process.env.ROLLCALL_TOKEN}` } });
     const { allowed, user, roles } = await response.json();
     if (!allowed) throw new Refusal('no access');
-    const [account] = db.all(`INSERT INTO accounts (customer, user_id, roles) VALUES (?1, ?2, ?3)
-                              ON CONFLICT DO UPDATE SET roles = ?3 RETURNING *`, [name, user.id, JSON.stringify(roles)]);
+    const [account] = db.prepare(`INSERT INTO accounts (customer, user_id, roles) VALUES (?1, ?2, ?3)
+                              ON CONFLICT DO UPDATE SET roles = ?3 RETURNING *`).all(name, user.id, JSON.stringify(roles));
     if (!firstKeys.has(account.id)) firstKeys.set(account.id, user.externalId);
     if (firstKeys.get(account.id) !== user.externalId) throw new Refusal('no access');
     return openSession(customer, claims, account.id);

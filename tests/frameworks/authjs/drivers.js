@@ -1,6 +1,6 @@
 // Each adapter on each of its drivers. No pool has a listener for errors.
 
-import {createRequire} from 'node:module';
+import {DatabaseSync} from 'node:sqlite';
 import {PGlite} from '@electric-sql/pglite';
 import {PrismaNeon} from '@prisma/adapter-neon';
 import {PrismaPg} from '@prisma/adapter-pg';
@@ -21,8 +21,6 @@ import {Sequelize} from 'sequelize';
 import {DataSource} from 'typeorm';
 import {NeonPool} from './neon.js';
 import {openNeon, sequelize, typeorm} from './printed.js';
-
-const requireOfExample = createRequire(new URL('../../../deploy/examples/app/', import.meta.url));
 
 /** @param {(pool: pg.Pool) => object} adapt @param {typeof pg.Pool} [Pool] */
 const withPg = (adapt, Pool = pg.Pool) => settings => {
@@ -90,7 +88,7 @@ export const EMBEDDED = {
     return {database: drizzle(onPglite({client})), close: () => client.close()};
   },
   'SQLite'() {
-    const db = new (requireOfExample('node-sqlite3-wasm').Database)();
+    const db = new DatabaseSync(':memory:');
     return {database: sqlite(db), close: () => db.close()};
   },
 };

@@ -1,7 +1,7 @@
 // Installs the tarball of `make clients` outside the checkout, and loads it as applications do.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 const { ROOT, D } = process.env;
@@ -24,7 +24,6 @@ process.chdir(mkdtempSync(`${D}/application-`));
 writeFileSync('package.json', '{}');
 const tarball = readdirSync(`${ROOT}/build/clients`).find(name => name.endsWith('.tgz'));
 run('npm', 'install', '--offline', '--ignore-scripts', '--no-audit', '--cache', 'cache', `${ROOT}/build/clients/${tarball}`);
-symlinkSync(`${TOOLS}/node-sqlite3-wasm`, 'node_modules/node-sqlite3-wasm');
 
 test('Jest needs no configuration', () => {
     copyFileSync(`${ROOT}/app/clients/typescript/tests/fake.test.cjs`, 'application.test.js');

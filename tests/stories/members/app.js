@@ -1,19 +1,18 @@
 // Small applications on the TypeScript library, one for each story. app.py is the same in Python.
 // A line of the input has a number, the story and a command. Its answer has the same number.
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
+import { DatabaseSync } from 'node:sqlite';
 import { Refused, Rollcall, Unavailable, fromBroker, fromSaml, sqlite } from '../../../deploy/examples/app/dist/rollcall-client/index.js';
 import { cacheStatements, plainFetch } from '../thrift.js';
 
-const { Database } = createRequire(new URL('../../../deploy/examples/app/', import.meta.url))('node-sqlite3-wasm');
 globalThis.fetch = plainFetch;
 
 /** The error of a callback that the story has broken. */
 class Broken extends Error {}
 
 class Application {
-    db = new Database(':memory:');
+    db = new DatabaseSync(':memory:');
     database = sqlite(this.db);
     faults = [];
     from_broker = fromBroker;
@@ -46,7 +45,7 @@ class Application {
     }
 
     query(sql, ...values) {
-        return this.db.all(sql, values);
+        return this.db.prepare(sql).all(...values);
     }
 
     receive(body, headers) {
@@ -76,7 +75,7 @@ class Application {
     remove(customer, id) {
         return this.database.transaction(async db => {
             await this.rollcall.within(db).remove(customer, id);
-            db.run('DELETE FROM accounts WHERE customer = ? AND id = ?', [customer, id]);
+            db.prepare('DELETE FROM accounts WHERE customer = ? AND id = ?').run(customer, id);
         });
     }
 
@@ -86,7 +85,7 @@ class Application {
 
     async sign_in(customer, call, who, secret, local) {
         const enter = (db, account) => {
-            db.run('INSERT INTO sessions VALUES (?, ?, ?)', [secret, customer, account.id]);
+            db.prepare('INSERT INTO sessions VALUES (?, ?, ?)').run(secret, customer, account.id);
             return account;
         };
         const account = await this.rollcall[call](customer, who, this.hasSessions ? enter : undefined, { local });
@@ -99,8 +98,9 @@ class Application {
     }
 
     #insert(customer, { name, email }) {
-        const id = String(this.db.get('SELECT id FROM next_ids WHERE customer = ?', [customer])?.id ?? 1);
-        this.db.run('INSERT INTO accounts (customer, id, owner, name, email) VALUES (?, ?, ?, ?, ?)', [customer, id, name, name, email]);
+        const id = String(this.db.prepare('SELECT id FROM next_ids WHERE customer = ?').get(customer)?.id ?? 1);
+        this.db.prepare('INSERT INTO accounts (customer, id, owner, name, email) VALUES (?, ?, ?, ?, ?)')
+            .run(customer, id, name, name, email);
         return id;
     }
 
@@ -112,19 +112,19 @@ class Application {
     }
 
     #changed(db, { customer, id, name, email, open, user_id, groups = [], profile = null }) {
-        db.run('UPDATE accounts SET name = ?, email = ?, open = ?, user_id = ?, teams = ?, profile = ? WHERE customer = ? AND id = ?',
-            [name, email, open, user_id, JSON.stringify(groups), JSON.stringify(profile), customer, id]);
+        db.prepare('UPDATE accounts SET name = ?, email = ?, open = ?, user_id = ?, teams = ?, profile = ? WHERE customer = ? AND id = ?')
+            .run(name, email, Number(open), user_id, JSON.stringify(groups), JSON.stringify(profile), customer, id);
         this.#mayThrow('changed');
     }
 
     #group(db, { customer, id, name, open }) {
-        db.run('REPLACE INTO teams VALUES (?, ?, ?, ?)', [customer, id, name, open]);
+        db.prepare('REPLACE INTO teams VALUES (?, ?, ?, ?)').run(customer, id, name, Number(open));
         this.#mayThrow('group');
     }
 
     #endSessions(db, { customer, id }) {
         this.#mayThrow('end_sessions');
-        db.run('DELETE FROM sessions WHERE customer = ? AND id = ?', [customer, id]);
+        db.prepare('DELETE FROM sessions WHERE customer = ? AND id = ?').run(customer, id);
     }
 
     #mayThrow(callback) {

@@ -1,5 +1,5 @@
 // A `LoginStore` for a shop on SQLite. Adapt its nine methods to your own tables.
-import type { Database } from 'node-sqlite3-wasm';
+import type { DatabaseSync } from 'node:sqlite';
 import type { LoginRow, LoginStore } from 'rollcall-client';
 
 export const SCHEMA = `
@@ -24,39 +24,44 @@ function loginRow(login: Row, memberships: Row[]): LoginRow {
   };
 }
 
-export const logins: LoginStore<Database> = {
+export const logins: LoginStore<DatabaseSync> = {
   members(db, org) {
-    const rows = db.all('SELECT * FROM memberships JOIN logins ON id = login WHERE org = ?', [org]);
+    const rows = db
+      .prepare('SELECT * FROM memberships JOIN logins ON id = login WHERE org = ?')
+      .all(org);
     return rows.map((row) => loginRow(row, [row]));
   },
   login(db, org, id) {
-    const login = db.get('SELECT * FROM logins WHERE id = ?', [id]);
+    const login = db.prepare('SELECT * FROM logins WHERE id = ?').get(id);
     // Staff retire an email by replacing it with one in this domain.
     if (!login || String(login.email).endsWith('@former.invalid')) return null;
-    return loginRow(login, db.all('SELECT * FROM memberships WHERE login = ?', [id]));
+    return loginRow(login, db.prepare('SELECT * FROM memberships WHERE login = ?').all(id));
   },
   holders(db, org, email) {
-    return db.all('SELECT id FROM logins WHERE email = ?', [email]).map(({ id }) => String(id));
+    return db
+      .prepare('SELECT id FROM logins WHERE email = ?')
+      .all(email)
+      .map(({ id }) => String(id));
   },
   addLogin(db, org, email, name) {
     const sql = 'INSERT INTO logins (email, name, verified) VALUES (?, ?, true)';
-    return String(db.run(sql, [email, name]).lastInsertRowid);
+    return String(db.prepare(sql).run(email, name).lastInsertRowid);
   },
   setEmail(db, org, id, email) {
-    db.run('UPDATE logins SET email = ?, verified = true WHERE id = ?', [email, id]);
+    db.prepare('UPDATE logins SET email = ?, verified = true WHERE id = ?').run(email, id);
   },
   endCredentials(db, org, id) {
-    db.run('UPDATE logins SET password = NULL WHERE id = ?', [id]);
-    db.run('DELETE FROM sessions WHERE login = ?', [id]);
+    db.prepare('UPDATE logins SET password = NULL WHERE id = ?').run(id);
+    db.prepare('DELETE FROM sessions WHERE login = ?').run(id);
   },
   addMember(db, org, id, roles) {
-    db.run('INSERT INTO memberships VALUES (?, ?, ?)', [org, id, roles[0]]);
+    db.prepare('INSERT INTO memberships VALUES (?, ?, ?)').run(org, id, roles[0]);
   },
   setRoles(db, org, id, old, roles) {
     const sql = 'UPDATE memberships SET role = ? WHERE org = ? AND login = ? AND role = ?';
-    db.run(sql, [roles[0], org, id, old[0]]);
+    db.prepare(sql).run(roles[0], org, id, old[0]);
   },
   removeMember(db, org, id) {
-    db.run('DELETE FROM memberships WHERE org = ? AND login = ?', [org, id]);
+    db.prepare('DELETE FROM memberships WHERE org = ? AND login = ?').run(org, id);
   },
 };

@@ -1,7 +1,7 @@
 // Tests the option `domains` of `Members` against the fake server.
 import assert from 'node:assert/strict';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import driver from 'node-sqlite3-wasm';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 
@@ -16,7 +16,7 @@ async function start(options = {}) {
   const lists = { requests: 0, status: 0 };
   const members = new Members({
     ...fake.options,
-    database: sqlite(new driver.Database()),
+    database: sqlite(new DatabaseSync(':memory:')),
     domains: true,
     async fetch(url, init) {
       if (url.endsWith('/domains')) {

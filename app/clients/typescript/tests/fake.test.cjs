@@ -1,7 +1,7 @@
 // An application's unit tests in CommonJS. Both Jest and Node.js run them.
 const assert = require('node:assert/strict');
 const { format } = require('node:util');
-const { Database } = require('node-sqlite3-wasm');
+const { DatabaseSync } = require('node:sqlite');
 const { Members, Refused, Rollcall, Unavailable, sqlite } = require('rollcall-client');
 const { FakeServer } = require('rollcall-client/testing');
 
@@ -12,7 +12,7 @@ async function start() {
   let lastId = 0;
   const rollcall = new Rollcall({
     ...fake.options,
-    database: sqlite(new Database()),
+    database: sqlite(new DatabaseSync(':memory:')),
     tickets: true,
     provision: true,
     create: () => ++lastId,
@@ -70,7 +70,7 @@ for (const provision of [false, true]) {
     const emails = {};
     const rollcall = new Rollcall({
       ...fake.options,
-      database: sqlite(new Database()),
+      database: sqlite(new DatabaseSync(':memory:')),
       tickets: true,
       provision,
       create: (_, { email }) => email.split('@')[0],
@@ -118,7 +118,7 @@ async function startMembers() {
   const emails = new Set(['forgotten@acme.example']);
   const members = new Members({
     ...fake.options,
-    database: sqlite(new Database()),
+    database: sqlite(new DatabaseSync(':memory:')),
     list: () => [...emails].map((email) => ({ id: email, email })),
     create: (db, { email }) => email,
     changed: (db, { id, open }) => (open ? emails.add(id) : emails.delete(id)),

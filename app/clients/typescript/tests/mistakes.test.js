@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import driver from 'node-sqlite3-wasm';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 
@@ -37,7 +37,7 @@ async function start(options) {
   const fake = new FakeServer();
   const members = new Members({
     ...fake.options,
-    database: sqlite(new driver.Database()),
+    database: sqlite(new DatabaseSync(':memory:')),
     list: () => [],
     create: () => null,
     changed() {},
@@ -79,7 +79,7 @@ test("no answer shows the application's own error", async (context) => {
   const { init } = await start({});
   const unmigrated = new Members({
     ...new FakeServer().options,
-    database: sqlite(new driver.Database()),
+    database: sqlite(new DatabaseSync(':memory:')),
     list: () => [],
     create: () => null,
     changed() {},

@@ -1,8 +1,8 @@
 // Tests how `Members` sends reports and deletes placeholder users, against the fake server.
 // `Members` creates those users for existing members before the directory goes live.
 import assert from 'node:assert/strict';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import driver from 'node-sqlite3-wasm';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 
@@ -13,7 +13,7 @@ async function start(names, options = {}) {
   const failures = [];
   const members = new Members({
     ...fake.options,
-    database: sqlite(new driver.Database()),
+    database: sqlite(new DatabaseSync(':memory:')),
     list: () => [...rows.values()],
     create: () => null,
     changed: (db, { id, open }) => open || rows.delete(id),

@@ -1,7 +1,7 @@
 // Tests the option `report` of `Members` against the fake server.
 import assert from 'node:assert/strict';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import driver from 'node-sqlite3-wasm';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 
@@ -13,7 +13,7 @@ async function reportSlowly(t, seconds) {
   const clock = t.mock.method(performance, 'now', () => now() + 1000 * seconds * reported.length);
   const members = new Members({
     ...fake.options,
-    database: sqlite(new driver.Database()),
+    database: sqlite(new DatabaseSync(':memory:')),
     report: true,
     fetch(url, init) {
       if (init.method === 'PUT' && url.endsWith('/report')) reported.push(url);

@@ -12,7 +12,7 @@ const EMAIL = /^[^\s@]{1,64}@[^\s@]{1,189}$/;
 
 export function membersRoutes(
   rollcall: MemberCalls,
-  viewerOf: (request: Request) => Account | null,
+  viewerOf: (request: Request) => Account | undefined,
 ): express.Router {
   /** Runs an administrator's action, and shows a refusal on the page. */
   function asAdmin(action: (admin: Account, request: Request) => Promise<void>): RequestHandler {

@@ -22,14 +22,17 @@ const database = sqlite(db);
 function create(connection: typeof db, { customer, previous_id }: Member): number | bigint | null {
   // A person whom an administrator has removed returns only by an invitation.
   if (previous_id) return null;
-  return connection.run('INSERT INTO accounts (customer) VALUES (?)', customer).lastInsertRowid;
+  const insert = connection.prepare('INSERT INTO accounts (customer) VALUES (?)');
+  return insert.run(customer).lastInsertRowid;
 }
 
 function changed(connection: typeof db, member: Member): void {
   const { customer, id, name, email, open, roles, user_id, erased, groups } = member;
   const sql = `UPDATE accounts SET name = ?, email = ?, active = ?, roles = coalesce(?, roles),
                user_id = ?, subject = iif(?, NULL, subject) WHERE id = ?`;
-  connection.run(sql, [name, email, open, roles && JSON.stringify(roles), user_id, erased, id]);
+  connection
+    .prepare(sql)
+    .run(name, email, Number(open), roles && JSON.stringify(roles), user_id, Number(erased), id);
   setTeams(customer, id, groups ?? []);
 }
 
@@ -40,9 +43,9 @@ function warning(
   message: string | null,
 ): void {
   if (!message) {
-    connection.run('DELETE FROM warnings WHERE customer = ? AND kind = ?', [customer, kind]);
+    connection.prepare('DELETE FROM warnings WHERE customer = ? AND kind = ?').run(customer, kind);
   } else {
-    connection.run('REPLACE INTO warnings VALUES (?, ?, ?)', [customer, kind, message]);
+    connection.prepare('REPLACE INTO warnings VALUES (?, ?, ?)').run(customer, kind, message);
   }
 }
 
@@ -64,7 +67,7 @@ function client(token: () => string): Rollcall<typeof db> {
     changed,
     group: (_, group) => saveTeam(group),
     failed: (error, { customer, id }) => console.error('A callback failed:', customer, id, error),
-    endSessions: (db, { id }) => db.run('DELETE FROM sessions WHERE account = ?', id),
+    endSessions: (db, { id }) => db.prepare('DELETE FROM sessions WHERE account = ?').run(id),
     warning,
   });
 }
@@ -179,7 +182,7 @@ export async function connect(name: string, claim: string, provider = 'other'): 
     settings: { default_role: 'member' },
     ...(was_live && !live && { release: false }),
   });
-  db.run('UPDATE customers SET key_claim = ? WHERE name = ?', [claim, name]);
+  db.prepare('UPDATE customers SET key_claim = ? WHERE name = ?').run(claim, name);
   return accountsOf(name)
     .filter(({ id }) => leftOut[id])
     .map(({ id, email }) => `Account ${id} (${email}) was left out: ${leftOut[id]}`);
@@ -190,7 +193,8 @@ export async function connect(name: string, claim: string, provider = 'other'): 
 await rollcall.migrate();
 // A database of release 0.6.0 has its bindings in the application's own tables.
 await database.transaction(async () => {
-  if (!db.get("SELECT 1 FROM pragma_table_info('sessions') WHERE name = 'sequence'")) return;
+  const sql = "SELECT 1 FROM pragma_table_info('sessions') WHERE name = 'sequence'";
+  if (!db.prepare(sql).get()) return;
   for (const customer of connectedCustomers() as (Customer & { sequence: number })[]) {
     const { name, issuer, key_claim, sequence } = customer;
     await rollcall

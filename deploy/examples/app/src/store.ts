@@ -1,6 +1,6 @@
 // The application's customers, accounts and sessions. Columns marked "Rollcall" were added for rollcall.ts.
 import { createHash, randomBytes } from 'node:crypto';
-import sqlite from 'node-sqlite3-wasm';
+import { DatabaseSync } from 'node:sqlite';
 
 export type Customer = {
   name: string;
@@ -28,8 +28,7 @@ export class Refusal extends Error {}
 
 const SESSION_MS = 8 * 3600 * 1000;
 
-// This build of SQLite needs no compiler. Its lock is the folder DATABASE.lock; remove that after a crash.
-export const db = new sqlite.Database(process.env.DATABASE ?? 'example.db');
+export const db = new DatabaseSync(process.env.DATABASE ?? 'example.db', { timeout: 5000 });
 export const SCHEMA = `
     CREATE TABLE IF NOT EXISTS customers (
         name TEXT PRIMARY KEY,                -- also the name of its directory
@@ -58,7 +57,7 @@ export const SCHEMA = `
         customer TEXT, kind TEXT, message TEXT NOT NULL, PRIMARY KEY (customer, kind)
     );
 `;
-db.exec(`PRAGMA busy_timeout = 5000; ${SCHEMA}`);
+db.exec(SCHEMA);
 
 export function saveCustomer(
   name: string,
@@ -66,21 +65,20 @@ export function saveCustomer(
   clientId: string,
   clientSecret: string,
 ): void {
-  db.run(
+  db.prepare(
     `INSERT INTO customers (name, issuer, client_id, client_secret) VALUES (?1, ?2, ?3, ?4)
             ON CONFLICT DO UPDATE SET issuer = ?2, client_id = ?3, client_secret = ?4`,
-    [name, issuer, clientId, clientSecret],
-  );
+  ).run(name, issuer, clientId, clientSecret);
 }
 
 export function customerNamed(name: string): Customer {
-  const customer = db.get('SELECT * FROM customers WHERE name = ?', name);
+  const customer = db.prepare('SELECT * FROM customers WHERE name = ?').get(name);
   if (!customer) throw new Refusal(`There is no customer "${name}".`);
   return customer as Customer;
 }
 
 export function connectedCustomers(): Customer[] {
-  return db.all('SELECT * FROM customers WHERE key_claim NOT NULL') as Customer[];
+  return db.prepare('SELECT * FROM customers WHERE key_claim NOT NULL').all() as Customer[];
 }
 
 export function addAccount(
@@ -90,17 +88,16 @@ export function addAccount(
   ...roles: string[]
 ): number {
   return Number(
-    db.run('INSERT INTO accounts (customer, email, name, roles) VALUES (?, ?, ?, ?)', [
-      customerNamed(customer).name,
-      email,
-      name,
-      JSON.stringify(roles),
-    ]).lastInsertRowid,
+    db
+      .prepare('INSERT INTO accounts (customer, email, name, roles) VALUES (?, ?, ?, ?)')
+      .run(customerNamed(customer).name, email, name, JSON.stringify(roles)).lastInsertRowid,
   );
 }
 
 export function accountsOf(customer: string): Account[] {
-  return db.all('SELECT * FROM accounts WHERE customer = ? ORDER BY id', customer) as Account[];
+  return db
+    .prepare('SELECT * FROM accounts WHERE customer = ? ORDER BY id')
+    .all(customer) as Account[];
 }
 
 /** Returns the name of a project's role. It means something only together with the account's customer. */
@@ -116,7 +113,8 @@ export function isAdmin(account: Account): boolean {
 export function warningsFor(account: Account): string[] {
   if (!isAdmin(account)) return [];
   return db
-    .all('SELECT message FROM warnings WHERE customer = ? ORDER BY kind', account.customer)
+    .prepare('SELECT message FROM warnings WHERE customer = ? ORDER BY kind')
+    .all(account.customer)
     .map((row) => String(row.message));
 }
 
@@ -126,14 +124,15 @@ export function realmOf(customer: Customer): string {
 }
 
 /** The sign-in without Rollcall: an account is found by its email the first time, and by `sub` afterwards. */
-export function findAccount(customer: Customer, claims: Claims): Account | null {
+export function findAccount(customer: Customer, claims: Claims): Account | undefined {
   const email =
     typeof claims.email === 'string' && claims.email_verified !== false ? claims.email : null;
-  return db.get(
-    `SELECT * FROM accounts WHERE customer = ?1 AND iif(realm IS ?2, subject = ?3, email = ?4)
+  return db
+    .prepare(
+      `SELECT * FROM accounts WHERE customer = ?1 AND iif(realm IS ?2, subject = ?3, email = ?4)
                    ORDER BY realm IS ?2 DESC, active DESC`,
-    [customer.name, realmOf(customer), claims.sub, email],
-  ) as Account | null;
+    )
+    .get(customer.name, realmOf(customer), claims.sub, email) as Account | undefined;
 }
 
 function hash(secret: string): string {
@@ -143,23 +142,28 @@ function hash(secret: string): string {
 /** Returns the secret for the session's cookie. */
 export function openSession(customer: Customer, claims: Claims, account: number | string): string {
   const secret = randomBytes(32).toString('base64url');
-  db.run('UPDATE accounts SET realm = ?, subject = ? WHERE id = ?', [
+  db.prepare('UPDATE accounts SET realm = ?, subject = ? WHERE id = ?').run(
     realmOf(customer),
     claims.sub,
     account,
-  ]);
-  db.run('DELETE FROM sessions WHERE account = ? AND expires <= ?', [account, Date.now()]);
-  db.run('INSERT INTO sessions VALUES (?, ?, ?)', [hash(secret), account, Date.now() + SESSION_MS]);
+  );
+  db.prepare('DELETE FROM sessions WHERE account = ? AND expires <= ?').run(account, Date.now());
+  db.prepare('INSERT INTO sessions VALUES (?, ?, ?)').run(
+    hash(secret),
+    account,
+    Date.now() + SESSION_MS,
+  );
   return secret;
 }
 
-export function accountOfSession(secret: string): Account | null {
-  return db.get(
-    'SELECT accounts.* FROM sessions JOIN accounts ON id = account WHERE hash = ? AND expires > ?',
-    [hash(secret), Date.now()],
-  ) as Account | null;
+export function accountOfSession(secret: string): Account | undefined {
+  return db
+    .prepare(
+      'SELECT accounts.* FROM sessions JOIN accounts ON id = account WHERE hash = ? AND expires > ?',
+    )
+    .get(hash(secret), Date.now()) as Account | undefined;
 }
 
 export function closeSession(secret: string): void {
-  db.run('DELETE FROM sessions WHERE hash = ?', hash(secret));
+  db.prepare('DELETE FROM sessions WHERE hash = ?').run(hash(secret));
 }

@@ -1,5 +1,5 @@
 // A stand-in for a customer's sign-in, for the demo and for tests. It asks for no password.
-import { createPrivateKey, generateKeyPairSync, randomUUID } from 'node:crypto';
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import express from 'express';
 import Provider, { type JWK } from 'oidc-provider';
 import { escape, page } from '../pages.js';
@@ -7,14 +7,13 @@ import type { Claims } from '../store.js';
 
 const SITE = 'Identity provider (demo)';
 
-/** The key passes through PEM, because Node.js 20 can deadlock when it exports a generated key object as JWK. */
 function createKey(): JWK {
   const { privateKey } = generateKeyPairSync('rsa', {
     modulusLength: 2048,
-    publicKeyEncoding: { type: 'spki', format: 'pem' },
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+    publicKeyEncoding: { format: 'jwk' },
+    privateKeyEncoding: { format: 'jwk' },
   });
-  return createPrivateKey(privateKey).export({ format: 'jwk' }) as JWK;
+  return privateKey as JWK;
 }
 
 /** Returns an issuer with the client "example", whose secret is "secret". */
