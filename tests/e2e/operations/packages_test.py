@@ -116,6 +116,8 @@ def test_utf8proc_is_judged_by_its_header(system, major, minor, is_fit):
 
 
 @pytest.mark.parametrize("group, program, output, minimum, found", [
+    ("demo", "node", "v18.20.4", "Node.js 26", "18.20.4"),
+    ("browser", "node", "", "Node.js 26", "none"),
     ("mirror", "go", "go version go1.19.8 linux/amd64", "Go 1.27", "1.19.8"),
     ("lint", "go", "", "Go 1.27", "none"),
     ("java", "javac", "javac 17.0.15", "JDK 25", "17.0.15"),
@@ -127,6 +129,12 @@ def test_an_old_toolchain_is_named(system, group, program, output, minimum, foun
     [sentence] = system.check(group).splitlines()
     assert f"install {minimum} or later" in sentence and sentence.endswith(f"has {found}")
     assert system.check("build run") == ""
+
+
+def test_the_printed_command_ignores_the_toolchains_of_root(system):
+    system.has("node", "echo v18.20.4")
+    system.variables["SUDO_COMMAND"] = f"{ROOT}/deploy/packages demo"
+    assert system.check("demo") == ""
 
 
 def test_the_compiler_is_the_one_that_cc_names(system):
