@@ -29,12 +29,15 @@ override() { # [further settings of the service run]
     echo "services: {demo: {$build}, relay: {$build}, run: {$build, ${1-}}}" >"$work/override.yml"
 }
 
-# The base gets the name of Debian's image. npm trusts the authorities that it trusts on this machine.
+# The base has this machine's Node.js and Python, and gets the names of both their images.
+# npm trusts the authorities that it trusts on this machine.
 make_base() {
     pack_base | docker import --change 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' - base &&
-        install -D -m 644 "${NODE_EXTRA_CA_CERTS:-/dev/null}" base/authorities.pem || return 1
-    printf 'FROM base\nCOPY authorities.pem /etc/\nENV NODE_EXTRA_CA_CERTS=/etc/authorities.pem\n' >base/Dockerfile
-    docker build --tag debian:12-slim base
+        "$root/tests/portable/add-toolchain" base/toolchain &&
+        install -m 644 "${NODE_EXTRA_CA_CERTS:-/dev/null}" base/authorities.pem || return 1
+    printf '%s\n' 'FROM base' 'COPY toolchain /' 'COPY authorities.pem /etc/' \
+        'ENV NODE_EXTRA_CA_CERTS=/etc/authorities.pem' >base/Dockerfile
+    docker build --tag node:26-bookworm-slim --tag python:3.15-slim-bookworm base
 }
 
 is_like_windows() { [ ! -L "$clone/deploy/examples/app/src/rollcall-client" ] && [ "$(git -C "$clone" config core.autocrlf)" = true ]; }

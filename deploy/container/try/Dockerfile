@@ -1,12 +1,16 @@
 # The source tree, built, for a trial on any machine that has Docker. compose.yml builds and starts it.
 # The image for production is ../Dockerfile.
-ARG BASE=docker.io/library/debian:12-slim
+# The demo needs Node.js, and the tutorial's receiver needs Python. Both images are built on Debian 12.
+FROM docker.io/library/node:26-bookworm-slim AS node
 
-FROM $BASE
+FROM docker.io/library/python:3.15-slim-bookworm
+COPY --from=node /usr/local/bin /usr/local/bin
+COPY --from=node /usr/local/lib/node_modules /usr/local/lib/node_modules
 WORKDIR /rollcall
 COPY deploy/packages deploy/
-RUN echo "Waiting for Debian's compiler, nginx, Redis and Node.js to download and install. This takes minutes, once." && \
-    apt-get update && apt-get install -y --no-install-recommends make && deploy/packages build run examples demo && \
+RUN echo "Waiting for Debian's compiler, nginx and Redis to download and install. This takes minutes, once." && \
+    apt-get update && apt-get install -y --no-install-recommends make libatomic1 && \
+    deploy/packages build run examples demo && \
     apt-get clean && rm -rf /var/lib/apt/lists/* deploy
 # A new volume takes the owner and mode of its mount point.
 RUN useradd --uid 10001 --create-home --shell /bin/bash rollcall && \
