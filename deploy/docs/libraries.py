@@ -143,7 +143,7 @@ def python() -> Iterator[str]:
     package = griffe.load("rollcall_client", search_paths=[ROOT / "app/clients/python"])
     for module in (package, package["testing"]):
         yield f"## `{module.path}`"
-        for name in sorted(map(str, module.exports)):
+        for name in sorted(map(str, module.exports or [])):
             item = module[name]
             while item.is_alias:
                 item = item.target

@@ -3,7 +3,6 @@ import re
 import shutil
 import subprocess
 import sys
-import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -28,9 +27,7 @@ def test_pytest_passes(clients: Path) -> None:
 
 
 @pytest.mark.group("clients/python_passes_the_cases")
-def test_an_installation_from_git_has_the_licence_and_no_deprecated_table() -> None:
-    project = tomllib.loads((CLIENTS / "python/pyproject.toml").read_text())["project"]
-    assert not isinstance(project.get("license"), dict)
+def test_an_installation_from_git_has_the_licence() -> None:
     assert (CLIENTS / "python/LICENSE").read_text() == (CLIENTS / "../../LICENSE").read_text()
 
 

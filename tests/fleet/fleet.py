@@ -156,9 +156,6 @@ class Fleet:
 class Actor(random.Random):
     """One thread. The seed gives its random numbers, but not the order among the threads."""
 
-    def __new__(cls, *_: Any) -> "Actor":
-        return super().__new__(cls)  # Before Python 3.11, Random takes only one argument here.
-
     def __init__(self, seed: str, fleet: Fleet, role: str) -> None:
         super().__init__(seed)
         self.fleet, self.role = fleet, role

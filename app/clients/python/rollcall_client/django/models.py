@@ -35,7 +35,7 @@ class _Rows(models.QuerySet):
 
 
 class _CompositeRow(models.Model):
-    """A row with a composite primary key, which Django before 5.2 cannot declare.
+    """A row with a composite primary key. `CompositePrimaryKey` could not load stored fixtures.
 
     One key column is declared as `pk`, and each write also filters by the other key columns. So the
     tables need no surrogate key, and loading a fixture overwrites only rows with the same full key.

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from functools import cache, partial
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from ..options import Group, Options
 from ..rules import Account
@@ -17,8 +17,6 @@ from ..storage.store import Store
 #: What started a write. `call` is a direct call by the application, and is the only case in which
 #: the caller can handle a callback's error.
 Origin = Literal["call", "webhook", "catch_up"]
-
-_Subject = TypeVar("_Subject", Account, Group)
 
 
 def passing_owns(app: Options, store: Store) -> Options:
@@ -46,8 +44,8 @@ class Callbacks:
         #: raises its errors, so that the engine retries one account at a time.
         self._failed = None if origin == "call" or store.is_batch else app.failed
 
-    def attempt(
-        self, callback: Callable[[Any, _Subject], object] | None, subject: _Subject
+    def attempt[T: (Account, Group)](
+        self, callback: Callable[[Any, T], object] | None, subject: T
     ) -> bool:
         """Calls the application. Returns False if the callback has failed and was rolled back."""
         if not callback:

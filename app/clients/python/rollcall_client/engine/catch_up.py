@@ -1,8 +1,9 @@
 """Does the work that webhooks have postponed, in short transactions."""
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import batched
 from typing import NamedTuple
 
 from ..options import Options
@@ -16,7 +17,6 @@ from ..storage.backlog import (
     waiting_ids,
 )
 from ..storage.locks import expect_writes
-from ..storage.sql import chunks
 from ..storage.store import Store
 from .engine import Engine, Transaction
 from .reconcile import reconcile, refresh_by_ids, without_account
@@ -161,13 +161,13 @@ def _survey(engine: Engine, transaction: Transaction) -> None:
         expect_writes(engine.store.sql)
         arrears = _find_arrears(engine.store, engine.options.keeps_copy)
 
-    for ids in chunks(arrears.groups, REPEATED_PER_TRANSACTION):
+    for ids in batched(arrears.groups, REPEATED_PER_TRANSACTION):
         with transaction():
             engine.write_batch(partial(_tell_groups, ids))
-    for ids in chunks(arrears.accounts, REPEATED_PER_TRANSACTION):
+    for ids in batched(arrears.accounts, REPEATED_PER_TRANSACTION):
         with transaction():
             engine.write_batch(partial(refresh_by_ids, ids=ids))
-    for ids in chunks(arrears.users, LISTED_PER_TRANSACTION):
+    for ids in batched(arrears.users, LISTED_PER_TRANSACTION):
         with transaction(), engine.write() as writer:
             assert writer.copy
             writer.copy.unprovided.append(ids)
@@ -175,7 +175,7 @@ def _survey(engine: Engine, transaction: Transaction) -> None:
         writer.survey.finish(request)
 
 
-def _tell_groups(ids: list[str], writer: Writer) -> None:
+def _tell_groups(ids: Sequence[str], writer: Writer) -> None:
     assert writer.copy
     for group_id in ids:
         writer.copy.groups.tell(group_id)

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from ..errors import Refused, Unavailable
 from ..http.api import Api
@@ -16,8 +16,6 @@ from ..storage.scope import load_scope
 from ..storage.store import Store
 from .lookups import is_local, look_up
 from .writer import Writer, write_batch, writing
-
-_T = TypeVar("_T")
 
 LOOKUPS_MAX = 10
 
@@ -39,7 +37,7 @@ class Engine:
         """Locks the customer until the transaction ends."""
         return writing(self.options, self.store)
 
-    def write_batch(self, work: Callable[[Writer], _T]) -> _T:
+    def write_batch[T](self, work: Callable[[Writer], T]) -> T:
         """Locks the customer, and runs one transaction's work for `catch_up`.
 
         After an error, `work` may be rolled back and run again.

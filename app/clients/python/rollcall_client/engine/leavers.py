@@ -4,6 +4,7 @@ A change to a large group causes one event per member, and a later deactivation 
 behind all of them.
 """
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from ..http.api import Api, path_of
@@ -57,7 +58,7 @@ def fetch_leavers(api: Api, customer: str, messages: list[Message]) -> list[Foun
     return leavers_after(messages[-1].sequence, page.get("events", []))
 
 
-def leavers_after(sequence: int, events: list[Json]) -> list[Found]:
+def leavers_after(sequence: int, events: Sequence[Json]) -> list[Found]:
     return [
         Found(replace(parse_user(event["data"]["user"]), active=False), event["sequence"])
         for event in events

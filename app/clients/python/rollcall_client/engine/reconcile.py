@@ -3,7 +3,7 @@
 Each transaction does a limited amount of this work.
 """
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from ..provisioning.copy import CopiedUser, Copy, Obstacle
@@ -54,7 +54,7 @@ def refresh_teams(writer: Writer, copy: Copy) -> None:
         copy.unprovided.add_named(user_id)
 
 
-def refresh_by_ids(writer: Writer, ids: list[str]) -> None:
+def refresh_by_ids(writer: Writer, ids: Sequence[str]) -> None:
     _refresh_all(writer, writer.store.accounts([("id", one) for one in ids]))
 
 

@@ -30,7 +30,7 @@ class _Entry:
 
 
 class GroupKeys:
-    def __init__(self, store: Store, groups: "Items[CopiedGroup]") -> None:
+    def __init__(self, store: Store, groups: Items[CopiedGroup]) -> None:
         self._groups = groups
         #: Maps the hash of each external ID to the groups that have or once had it.
         self._entries = Items(store, "group_key", lambda data: _Entry(data["ids"]))

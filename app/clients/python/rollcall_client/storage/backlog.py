@@ -2,6 +2,7 @@
 
 import sys
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Literal, get_args
@@ -28,7 +29,7 @@ def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
     return [row[0] for row in rows]
 
 
-def customers_without_backlog(sql: Sql, names: list[str]) -> list[Customer]:
+def customers_without_backlog(sql: Sql, names: Sequence[str]) -> list[Customer]:
     """Returns the customers whose backlogs are empty.
 
     The query avoids NOT EXISTS, which PostgreSQL may turn into a scan of all items.
@@ -152,7 +153,7 @@ class Backlog:
         self._added.clear()
         self._sql.run(f"DELETE {OF_KIND}", *self._key)
 
-    def append(self, ids: list[str]) -> None:
+    def append(self, ids: Sequence[str]) -> None:
         """Writes these ids to the table at once. `take` returns them after the ids from `add`."""
         self._sql.insert_each(UPSERT, "(?, ?, ?, '{}')", [[*self._key, one] for one in ids])
         if ids:

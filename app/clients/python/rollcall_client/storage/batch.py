@@ -7,14 +7,11 @@ whole batch, and repeats the work on a plain `Store`, where each callback has it
 
 from collections.abc import Callable
 from contextvars import ContextVar
-from typing import TypeVar
 
 from ..rules import Account, Customer
 from .cache import AccountCache
 from .sql import Sql
 from .store import Match, Store, in_order
-
-_T = TypeVar("_T")
 
 _NESTED_WRITE = "A callback writes through the library, so its batch will be repeated."
 
@@ -60,7 +57,7 @@ class Batch(Store):
         """
         return not self._has_ended and sql.driver is self._driver
 
-    def run(self, work: Callable[[Store], _T]) -> _T:
+    def run[T](self, work: Callable[[Store], T]) -> T:
         """Runs `work` on this batch, and then writes the saved accounts to the table."""
         outer = _batches.set((*_batches.get(), self))
         try:

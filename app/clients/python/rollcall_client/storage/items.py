@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Callable, Iterable
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from ..rules.messages import Json
 from .store import Store, rows_by_ids
@@ -22,18 +22,15 @@ class Item(Protocol):
         """Returns the JSON to store. The TypeScript library uses the same format."""
 
 
-_T = TypeVar("_T", bound=Item)
-
-
-class Items(Generic[_T]):
+class Items[T: Item]:
     """The items of one kind, cached while the customer is locked. `flush` writes the changes."""
 
-    def __init__(self, store: Store, kind: str, from_json: Callable[[Json], _T]) -> None:
+    def __init__(self, store: Store, kind: str, from_json: Callable[[Json], T]) -> None:
         self._sql = store.sql
         self._key = (store.name, kind)
         self._from_json = from_json
-        self._cache: dict[str, _T | None] = {}
-        self._unsaved: dict[str, _T] = {}
+        self._cache: dict[str, T | None] = {}
+        self._unsaved: dict[str, T] = {}
 
     def load(self, ids: Iterable[str]) -> None:
         """Loads these items into the cache in bulk, so that `get` need not query each one."""
@@ -44,17 +41,17 @@ class Items(Generic[_T]):
         for item_id, data in rows:
             self._cache[item_id] = self._from_json(json.loads(data))
 
-    def get(self, item_id: str) -> _T | None:
+    def get(self, item_id: str) -> T | None:
         if item_id not in self._cache:
             self.load([item_id])
         return self._cache[item_id]
 
-    def all(self) -> list[_T]:
+    def all(self) -> list[T]:
         self.flush()
         rows = self._sql.column(f"SELECT data {OF_KIND}", *self._key)
         return [self._from_json(json.loads(data)) for data in rows]
 
-    def put(self, item_id: str, item: _T) -> None:
+    def put(self, item_id: str, item: T) -> None:
         self._cache[item_id] = item
         self._unsaved[item_id] = item
 
@@ -63,7 +60,7 @@ class Items(Generic[_T]):
         self._unsaved.pop(item_id, None)
         self._sql.run(f"DELETE {OF_KIND} AND id = ?", *self._key, item_id)
 
-    def delete_where(self, matches: Callable[[_T], bool]) -> None:
+    def delete_where(self, matches: Callable[[T], bool]) -> None:
         """Deletes the matching items.
 
         If many items match, it deletes all items and reinserts the rest, which takes fewer
