@@ -40,7 +40,7 @@ NEEDS = {
     "frameworks": _for_ci("tests/frameworks/setup"),
     "senders": _for_ci("tests/senders/setup"),
     "calc": _for_ci("deploy/packages calc browser"),
-    "node": Need("command -v node && command -v npm", "Node.js or npm is not installed",
+    "node": Need("deploy/packages --check demo", "Node.js 26 is not installed",
                  "deploy/packages demo"),
     "npm": Need("tests/console/setup --check --no-browser",
                 "tests/console/setup has not installed the npm packages",
