@@ -1,8 +1,7 @@
 """A customer provisions its people with the real Canaille.
 
 Canaille builds its requests from /Schemas, and sends a person or group whenever it saves one.
-It retries nothing, and does not send a group that has become empty. Rollcall cannot mend either,
-so these tests have no outage and leave a member in each group.
+It retries nothing. Rollcall cannot mend that, so these tests have no outage.
 """
 
 import json
@@ -148,6 +147,13 @@ def test_people_join_change_and_leave(canaille, customer):
     newcomer = canaille.hire("omar", emails="ines@oak.example")
     assert customer.roles(newcomer) == []
     assert customer.user(newcomer)["id"] not in ids
+
+    # A group that has become empty is sent too.
+    canaille.delete("user", pia)
+    canaille.save("user", ines, groups="")
+    assert customer.roles(ines) == []
+    canaille.save("group", group, members=[ines])
+    assert customer.roles(ines) == ["admin"]
 
     canaille.delete("group", group)
     assert customer.roles(ines) == []

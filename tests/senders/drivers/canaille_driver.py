@@ -49,7 +49,7 @@ def start():
             # A customer needs the following settings too.
             "CANAILLE_SCIM": {"ENABLE_CLIENT": True},
             "CANAILLE_OIDC": {
-                "TRUSTED_DOMAINS": [LOOPBACK],
+                "TRUSTED_DOMAINS": [LOOPBACK, "application.example"],
                 "USERINFO_MAPPING": {"SUB": "{{ user.id }}"},
             },
         }
