@@ -15,8 +15,8 @@ STORE = ROOT / "tests/mirror/kotlin/Store.kt"
 #: The store's text, a mistake in its place, and the compiler's message.
 MISTAKES = {
     "a_leaver": ("person: Person?", "person: Person", "'synced' overrides nothing"),
-    "roles_before_going_live": ("person.roles?.", "person.roles.", "nullable receiver"),
-    "a_login_without_email": ("login.email?.", "login.email.", "nullable receiver"),
+    "roles_before_going_live": ("person.roles?.", "person.roles.", "unsafe call"),
+    "a_login_without_email": ("login.email?.", "login.email.", "unsafe call"),
     "a_missing_id": ("name: String): String", "name: String): String?", "is not a subtype"),
 }
 

@@ -118,7 +118,9 @@ class TestBuild:
         listing = "find . -mindepth 1 -path ./build -prune -o -printf '%p %T@\\n' | sort"
         before = _run(listing, tree)
 
-        _run("make java", tree, HOME=str(home), MAVEN_OPTS="-Duser.home=../../home")
+        # The Makefile probes the C compiler, which may be a cache that writes into the home folder.
+        _run("make java", tree, HOME=str(home), MAVEN_OPTS="-Duser.home=../../home",
+             CCACHE_DISABLE="1")
         assert _run(listing, tree) == before
         [origin] = tree.glob("build/java/repository/**/spring-jdbc/*/_remote.repositories")
         assert ">company=" in origin.read_text()

@@ -129,7 +129,7 @@ record Traps(
   boolean staleMethod(String org, long id) {
     var method = new TransactionTemplate(manager);
     method.setPropagationBehavior(TransactionTemplate.PROPAGATION_NOT_SUPPORTED);
-    return Objects.equals(true, method.execute(unused -> staleRequest(org, id)));
+    return Objects.equals(true, method.execute(_ -> staleRequest(org, id)));
   }
 
   @PostMapping("/failing_hook")
@@ -152,7 +152,7 @@ record Traps(
   @PostMapping("/concurrent_edit")
   void concurrentEdit(String org, long id) {
     var request = new TransactionTemplate(manager);
-    request.executeWithoutResult(unused -> {
+    request.executeWithoutResult(_ -> {
       Login login = logins.findById(id).orElseThrow();
       runElsewhere(org);
       login.name = "edited";
@@ -163,7 +163,7 @@ record Traps(
   @PostMapping("/concurrent_email")
   void concurrentEmail(String org, long id, String email) {
     var request = new TransactionTemplate(manager);
-    request.executeWithoutResult(unused -> {
+    request.executeWithoutResult(_ -> {
       Login login = logins.findById(id).orElseThrow();
       var invitation = new Invitation(login.email, Instant.MAX, true, false);
       CompletableFuture.runAsync(() -> mirror.accept(org, invitation)).join();
@@ -187,7 +187,7 @@ record Traps(
   @PostMapping("/schedule_job")
   void scheduleJob() {
     Runnable job = context.getBean(Job.class)::run;
-    var unused = context.getBean(TaskScheduler.class).schedule(job, Instant.now());
+    var _ = context.getBean(TaskScheduler.class).schedule(job, Instant.now());
   }
 
   private Transactions transactions(String wiring) {
@@ -213,7 +213,7 @@ record Traps(
   private static void swallow(Runnable statement) {
     try {
       statement.run();
-    } catch (RuntimeException ignored) {
+    } catch (RuntimeException _) {
       // The store goes on, although its transaction can no longer commit.
     }
   }
