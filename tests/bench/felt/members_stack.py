@@ -92,6 +92,7 @@ class MembersStack(Stack):
             folder = self._install_python(side)
             module = "with_django" if side.kind == "django" else "with_psycopg"
             command = [sys.executable, "-m", "gunicorn", module, "--log-level=warning"]
+            command.append("--no-control-socket")
             if side.kind == "python":  # Its timer runs in a request.
                 command.append("--timeout=0")
             command.append("--bind=127.0.0.1:{port}")
