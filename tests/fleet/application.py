@@ -68,7 +68,7 @@ class Application:
                 self.stop(port)
 
     def connect(self) -> closing[sqlite3.Connection]:
-        return closing(sqlite3.connect(self.database, PATIENCE_S))
+        return closing(sqlite3.connect(self.database, timeout=PATIENCE_S))
 
     def copy(self) -> sqlite3.Connection:
         copy = sqlite3.connect(":memory:")

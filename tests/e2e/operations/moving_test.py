@@ -512,7 +512,7 @@ def test_order():
     with ExitStack() as exits:
         old = Cluster(STACK, FRONT, exits)
         new = Cluster(os.environ["SECOND_DIR"], int(os.environ["SECOND_PORT"]), exits)
-        db, copy = sqlite3.connect("app.db", 60), sqlite3.connect(":memory:")
+        db, copy = sqlite3.connect("app.db", timeout=60), sqlite3.connect(":memory:")
         assert "no such directory" in shell("rollcallctl directory reclaim acme", 1)
         old.run("directory add acme")
         old.add("ann")

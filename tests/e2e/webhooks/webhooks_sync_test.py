@@ -62,7 +62,7 @@ def _example(d, paused=False, **settings):
 
 
 def _rows(d, query):
-    return sorted(sqlite3.connect(STACK / name_of(d), 60).execute("SELECT " + query))
+    return sorted(sqlite3.connect(STACK / name_of(d), timeout=60).execute("SELECT " + query))
 
 
 def _ends_equal(d, endpoint):
