@@ -123,7 +123,7 @@ class TestBuild:
              CCACHE_DISABLE="1")
         assert _run(listing, tree) == before
         [origin] = tree.glob("build/java/repository/**/spring-jdbc/*/_remote.repositories")
-        assert ">company=" in origin.read_text()
+        assert ">company-" in origin.read_text()
         assert _files_in(_archive(tree)) == _files_in(_archive(ROOT))
 
 
