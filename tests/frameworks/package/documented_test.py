@@ -16,8 +16,8 @@ PNPM = Path(__file__).resolve().parent / "node_modules/.bin/pnpm"
 # The test answers pnpm's refusal to build as the guide says.
 ALLOW_BUILD = """
     pnpm() {{ "{pnpm}" --store-dir store "$@"; }}
-    if {add} >refusal; then exit 1; fi
-    grep -A1 '^onlyBuiltDependencies:' refusal >pnpm-workspace.yaml
+    if {add} 2>refusal; then exit 1; fi
+    grep -A1 '^ *allowBuilds:' refusal >pnpm-workspace.yaml
     {add}"""
 OWNER = {"owner@maple.example": "owner"}
 

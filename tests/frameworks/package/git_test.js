@@ -15,9 +15,9 @@ test('pnpm builds the committed library, for `import` and `require`', () => {
     // Without a commit, pnpm takes the newest. documented_test.py names one.
     const documented = GUIDE.match(/pnpm add .*/)[0].replace('COMMIT&', '');
     const add = `${documented.replace('https://HOST/rollcall.git', `file://${ROOT}`)} --store-dir store`;
-    assert.throws(() => run(add), ({ stdout }) => {
-        const permission = stdout.match(/^onlyBuiltDependencies:\n.*/m);
-        assert.ok(permission, stdout);
+    assert.throws(() => run(add), ({ stderr }) => {
+        const permission = stderr.match(/^ *allowBuilds:\n.*/m);
+        assert.ok(permission, stderr);
         writeFileSync('pnpm-workspace.yaml', permission[0]);
         return true;
     });

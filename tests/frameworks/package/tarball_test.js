@@ -14,10 +14,10 @@ function run(program, ...parameters) {
     return stdout.trim();
 }
 
-function compile(module, ...files) {
+function compile(tools, options, ...files) {
     for (const file of files) copyFileSync(`${HERE}/consumer.ts`, file);
-    run(`${TOOLS}/.bin/tsc`, '--strict', '--target', 'es2022', '--lib', 'es2022', '--skipLibCheck',
-        '--typeRoots', `${TOOLS}/@types`, '--types', 'node', '--module', module, ...files);
+    run(`${tools}/.bin/tsc`, '--strict', '--target', 'es2022', '--lib', 'es2022', '--skipLibCheck',
+        '--typeRoots', `${TOOLS}/@types`, '--types', 'node', ...options.split(' '), ...files);
 }
 
 process.chdir(mkdtempSync(`${D}/application-`));
@@ -32,13 +32,14 @@ test('Jest needs no configuration', () => {
 });
 
 test('CommonJS and an ES module have types under node16, and run', () => {
-    compile('node16', 'consumer.cts', 'consumer.mts');
+    compile(TOOLS, '--module node16', 'consumer.cts', 'consumer.mts');
     assert.equal(run('node', 'consumer.cjs'), 'ApiError');
     assert.equal(run('node', 'consumer.mjs'), 'ApiError');
 });
 
 test('the types are found by a compiler that ignores `exports`', () => {
-    compile('commonjs', 'consumer.ts');
+    // TypeScript 7 cannot ignore them, so this is the linters' TypeScript 6.
+    compile(`${ROOT}/tests/node_modules`, '--module commonjs --moduleResolution node10 --ignoreDeprecations 6.0', 'consumer.ts');
     assert.equal(run('node', 'consumer.js'), 'ApiError');
 });
 
