@@ -297,8 +297,8 @@ class Life:
         self.stage.run("npm", "test", cwd=APP)
 
     def single_sign_on_opens_and_verifies_logins(self) -> None:
-        self.stage.run("node_modules/.bin/tsc", "--noCheck", "--module", "commonjs", "--target",
-                       "es2022", "--outDir", ".next/test", "src/lib/auth.ts", cwd=APP)
+        self.stage.run("node_modules/.bin/tsc", "--ignoreConfig", "--noCheck", "--module",
+                       "commonjs", "--outDir", ".next/test", "src/lib/auth.ts", cwd=APP)
         self.stage.run("node", str(Path(__file__).with_name("sign-on.cjs")), cwd=APP)
 
 
