@@ -18,7 +18,7 @@ MISTAKES = {
     "unassigned_group": ["roles_lost"],
     "expired_token": ["token", "refused"],
     "revoked_token": ["cut_off", "refused"],
-    "second_provider": ["mass_removal", "roles_lost", "refused"],
+    "second_provider": ["mass_removal", "roles_lost", "refused", "group_replaced"],
     "mistyped_filter": ["source"],
     "mistyped_base": ["source"],
     "duplicate_entry": ["skipped"],
@@ -255,7 +255,7 @@ class Mistakes:
                 second.delete(stranger)
                 for group in list(second.group_ids):
                     second.unassign_group(group)
-            self.alarms.dismiss("refused")
+            self.alarms.dismiss("refused", "group_replaced")
 
         def send_again():
             withdraw()
