@@ -51,10 +51,12 @@ export async function signInBySaml(rollcall, customer, idp, person) {
     callbackUrl: `https://app.example/saml/${customer}`,
     entryPoint: idp.url,
     idpCert: idp.certificate,
+    idpIssuer: idp.issuer,
+    rejectReplayedAssertions: true,
     identifierFormat: null,
     validateInResponseTo: 'always',
   });
-  const {form} = idp.respond(await saml.getAuthorizeUrlAsync('', undefined, {}), person);
+  const {form} = idp.respond(await saml.getAuthorizeUrlAsync('', {}), person);
   const {profile} = await saml.validatePostResponseAsync(form);
   return rollcall.admit(customer, fromSaml(profile));
 }
