@@ -39,9 +39,9 @@ def _map(d, group, *roles):
 
 def test_roles_come_through_nested_groups_and_cycles(d):
     ann = d.user("ann@acme.example", externalId="x1")
-    inner = d.group(ann, name='"inner"\n')
+    inner = d.group(ann, name='"inner"\n', externalId="g1")
     outer = d.group(inner, name="outer")
-    both = d.group(outer, ann, name="both")
+    both = d.group(outer, ann, name="both", externalId="g2")
     d.patch(inner, ("add", "members", refs(outer)))
     d.delete(d.group(ann, name="gone"))
     same(_access(d, id=ann)["roles"], None)

@@ -62,7 +62,9 @@ def test_authentik_fills_a_group_that_it_pushed_empty(d: Directory) -> None:
 def test_user_in_5000_groups_is_written_back(d: Directory) -> None:
     with ThreadPoolExecutor(16) as pool:
         user = d.user()
-        list(pool.map(lambda number: d.group(user, name=f"the group number {number}"), range(5000)))
+        # Only groups with an external ID keep a deactivated user.
+        list(pool.map(lambda n: d.group(user, name=f"the group number {n}", externalId=f"g{n}"),
+                      range(5000)))
     for port in FRONT, FRONT + 1:
         read = d.send(200, "GET", path_of(user), port=port).json
         same(len(read["groups"]), 5000)
