@@ -1,13 +1,13 @@
 """Receivers that misbehave, all at the same time. TLS, and limits."""
 import os
 import re
-import select
 import signal
 import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from glob import glob
 from pathlib import Path
 
 import pytest
@@ -66,9 +66,8 @@ def _drip(first, then, pause_s):
 
 def _replace_sender():
     pid = int((STACK / "node-1/sender.pid").read_text())
-    with open(os.pidfd_open(pid)) as ended:
-        os.kill(pid, signal.SIGKILL)
-        select.select([ended], [], [])
+    os.kill(pid, signal.SIGKILL)
+    wait_until(lambda: not glob(f"/proc/{pid}/task/*/fd/*"), "the sender has closed its files")
     subprocess.run([ROOT + "/deploy/local", "up", "--dir", STACK], check=True,
                    stdout=subprocess.DEVNULL)
 
