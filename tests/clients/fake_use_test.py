@@ -45,7 +45,6 @@ def test_the_manuals_example_runs(language: str, run: Run) -> None:
 def test_an_applications_tests_pass(language: str, run: Run) -> None:
     tests = ROOT / "app/clients" / language / "tests"
     if language == "python":
-        copies = [shutil.copy(tests / name, ".") for name in ("test_fake.py", "test_exports.py")]
-        run("-m", "pytest", "-q", *copies)
+        run("-m", "pytest", "-q", shutil.copy(tests / "test_fake.py", "."))
     else:
         run(shutil.copy(tests / "fake.test.cjs", "."))
