@@ -61,7 +61,7 @@ export function createApp(
   });
   app.get('/me', (request, response) => {
     const account = accountOfSession(cookie(request, 'session'));
-    response.status(account ? 200 : 401).json(account && profile(account));
+    response.status(account ? 200 : 401).json(account ? profile(account) : null);
   });
   app.use(
     '/members',
