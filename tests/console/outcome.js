@@ -163,7 +163,7 @@ export async function offboarding() {
   const scim = await provider('acme');
   for (const name of ['Ann', 'Bob', 'Cy', 'Dee'])
     await scim('POST', '/Users', person(name));
-  await scim('POST', '/Groups', {displayName: '<b>Owners</b>', members: [{value: '1'}]});
+  await scim('POST', '/Groups', {displayName: '<b>Owners</b>', externalId: 'owners', members: [{value: '1'}]});
   const page = await openLink((await newLink()).url), leavers = page.getByRole('list', {name: 'Recent leavers'});
   await givesRoles(page);
   await awaitsThePeople(page, scim);

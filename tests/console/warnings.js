@@ -22,7 +22,8 @@ async function zeta() {
 // Opens the first page with a new token. From then on, a request that the token may not make fails the story.
 export async function openAs(role, base) {
   const {token} = await send('POST', '/tokens', {name: 'sam', role}), page = await open({base, hash: 'nowhere'});
-  await button(page, 'Sign in').click();
+  // A host that demands a token opens the dialog itself, which then covers the button.
+  await page.locator('#token-open').dispatchEvent('click');
   await field(page, 'Token').fill(token);
   await page.keyboard.press('Enter');
   await has(page, `Token sam: ${role}`);

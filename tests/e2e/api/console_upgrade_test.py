@@ -22,7 +22,7 @@ OLD_DEPLOY = f"ROLLCALL_BIN={LAST_PROGRAMS} {LAST_TREE}/deploy"
 def upgrade(host: int) -> None:
     members = ",".join(f"{n}=127.0.0.1:{FRONT + 100 + n}" for n in (1, 2, 3))
     shell(f"{OLD_DEPLOY}/node down --dir $D/node-{host} && "
-          f'"$ROOT"/deploy/node up --id {host} --dir $D/node-{host} --cluster {members} '
+          f'"$ROOT"/deploy/node up --trial --id {host} --dir $D/node-{host} --cluster {members} '
           f"--http 127.0.0.1:{FRONT + host} --raft 127.0.0.1:{FRONT + 100 + host}")
 
 
