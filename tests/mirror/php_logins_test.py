@@ -14,7 +14,7 @@ pytestmark = [
 ]
 
 
-@pytest.mark.parametrize("customers", [["maple", "oak"], [7, 8], ["1e3", "1000"]], ids=str)
+@pytest.mark.parametrize("customers", [["maple", "oak"], [7, 8], ["2e3", "2000"]], ids=str)
 def test_the_store_passes_the_check(c: Customer, customers: list) -> None:
     c.jobs[0].call("check", c.org, customers=customers)
 
