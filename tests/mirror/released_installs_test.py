@@ -73,5 +73,7 @@ def test_todays_commands_replace_the_released_archive_for_go(c: Customer, tmp_pa
     with patch.dict(os.environ):
         del os.environ["RELEASE"]
         [commands] = guide_section("mirror", HEADINGS["go"])
+    # The changelog has this step, because the archive's files join the application's module.
+    app.run("go mod edit -go=1.27")
     app.run(f"{commands}go build -o server .")
     removes_a_leaver(c, app, "go")
