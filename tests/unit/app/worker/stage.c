@@ -151,7 +151,7 @@ static void wait_gone(pid_t pid, int *ret_status)
     while (waitpid(pid, ret_status, WNOHANG) == 0) {
         if (ms_now() > until) {
             kill(pid, SIGKILL);
-            cr_assert(false, "process %d does not end", (int)pid);
+            cr_fatal("process %d does not end", (int)pid);
         }
         ms_sleep(2);
     }

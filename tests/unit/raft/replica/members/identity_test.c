@@ -66,7 +66,7 @@ static void durable(void *context, struct raft_mark mark)
 static void wal_failed(void *context, const char *what, int error)
 {
     (void)context;
-    cr_assert(false, "%s: %d", what, error);
+    cr_fatal("%s: %d", what, error);
 }
 
 /* The log of the rig, which is closed, without a replica. */
