@@ -189,7 +189,7 @@ struct judge {
 static void wrong(struct judge *judge, uint64_t id, const char *name, const char *what)
 {
     if (judge->wrong++ < 10)
-        cr_fail("user %llu \"%s\" %s", (unsigned long long)id, name, what);
+        cr_expect(false, "user %llu \"%s\" %s", (unsigned long long)id, name, what);
 }
 
 static void judge_user(void *context, uint64_t id, const char *name)
