@@ -67,7 +67,7 @@ class TestContents:
         (built / "rollcall-mirror-go-0.1.0.tar.gz").touch()
 
         output = run(f"{PACK} typescript ruby php go", tmp_path, PATH=str(tools))
-        assert "needs Node.js" in output and "needs Ruby" in output
+        assert "deploy/packages demo" in output and "needs Ruby" in output
         assert sorted(os.listdir(built)) == [
             f"rollcall-mirror-{language}-{_version()}.tar.gz" for language in ("go", "php")]
 
