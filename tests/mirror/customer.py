@@ -1,7 +1,7 @@
 """A customer with its provider, in an application that runs the mirror.
 
 A name stands for an email in the customer's verified domain. One that begins with "out" has
-another domain, so the guide's `create` declines it.
+another domain, so the mirror gives it no login.
 """
 import itertools
 import sys
@@ -21,7 +21,7 @@ from provider import Entra, Okta  # noqa: E402
 
 PROVIDERS = {"entra": Entra, "okta": Okta}
 EACH_LANGUAGE = [("go", "postgresql"), ("ruby", "postgresql"), ("php", "mariadb")]
-#: Java has no callbacks and no SQLite, so only some tests include it.
+#: Java supports no SQLite, and its tests are costly, so only some tests include it.
 JAVA = pairs(["java"], ["postgresql"])
 numbers = itertools.count(1)
 #: Adds the mirror's tables to the shop, builds a program in a folder, and returns its command.
@@ -44,11 +44,16 @@ def by_the_guide(language: str) -> Install:
     return install
 
 
+def create_roles(port: int = FRONT) -> None:
+    """Creates the shared roles of the guides, without which `connect` refuses."""
+    for role in "admin", "member":
+        api("POST", "/roles", {"name": role}, port)
+
+
 @contextmanager
 def application(install, database):
     """Yields a function that returns a new customer."""
-    for role in "admin", "member":
-        api("POST", "/roles", {"name": role})
+    create_roles()
     with DATABASES[database]() as shop, ExitStack() as cleanup:
         settings = install(shop, STACK), STACK / "job.log", url_of(FRONT), new_token("support")
         jobs = [cleanup.enter_context(closing(Job(*settings))) for _ in range(3)]
@@ -164,6 +169,10 @@ class Customer:
         members = self.run(**options)
         same(sorted(members), sorted(names))
         return members
+
+    def reasons(self) -> dict[str, str]:
+        """Returns why each person of the last result waits."""
+        return {one["email"].partition("@")[0]: one["reason"] for one in self.status["waiting"]}
 
     def reports(self, **expected):
         """The last result must have exactly these names, and none in its other lists."""

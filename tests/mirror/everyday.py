@@ -126,7 +126,7 @@ def test_keys_that_differ_only_in_case_are_two_people(c):
     same(c.ends_with("owner", "ann", "bob")["ann"].login, login)
 
 
-def test_the_callbacks_take_over_no_foreign_login(c):
+def test_the_mirror_takes_over_no_foreign_login(c):
     shared = c.begin("ann", "bob")["ann"].login
     c.shop.invite("neighbour", shared, "member")
     c.shop.sign_up(c.email("outsider"))
@@ -224,10 +224,8 @@ def test_people_return_after_their_logins_were_deleted(c):
     c.shop.sql("DELETE FROM rollcall_links WHERE login = %s", before["bob"].login)
     c.come_back("owner", "ann", "bob")
     c.run()
-    same(c.ends_with("owner", "bob")["owner"], [before["owner"].login, "member"])
-    c.reports(waiting=["ann"])
-    c.invite("ann")
-    c.ends_with("owner", "ann", "bob")
+    same(c.ends_with("owner", "ann", "bob")["owner"], [before["owner"].login, "member"])
+    c.reports()
     c.leave("ann")
     c.ends_with("owner", "bob")
 

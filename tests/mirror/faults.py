@@ -6,6 +6,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import server
+from customer import create_roles
 from job import Crashed, Refused, raises
 from scim import same
 from server import api, response, short_pages
@@ -185,6 +186,7 @@ def test_another_cluster_changes_nobody(c):
         c.run(url=other["url"])
     with raises(Refused, "404"):
         c.run(**other)
+    create_roles(port)
     api("POST", "/directories", {"name": c.org, "match": "externalId"}, port)
     c.use("okta", port)
     c.join("tester1", "tester2")

@@ -1,15 +1,17 @@
-"""Each mirror's `connect` warns of a store or options that do not fit Rollcall."""
-from collections.abc import Callable, Iterator
+"""What each mirror's `connect` sets up, what it refuses, and what it warns of."""
+from collections.abc import Iterator
 from contextlib import closing
 from typing import Any
 
 import pytest
 
 import local_stack
+import server
+from customer import create_roles
 from harness import STACK
-from job import Job, build
+from job import ConnectRefused, Job, Refused, build, raises
 from relayed_store import OLD_PASSWORD, StoreError, Tables, call, create_tables, plainly
-from scim import FRONT, same
+from scim import FRONT, request, same
 from server import api, before, new_token, response, url_of
 from shop import DATABASES
 
@@ -19,13 +21,20 @@ pytestmark = [
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language", LANGUAGES, scope="module"),
 ]
-#: Connects a customer whose only member has the given role, and returns the lines of the log.
-Connect = Callable[..., list[str]]
+MAPLE = "/directories/maple"
 
 
-@pytest.fixture(scope="module")
-def connect(language: str) -> Iterator[Connect]:
-    def logged(role: str, failing: str = "", **options: Any) -> list[str]:
+class Application:
+    """Has the customer `maple`, with one member."""
+
+    def __init__(self, language: str, job: Job, tables: Tables) -> None:
+        self.language = language
+        self.job = job
+        self.tables = tables
+        self.login = tables.insert("ann@maple.example", "Ann", True, OLD_PASSWORD)
+
+    def connect(self, role: str = "owner", failing: str = "", **options: Any) -> list[str]:
+        """Gives the member the role, connects, and returns the lines of the log."""
         def serve(tables: Tables, method: str, arguments: list) -> Any:
             if method == "report":
                 return lines.append(arguments[0])
@@ -34,44 +43,107 @@ def connect(language: str) -> Iterator[Connect]:
             return plainly(tables, method, arguments)
 
         lines: list[str] = []
-        tables.remove_member("maple", login)
-        tables.add_member("maple", login, [role])
-        job.log.write_text("")
-        assert "#" in call(job, "connect", serve, provider="okta", **options)
-        if language != "php":
+        self.tables.remove_member("maple", self.login)
+        self.tables.add_member("maple", self.login, [role])
+        self.job.log.write_text("")
+        assert "#" in call(self.job, "connect", serve, **options)
+        if self.language != "php":
             return lines
         same(lines, [])  # PHP's `onError` is for errors, and `error_log` writes to stderr.
-        return job.log.read_text().splitlines()
+        return self.job.log.read_text().splitlines()
 
+    def has_changed_nothing(self) -> bool:
+        rows = self.tables.sql("SELECT customer FROM rollcall_directories")
+        return not rows and request("GET", MAPLE).status == 404
+
+    def start_again(self) -> None:
+        self.tables.sql("DELETE FROM rollcall_directories")
+        if request("GET", MAPLE).status == 200:
+            server.delete("maple")
+
+
+@pytest.fixture(scope="module")
+def application(language: str) -> Iterator[Application]:
     with local_stack.running(), DATABASES["postgresql"]() as shop:
-        for role in "admin", "member":
-            api("POST", "/roles", {"name": role})
+        create_roles()
         create_tables(shop)
-        tables = Tables(shop.sql)
-        login = tables.insert("ann@maple.example", "Ann", True, OLD_PASSWORD)
         command = ["env", "MIRROR_DATABASE=postgresql", *build(language, STACK, program="logins")]
         with closing(Job(command, STACK / "job.log", url_of(FRONT), new_token("support"))) as job:
-            yield logged
+            yield Application(language, job, Tables(shop.sql))
 
 
-def test_a_correct_integration_logs_nothing(connect: Connect) -> None:
-    same(connect("owner"), [])
-    same(connect("owner", roles=["_atlas:editor", "admin", "visitor"]), [])
-    same(connect("owner", roles=["admin", "guest"], public_members=True), [])
+@pytest.fixture
+def app(application: Application) -> Application:
+    application.start_again()
+    return application
 
 
-def test_each_problem_has_one_warning(connect: Connect) -> None:
-    owner, shared, default = connect("OWNER", roles=["boss", "admin", "ADMIN", "visitor"],
-                                     guest="visitor")
-    assert "maple: " in owner and 'returns the roles ["OWNER"]' in owner, owner
-    assert 'has ["ADMIN", "boss"], but' in shared and '["admin", "member"]' in shared, shared
-    assert 'default role "visitor"' in default, default
+def test_a_correct_integration_logs_nothing(app: Application) -> None:
+    same(app.connect(), [])
+    same(app.connect(roles=["_atlas:editor", "admin", "visitor"]), [])
+    same(app.connect(roles=["admin", "guest"], public_members=True), [])
 
 
-def test_a_failed_read_skips_only_its_own_comparison(connect: Connect) -> None:
-    [shared] = connect("admin", failing="members", roles=["boss", "member"])
-    assert "boss" in shared
-    for answer in response(b"{}", 403), response(b"[{}]"), response(b"null"):
-        with before("/roles$", lambda: answer) as url:
-            [owner] = connect("admin", roles=["boss", "member"], url=url)
-        assert "owner" in owner
+def test_a_missing_owner_has_one_warning(app: Application) -> None:
+    [warning] = app.connect("OWNER")
+    assert "maple: " in warning and 'returns the roles ["OWNER"]' in warning, warning
+
+
+def test_a_failed_read_of_the_members_only_skips_that_warning(app: Application) -> None:
+    same(app.connect("admin", failing="members"), [])
+
+
+def test_missing_roles_are_refused_before_any_change(app: Application) -> None:
+    with raises(ConnectRefused, "POST /roles") as refusal:
+        app.connect(roles=["boss", "admin", "ADMIN", "_atlas:editor", "visitor"])
+    named = [role in str(refusal.exception) for role in ("boss", "ADMIN", "_atlas", "visitor")]
+    same(named, [True, True, False, False])
+    assert app.has_changed_nothing()
+    same(sorted(role["name"] for role in api("GET", "/roles")), ["admin", "member"])
+
+
+def test_unreadable_roles_are_a_failure_and_no_refusal(app: Application) -> None:
+    answers = [response(b"{}", 403), response({}, 503), response(b"[{}]"), response(b"null")]
+    for answer in answers:
+        with before("/roles$", lambda: answer) as url, raises(Refused, "40|50|incomplete") as error:
+            app.connect(url=url)
+        assert not isinstance(error.exception, ConnectRefused)
+        assert app.has_changed_nothing()
+
+
+def test_the_default_role_may_be_the_guests_only_with_public_members(app: Application) -> None:
+    for options in {"roles": ["admin", "guest"]}, {"guest": "member"}:
+        with raises(Refused, "(?i)public_?members"):
+            call(app.job, "new", **options)
+
+
+@pytest.mark.parametrize("options, role", [
+    ({}, "member"),
+    ({"roles": ["member", "admin"]}, "admin"),
+    ({"roles": ["admin", "visitor"]}, None),
+    ({"settings": {"default_role": "admin"}}, "admin")], ids=str)
+def test_a_new_directory_gets_the_default_role(app: Application, options: dict,
+                                               role: str | None) -> None:
+    app.connect(**options)
+    same(api("GET", MAPLE)["default_role"], role)
+
+
+def test_an_existing_directory_keeps_its_default_role(app: Application) -> None:
+    app.connect(settings={"default_role": "admin"})
+    app.connect()
+    same(api("GET", MAPLE)["default_role"], "admin")
+
+
+def test_without_a_provider_none_is_sent_and_a_stored_one_stays(app: Application) -> None:
+    app.connect()
+    unset = api("POST", "/directories", {"name": "oak"})["provider"]
+    same(api("GET", MAPLE)["provider"], unset)
+    api("PATCH", MAPLE, {"provider": "okta"})
+    app.connect()
+    same(api("GET", MAPLE)["provider"], "okta")
+
+
+def test_a_directory_that_has_been_live_is_refused(app: Application) -> None:
+    api("POST", "/directories", {"name": "maple", "match": "externalId", "live": True})
+    with raises(ConnectRefused, "is not the directory"):
+        app.connect()

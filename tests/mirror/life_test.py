@@ -1,4 +1,4 @@
-"""The scripted life, with the guide's tables and callbacks."""
+"""The scripted life, with the guide's tables and store."""
 import pytest
 
 from life import *  # noqa: F401, F403

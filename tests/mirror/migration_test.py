@@ -2,7 +2,7 @@
 import pytest
 
 from customer import EACH_LANGUAGE, JAVA, Customer
-from job import Refused, raises
+from job import ConnectRefused, raises
 from migration import FORMS, migrate, old_user, users_of_the_guide
 from scim import same
 from server import api, before
@@ -75,7 +75,7 @@ def test_an_idle_run_repeats_no_announcement(c: Customer, form: str) -> None:
 
 def test_without_the_option_a_directory_with_leavers_is_refused(c: Customer) -> None:
     migrate(c.org, users_of_the_guide("with_emails", c.email))
-    with raises(Refused, "is not the directory.*[iI]mported(: true|.true.|`| instead)"):
+    with raises(ConnectRefused, "is not the directory.*[iI]mported(: true|.true.|`| instead)"):
         connect(c)
 
 
@@ -83,7 +83,7 @@ def test_the_option_accepts_no_directory_that_has_been_live(c: Customer) -> None
     migrate(c.org, users_of_the_guide("with_emails", c.email))
     api("PATCH", c.root, {"live": True})
     api("PATCH", c.root, {"live": False})
-    with raises(Refused, "is not the directory.*connect again$"):
+    with raises(ConnectRefused, "is not the directory.*connect again$"):
         connect(c, imported=True)
 
 
@@ -93,7 +93,7 @@ def test_the_first_run_may_remove_half_of_the_members_but_no_more(c: Customer) -
     c.invite("cy")
     migrate(c.org, [old_user("with_emails", c.email(name), active=False)
                     for name in ("owner", "bob", "cy", "stranger")])
-    with raises(Refused, "would remove 2 of its 3 members"):
+    with raises(ConnectRefused, "would remove 2 of its 3 members"):
         connect(c, imported=True)
     c.ends_with("owner", "bob", "cy")
     same(c.status["state"], "off")

@@ -1,4 +1,4 @@
-"""The option `report`: rule 16 of app/clients/mirror/README.md. The last test moves the clock."""
+"""Reports: rule 16 of app/clients/mirror/README.md. The last test moves the clock."""
 import itertools
 import os
 from datetime import timedelta
@@ -16,6 +16,7 @@ from server import api, before, last_index, response
 from shifted import shift_programs
 from takeovers import Silent
 from waiting import wait_until
+from web import bearer
 
 pytestmark = [
     pytest.mark.group("mirror/reports_in_{language}"),
@@ -52,7 +53,7 @@ def test_a_quiet_run_only_reads(c: Customer) -> None:
     same(next(writes), 0)
 
 
-def test_nothing_is_reported_without_the_option(c: Customer) -> None:
+def test_nothing_is_reported_if_the_option_is_off(c: Customer) -> None:
     requests = itertools.count()
     c.connect()
     with before("/report", lambda: next(requests)) as url:
@@ -299,9 +300,10 @@ def test_a_run_that_repeats_a_disconnect_in_vain_adds_nobody(c: Customer) -> Non
     same([acts, c.members()], [[], members])
 
 
-def test_another_applications_disconnection_keeps_no_leaver_in(c: Customer) -> None:
+def test_a_disconnection_by_another_holder_of_the_token_keeps_no_leaver_in(c: Customer) -> None:
     c.begin("ann")
-    api("PUT", f"{c.root}/report", {"connected": False})
+    headers = bearer(c.jobs[0].defaults["token"])
+    same(request("PUT", f"{c.root}/report", {"connected": False}, headers).status, 204)
     c.leave("ann")
     c.ends_with("owner")
     counts(c)

@@ -12,6 +12,7 @@ def test_the_store_hides_a_retired_email(c: Customer) -> None:
     c.come_back("ann")
     c.leave("bob")
     c.run()
+    c.ends_with("owner", "ann")
     logins = {str(login) for _, login, _ in c.shop.members(c.org)}
     same([name for name in ("ann", "bob") if before[name].login in logins], [])
 

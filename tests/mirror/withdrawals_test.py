@@ -69,7 +69,7 @@ def test_the_list_follows_corrections_and_spares_later_invitations(c: Customer) 
     lists(c)
 
 
-def test_nothing_is_withdrawn_without_the_option_report(c: Customer) -> None:
+def test_nothing_is_withdrawn_if_the_option_report_is_off(c: Customer) -> None:
     """A second application with the same token name has announced Bea."""
     bearer = {"Authorization": "Bearer " + server.new_token("support")}
     request("POST", f"{c.root}/users", {"name": "Bea", "email": c.email("bea")}, headers=bearer)
