@@ -137,7 +137,7 @@ class Player:
             self.tables.add_member(org, id, names)
 
     def do_connect(self, domain: str = "maple.example") -> None:
-        self.call("connect", provider="entra")
+        self.call("connect")
         # Most cases have no owner. integration_test.py tests that warning.
         self.errors = [one for one in self.errors if "nobody with the role" not in one]
         self.customer.use("entra")
@@ -146,6 +146,15 @@ class Player:
 
     def do_live(self) -> None:
         api("PATCH", self.customer.root, {"live": True})
+
+    def do_pause(self) -> None:
+        self.runs = False
+
+    def do_resume(self) -> None:
+        self.runs = True
+
+    def do_freeze(self) -> None:
+        api("PATCH", self.customer.root, {"frozen": True})
 
     def do_disconnect(self) -> None:
         self.call("disconnect")
@@ -158,6 +167,16 @@ class Player:
         self.customer.leave(person)
 
     def do_rejoin(self, person: str) -> None:
+        self.customer.come_back(person)
+
+    def do_delete(self, person: str) -> None:
+        self.customer.delete(person)
+
+    def do_erase(self, person: str) -> None:
+        api("DELETE", f"{self.customer.root}/users/{self.customer.people[person].id}?erase=true")
+
+    def do_recreate(self, person: str, email: str) -> None:
+        self.customer.people[person].email = email
         self.customer.come_back(person)
 
     def do_run(self) -> None:
@@ -224,8 +243,30 @@ class Player:
         members = {row["email"]: row["id"] for row in self.tables.members(ORG)}
         same(answer["login"] or None, members[email.strip().lower()] if result == "ok" else None)
 
+    def listed(self, field: str) -> list:
+        return self.call("catch_up")[field] or []
+
+    def do_due(self, emails: list[str]) -> None:
+        """The mirror has no such call."""
+
+    def do_waiting(self, reasons: dict[str, str]) -> None:
+        same({one["email"]: one["reason"] for one in self.listed("waiting")}, reasons)
+
     def do_differing(self, logins: list[str]) -> None:
-        same(sorted(self.call("catch_up")["differing"] or []), logins)
+        same(sorted(self.listed("differing")), logins)
+
+    def do_unmanaged(self, logins: list[str]) -> None:
+        same(sorted(self.listed("unmanaged")), logins)
+
+    def do_failing(self, logins: list[str]) -> None:
+        same(sorted(self.listed("failing")), logins)
+
+    def do_warned(self, words: str) -> None:
+        assert any(words in warning for warning in self.listed("warnings"))
+
+    def do_remaining(self, count: int) -> None:
+        same([self.customer.report()["remaining"], self.customer.is_confirmed()],
+             [count, count == 0])
 
     def do_calls(self, made: list[str], not_made: list[str]) -> None:
         same(sorted(self.calls & {*made, *not_made}), sorted(made))

@@ -27,7 +27,7 @@ class Injected(Exception):
 class Player:
     """Has a method for each step. It stands between the library and both the store and Rollcall."""
 
-    def __init__(self, case):
+    def __init__(self, case, has_webhooks=True):
         self.db = open_database(case.get("ignores_accents"))
         self.store = Store()
         self.fake = FakeServer()
@@ -36,7 +36,9 @@ class Player:
         self.made = set()
         self.before = {}
         self.is_running = False
-        self.is_restored = False
+        self.has_webhooks = has_webhooks
+        #: The fields that the fake's directory gains, because it cannot be restored or frozen.
+        self.added = {}
         logins = type("Watched", (), {})()
         for name in set(dir(Store)) - set(case.get("without", [])):
             if callable(getattr(Store, name)) and not name.startswith("_"):
@@ -49,6 +51,8 @@ class Player:
             "failed": lambda error, _: self.errors.append(error),
             **case.get("options", {}),
         }
+        if not has_webhooks:
+            del self.options["secret"]
 
     def call(self, name, *arguments):
         is_leaver = name == "synced" and arguments[-1] is None
@@ -57,11 +61,9 @@ class Player:
         return getattr(self.store, name)(*arguments)
 
     def send(self, method, url, *arguments):
-        """The fake cannot be restored, so this adds the warning that a restore raises."""
         status, headers, body = self.fake.send(method, url, *arguments)
-        if self.is_restored and url.endswith("/directories/maple"):
-            warning = {"kind": "restored", "message": "Rollcall was restored."}
-            body = json.dumps(json.loads(body) | {"warnings": [warning]}).encode()
+        if self.added and url.endswith("/directories/maple"):
+            body = json.dumps(json.loads(body) | self.added).encode()
         return status, headers, body
 
     def play(self, steps):
@@ -72,7 +74,8 @@ class Player:
             getattr(self, action)(**step)
             self.db.commit()
             if self.is_running and action != "accept":
-                self.fake.deliver(partial(self.members.receive, self.db))
+                if self.has_webhooks:
+                    self.fake.deliver(partial(self.members.receive, self.db))
                 self.run()
 
     def run(self):
@@ -85,7 +88,7 @@ class Player:
             self.store.add_member(self.db, org, id, roles[org])
 
     def connect(self, domain="maple.example"):
-        self.members.connect(self.db, "maple", provider="okta", settings={"default_role": "member"})
+        self.members.connect(self.db, "maple")
         self.maple = self.fake.customer("maple")
         self.maple.verify(domain)
         self.is_running = True
@@ -93,6 +96,15 @@ class Player:
     def live(self, late=False):
         self.maple.go_live()
         self.is_running = not late
+
+    def pause(self):
+        self.is_running = False
+
+    def resume(self):
+        self.is_running = True
+
+    def freeze(self):
+        self.added["frozen"] = True
 
     def disconnect(self):
         self.members.disconnect(self.db, "maple")
@@ -105,6 +117,16 @@ class Player:
 
     def rejoin(self, person):
         self.people[person].rejoin()
+
+    def delete(self, person):
+        self.people[person].delete()
+
+    def erase(self, person):
+        self.maple._directory.erase_user(self.people[person].id)
+
+    def recreate(self, person, email):
+        key = self.people[person].claims["sub"]
+        self.people[person] = self.maple.join(email=email, name=person, key=key)
 
     def mail(self, person, email, user_name=None):
         found = self.people[person]
@@ -157,7 +179,7 @@ class Player:
         self.is_running = False
 
     def restore(self):
-        self.is_restored = True
+        self.added["warnings"] = [{"kind": "restored", "message": "Rollcall was restored."}]
         self.is_running = False
 
     def accept(self, email, result, expired=False, **flags):
@@ -176,8 +198,26 @@ class Player:
     def due(self, emails):
         assert self.members.due(self.db, "maple") == emails
 
+    def status(self):
+        return self.members.status(self.db, "maple")
+
+    def waiting(self, reasons):
+        assert {one.email.lower(): one.reason for one in self.status().waiting} == reasons
+
     def differing(self, logins):
-        assert sorted(self.members.status(self.db, "maple").differing) == logins
+        assert sorted(self.status().differing) == logins
+
+    def unmanaged(self, logins):
+        assert sorted(self.status().unmanaged) == logins
+
+    def failing(self, logins):
+        assert sorted(self.status().failing) == logins
+
+    def warned(self, words):
+        assert any(words in warning for warning in self.status().warnings)
+
+    def remaining(self, count):
+        assert self.maple._directory.report["remaining"] == count
 
     def calls(self, made, not_made):
         assert self.made >= set(made) and self.made.isdisjoint(not_made)
@@ -189,8 +229,9 @@ class Player:
 
 
 @pytest.mark.parametrize("case", CASES, ids=[case["name"] for case in CASES])
-def test_case(case):
-    player = Player(case)
+@pytest.mark.parametrize("has_webhooks", [True, False], ids=["webhooks", "job alone"])
+def test_case(case, has_webhooks):
+    player = Player(case, has_webhooks)
     player.play(case["steps"])
     found = list(player.logins())
     assert len(found) == len(case["logins"])
@@ -219,6 +260,7 @@ def test_a_coroutine_in_the_synchronous_class_is_named():
         Members(**options)
 
 
-def test_the_callbacks_are_still_required_without_logins():
-    with pytest.raises(TypeError, match="`list`, `create` and `changed`"):
-        Members(**FakeServer().options, list=lambda *_: [])
+def test_a_program_with_only_the_callbacks_is_sent_to_the_guide():
+    callbacks = dict.fromkeys(["list", "create", "changed"], lambda *_: None)
+    with pytest.raises(TypeError, match="docs/guides/provisioning.md"):
+        Members(**FakeServer().options, **callbacks)

@@ -29,9 +29,13 @@ class Player {
   #before = new Map();
   #seats = Infinity;
   #isRunning = false;
-  #isRestored = false;
+  #hasWebhooks;
+  /** The fields that the fake's directory gains, because it cannot be restored or frozen. */
+  #added = null;
 
-  constructor({ ignores_accents, without = [], options } = {}) {
+  constructor({ ignores_accents, without = [], options = {} } = {}, hasWebhooks = true) {
+    const { public_members: publicMembers, ...others } = options;
+    this.#hasWebhooks = hasWebhooks;
     this.db = openDatabase({ ignoresAccents: ignores_accents });
     const hasSeat = (db, org) => store.members(db, org).length < this.#seats;
     const logins = {};
@@ -45,8 +49,10 @@ class Player {
       logins,
       roles: ['admin', 'member'],
       failed: (error) => this.errors.push(error),
-      ...options,
+      publicMembers,
+      ...others,
     };
+    if (!hasWebhooks) delete this.options.secret;
   }
 
   #watch(name, method) {
@@ -58,12 +64,10 @@ class Player {
     };
   }
 
-  /** The fake cannot be restored, so this adds the warning that a restore raises. */
   async #fetch(url, init) {
     const response = await this.fake.options.fetch(url, init);
-    if (!this.#isRestored || !url.endsWith('/directories/maple')) return response;
-    const warnings = [{ kind: 'restored', message: 'Rollcall was restored.' }];
-    return Response.json({ ...JSON.parse(await response.text()), warnings });
+    if (!this.#added || !url.endsWith('/directories/maple')) return response;
+    return Response.json({ ...JSON.parse(await response.text()), ...this.#added });
   }
 
   async play(steps) {
@@ -72,7 +76,7 @@ class Player {
     for (const step of steps) {
       await this[step.do](step);
       if (!this.#isRunning || step.do === 'accept') continue;
-      await this.fake.deliver(this.members.receive);
+      if (this.#hasWebhooks) await this.fake.deliver(this.members.receive);
       await this.run();
     }
   }
@@ -87,7 +91,7 @@ class Player {
   }
 
   async connect({ domain = 'maple.example' }) {
-    await this.members.connect('maple', { provider: 'okta', settings: { default_role: 'member' } });
+    await this.members.connect('maple');
     this.maple = this.fake.customer('maple');
     this.maple.verify(domain);
     this.#isRunning = true;
@@ -96,6 +100,18 @@ class Player {
   live({ late }) {
     this.maple.goLive();
     if (late) this.#isRunning = false;
+  }
+
+  pause() {
+    this.#isRunning = false;
+  }
+
+  resume() {
+    this.#isRunning = true;
+  }
+
+  freeze() {
+    this.#added = { frozen: true };
   }
 
   disconnect() {
@@ -112,6 +128,19 @@ class Player {
 
   rejoin({ person }) {
     this.#people.get(person).rejoin();
+  }
+
+  delete({ person }) {
+    this.#people.get(person).delete();
+  }
+
+  erase({ person }) {
+    this.maple.directory.eraseUser(this.#people.get(person).id);
+  }
+
+  recreate({ person, email }) {
+    const key = this.#people.get(person).claims.sub;
+    this.#people.set(person, this.maple.join({ email, name: person, key }));
   }
 
   mail({ person, email, user_name = email }) {
@@ -171,7 +200,7 @@ class Player {
   }
 
   restore() {
-    this.#isRestored = true;
+    this.#added = { warnings: [{ kind: 'restored', message: 'Rollcall was restored.' }] };
     this.#isRunning = false;
   }
 
@@ -194,6 +223,31 @@ class Player {
     assert.deepEqual(Object.keys(differing).sort(), logins);
   }
 
+  async waiting({ reasons }) {
+    const { waiting } = await this.members.status('maple');
+    const found = waiting.map(({ email, reason }) => [email.toLowerCase(), reason]);
+    assert.deepEqual(Object.fromEntries(found), reasons);
+  }
+
+  async unmanaged({ logins }) {
+    const { unmanaged } = await this.members.status('maple');
+    assert.deepEqual(unmanaged.toSorted(), logins);
+  }
+
+  async failing({ logins }) {
+    const { failing } = await this.members.status('maple');
+    assert.deepEqual(failing.toSorted(), logins);
+  }
+
+  async warned({ words }) {
+    const { warnings } = await this.members.status('maple');
+    assert.ok(warnings.some((warning) => warning.includes(words)));
+  }
+
+  remaining({ count }) {
+    assert.equal(this.maple.directory.report.remaining, count);
+  }
+
   calls({ made, not_made }) {
     for (const name of made) assert.ok(this.#made.has(name), `${name} was not called`);
     for (const name of not_made) assert.ok(!this.#made.has(name), `${name} was called`);
@@ -212,12 +266,14 @@ class Player {
 }
 
 for (const given of FILE.cases.filter(({ only }) => only !== 'mirror')) {
-  test(given.name, async () => {
-    const player = new Player(given);
-    await player.play(given.steps);
-    assert.deepEqual(player.readLogins(given.logins), given.logins);
-    if (!given.may_report_errors) assert.deepEqual(player.errors, []);
-  });
+  for (const hasWebhooks of [true, false]) {
+    test(`${given.name} (${hasWebhooks ? 'webhooks' : 'job alone'})`, async () => {
+      const player = new Player(given, hasWebhooks);
+      await player.play(given.steps);
+      assert.deepEqual(player.readLogins(given.logins), given.logins);
+      if (!given.may_report_errors) assert.deepEqual(player.errors, []);
+    });
+  }
 }
 
 for (const mistake of FILE.mistakes) {
@@ -229,15 +285,10 @@ for (const mistake of FILE.mistakes) {
   });
 }
 
-test('a single callback beside the store is named', () => {
-  assert.throws(() => new Members({ ...new Player().options, changed() {} }), /Remove `changed`/);
-});
-
-test('`accept` needs a store', async () => {
+test('a program with only the callbacks is sent to the guide', () => {
+  const options = { ...new Player().options, logins: undefined, roles: undefined };
   const callbacks = { list: () => [], create: () => null, changed() {} };
-  const members = new Members({ ...new Player().options, ...callbacks, logins: undefined });
-  const accepting = members.accept('maple', 'ann@maple.example', { expires: new Date() });
-  await assert.rejects(accepting, /`accept` needs a store/);
+  assert.throws(() => new Members({ ...options, ...callbacks }), /docs\/guides\/provisioning.md/);
 });
 
 test('`accept` needs a valid date', async () => {
