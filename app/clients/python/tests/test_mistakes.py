@@ -1,21 +1,21 @@
-"""Tests that a webhook's wrong set-up names itself in each answer, and once in the log."""
+"""Tests that a wrong set-up names itself: a webhook's in each answer, and once in the log."""
 
 import json
 import sqlite3
 from collections.abc import Callable
 
 import pytest
+from login_store import Store, open_database
 
-from rollcall_client import Members
+from rollcall_client import AsyncMembers, Members
 from rollcall_client.testing import FakeServer
 
 
 def _start(**options: object) -> tuple[Members, sqlite3.Connection, bytes, dict[str, str]]:
     """Returns an application with these options, its database, and a signed webhook for it."""
     fake = FakeServer()
-    db = sqlite3.connect(":memory:")
-    callbacks = dict.fromkeys(["list", "create", "changed"], lambda *_: [])
-    members = Members(**{**fake.options, **callbacks, **options})
+    db = open_database()
+    members = Members(**fake.options | options, logins=Store(), roles=["member"])
     members.migrate(db)
     members.connect(db, "acme", provider="okta")
     fake.customer("acme").go_live()
@@ -39,6 +39,7 @@ def test_a_mistake_names_itself(
     options: dict, parse: Callable, status: int, message: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     members, db, body, headers = _start(**options)
+    caplog.clear()
     for _ in range(3):
         answer = members.webhook(db, parse(body), headers)
         assert answer == status
@@ -52,3 +53,12 @@ def test_no_answer_shows_the_applications_own_error() -> None:
     db.execute("DROP TABLE rollcall_items")
     answer = members.webhook(db, body, headers)
     assert (answer, answer.text) == (503, "")
+
+
+@pytest.mark.parametrize("name", ["list", "create", "changed", "app", "domains"])
+@pytest.mark.parametrize("store", [{}, {"logins": Store(), "roles": ["member"]}])
+@pytest.mark.parametrize("kind", [Members, AsyncMembers])
+def test_a_callback_is_refused_with_the_guide(kind: type, store: dict, name: str) -> None:
+    message = f'Remove `{name}`.*`logins`.*"Write the store" in docs/guides/provisioning.md'
+    with pytest.raises(TypeError, match=message):
+        kind(None, None, **store, **{name: print})

@@ -15,8 +15,8 @@ export type Id = string | number | bigint;
 export type Callback<C, T = unknown> = (connection: C, account: Account) => T | Promise<T>;
 
 /**
- * A callback of `Members` if the option `domains` is set. Its third argument, `owns`, tells whether
- * an email is in one of the customer's verified domains.
+ * The form in which `Members` gives `create` and `changed` to the engine. The third argument,
+ * `owns`, tells whether an email is in one of the customer's verified domains.
  */
 export type CallbackWithOwns<C, T = unknown> = (
   connection: C,
@@ -114,13 +114,8 @@ export type Options<C> = ApiOptions & {
    * called it. Repeated calls overwrite roles that were set by hand.
    */
   repeatCallbacks?: boolean;
-  /** @internal The `list` callback of `Members`, which reads the application's table of members. */
+  /** @internal Reads the application's table of members. Only `Members` sets it. */
   listMembers?: List<C>;
-  /**
-   * @internal True if `Members` has the option `domains`, so callbacks get the function `owns` as a
-   * third argument.
-   */
-  passesOwns?: boolean;
 };
 
 export function validateOptions<C>(options: Partial<Options<C>>): void {

@@ -1,23 +1,25 @@
-// Tests the option `domains` of `Members` against the fake server.
+// Tests verified domains against the fake server.
 import assert from 'node:assert/strict';
-import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
+import { openDatabase, store } from './login-store.js';
 
 /**
  * Connects a customer and makes its directory live. Set the returned `lists.status` to make each
  * request for domains fail with that HTTP status.
  */
-async function start(options = {}) {
+async function start() {
   const fake = new FakeServer();
-  const rows = new Map();
+  const db = openDatabase();
+  const emails = () => store.members(db, 'acme').map(({ email }) => email);
   const failures = [];
   const lists = { requests: 0, status: 0 };
   const members = new Members({
     ...fake.options,
-    database: sqlite(new DatabaseSync(':memory:')),
-    domains: true,
+    database: sqlite(db),
+    logins: store,
+    roles: ['member'],
     async fetch(url, init) {
       if (url.endsWith('/domains')) {
         lists.requests += 1;
@@ -25,14 +27,7 @@ async function start(options = {}) {
       }
       return fake.options.fetch(url, init);
     },
-    list: () => [...rows].map(([id, email]) => ({ id, email })),
-    create: (db, { email }, owns) => (owns(email) ? email : null),
-    changed(db, { id, open, email }, owns) {
-      if (!open) rows.delete(id);
-      else if (owns(email)) rows.set(id, email);
-    },
     failed: (error) => failures.push(error),
-    ...options,
   });
   await members.migrate();
   const link = await members.connect('acme', { provider: 'okta' });
@@ -43,52 +38,42 @@ async function start(options = {}) {
   const ann = acme.join({ email: 'ann@bank.example' });
   const deliver = () => fake.deliver(members.receive);
   await deliver();
-  return { fake, members, link, acme, ann, deliver, rows, failures, lists };
+  return { fake, members, link, acme, ann, deliver, emails, failures, lists };
 }
 
-test('`owns` compares the text after the first @, and folds only ASCII', async (t) => {
-  const create = t.mock.fn(() => null);
-  await start({ create });
-  const [, , owns] = create.mock.calls[0].arguments;
-  assert.equal(owns('Ann@BANK.example'), true);
+test('a domain is the text after the first @, and only ASCII is folded', async () => {
+  const { acme, deliver, emails } = await start();
   const others = ['a@ban\u212a.example', 'a@b@bank.example', 'a@x.bank.example', 'bank.example'];
-  for (const email of [...others, '', null, undefined]) assert.equal(owns(email), false, email);
+  for (const email of [...others, 'Bob@BANK.example']) acme.join({ email });
+  await deliver();
+  assert.deepEqual(emails(), ['ann@bank.example', 'bob@bank.example']);
 });
 
 test('a new domain retries declined people and skipped renames', async () => {
-  const { members, link, acme, ann, deliver, rows, failures } = await start();
+  const { members, link, acme, ann, deliver, emails, failures } = await start();
   assert.match(link, /\?domains#/);
   ann.change({ email: 'ann@new.example' });
   acme.join({ email: 'bob@new.example' });
   acme.join({ email: 'guest@other.example' });
   await deliver();
-  assert.deepEqual([...rows.values()], ['ann@bank.example']);
+  assert.deepEqual(emails(), ['ann@bank.example']);
   acme.verify('new.example');
   await members.catchUp('acme');
-  assert.deepEqual([...rows.values()], ['ann@new.example', 'bob@new.example']);
+  assert.deepEqual(emails(), ['ann@new.example', 'bob@new.example']);
   assert.deepEqual(failures, []);
 });
 
 test('a failed fetch holds up neither leavers nor joiners', async () => {
-  const { members, acme, ann, deliver, rows, failures, lists } = await start();
+  const { members, acme, ann, deliver, emails, failures, lists } = await start();
   Object.assign(lists, { requests: 0, status: 500 });
   ann.leave();
   await members.catchUp();
-  assert.equal(rows.size, 0);
+  assert.deepEqual(emails(), []);
   acme.join({ email: 'bob@bank.example' });
   await deliver();
-  assert.deepEqual([...rows.values()], ['bob@bank.example']);
+  assert.deepEqual(emails(), ['bob@bank.example']);
   assert.deepEqual([lists.requests, failures.length], [1, 1]);
 });
-
-for (const domains of [undefined, false]) {
-  test(`nothing changes if \`domains\` is ${domains}`, async (t) => {
-    const callback = t.mock.fn(() => 'ann');
-    const { link, lists } = await start({ domains, create: callback, changed: callback });
-    const counts = callback.mock.calls.map((call) => call.arguments.length);
-    assert.deepEqual([counts, lists.requests, link.includes('?')], [[2, 2], 0, false]);
-  });
-}
 
 test('the fake refuses a name that Rollcall would', async () => {
   const { acme } = await start();
@@ -98,7 +83,7 @@ test('the fake refuses a name that Rollcall would', async () => {
 });
 
 test('an international domain covers both spellings, unless one is unsafe', async () => {
-  const { fake, members, acme, rows } = await start();
+  const { fake, members, acme, emails } = await start();
   for (const [number, domain] of ['bäcker', 'xn--bcker-gra', '\u212Aacme', 'kacme'].entries()) {
     acme.join({ email: `${number}@${domain}.example` });
   }
@@ -108,5 +93,5 @@ test('an international domain covers both spellings, unless one is unsafe', asyn
     acme.verify(`${domain}.example`);
   await members.catchUp('acme');
   const admitted = ['0@bäcker.example', '1@xn--bcker-gra.example', 'ann@bank.example'];
-  assert.deepEqual([...rows.keys()].sort(), admitted);
+  assert.deepEqual(emails().sort(), admitted);
 });

@@ -1,12 +1,12 @@
-// Tests that a mistake in the set-up of webhooks names itself in each answer, and once in the log.
+// Tests that a wrong set-up names itself: a webhook's in each answer, and once in the log.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { Members, sqlite } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
+import { openDatabase, store } from './login-store.js';
 
 /** Each handler gets a request, whose body a parser has read if `parses` is set. */
 const HANDLERS = {
@@ -37,10 +37,9 @@ async function start(options) {
   const fake = new FakeServer();
   const members = new Members({
     ...fake.options,
-    database: sqlite(new DatabaseSync(':memory:')),
-    list: () => [],
-    create: () => null,
-    changed() {},
+    database: sqlite(openDatabase()),
+    logins: store,
+    roles: ['member'],
     ...options,
   });
   await members.migrate();
@@ -79,11 +78,20 @@ test("no answer shows the application's own error", async (context) => {
   const { init } = await start({});
   const unmigrated = new Members({
     ...new FakeServer().options,
-    database: sqlite(new DatabaseSync(':memory:')),
-    list: () => [],
-    create: () => null,
-    changed() {},
+    database: sqlite(openDatabase()),
+    logins: store,
+    roles: ['member'],
   });
   const answer = await HANDLERS.webhook(unmigrated, init, false);
   assert.deepEqual([answer.status, await answer.text()], [503, '']);
+});
+
+test('a callback is refused with the guide', () => {
+  for (const name of ['list', 'create', 'changed', 'app', 'domains']) {
+    const guide = '"Write the store" in docs/guides/provisioning.md';
+    const message = new RegExp(`Remove \`${name}\`.*\`logins\`.*${guide}`);
+    for (const options of [{}, { logins: store, roles: ['member'] }]) {
+      assert.throws(() => new Members({ ...options, [name]() {} }), { name: 'TypeError', message });
+    }
+  }
 });

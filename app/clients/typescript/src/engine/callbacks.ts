@@ -52,13 +52,13 @@ export class Callbacks<C> {
   }
 
   /**
-   * Calls `create` or `changed`. With the option `domains`, the callback also gets the function
-   * `owns`, which checks an email against the customer's verified domains. The domains are read
-   * once per transaction.
+   * Calls `create` or `changed`. In `Members`, the callback also gets the function `owns`, which
+   * checks an email against the customer's verified domains. The domains are read once per
+   * transaction.
    */
   async call<T>(callback: Callback<C, T>, account: Account): Promise<T> {
     const { app, connection } = this;
-    if (!app.passesOwns) return callback.call(app, connection, account);
+    if (!app.listMembers) return callback.call(app, connection, account);
     this.#domains ??= await readDomains(this.#store);
     const { names } = this.#domains;
     const withOwns: CallbackWithOwns<C, T> = callback;

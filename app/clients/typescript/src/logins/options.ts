@@ -3,11 +3,12 @@ import { missingMethods, type LoginStore } from './store.js';
 
 export const OWNER = 'owner';
 
-const CALLBACKS = ['list', 'create', 'changed'];
+const REMOVED_OPTIONS = ['list', 'create', 'changed', 'app', 'domains'];
+const GUIDE = 'See "Write the store" in docs/guides/provisioning.md.';
 
 /** The options with which the library applies its own rules to your logins. */
 export type LoginsOptions<C> = {
-  /** Reads and writes your tables. It replaces the callbacks `list`, `create` and `changed`. */
+  /** Reads and writes your tables. The library decides who gets which login. */
   logins: LoginStore<C>;
   /**
    * The roles that a provider may give, from the highest to the default. The list must not contain
@@ -21,21 +22,17 @@ export type LoginsOptions<C> = {
    * guests' role, whose members stay although the provider has not assigned them.
    */
   publicMembers?: boolean | undefined;
-  /** `logins` always uses verified domains. */
-  domains?: true | undefined;
 };
 
 export function validateLoginsOptions<C>(options: LoginsOptions<C>): void {
-  const { logins, roles, guest, domains } = options;
-  const callbacks = givenCallbacks(options);
-  if (callbacks.length > 0) {
-    throw new TypeError(`\`logins\` replaces the callbacks. Remove ${quote(callbacks)}.`);
+  const { logins, roles, guest } = options;
+  const removed = REMOVED_OPTIONS.filter((name) => Object(options)[name] !== undefined);
+  if (removed.length > 0) {
+    throw new TypeError(`Remove ${quote(removed)}, and pass a store as \`logins\`. ${GUIDE}`);
   }
+  if (!logins) throw new TypeError(`Pass a store as \`logins\`. ${GUIDE}`);
   const missing = missingMethods(logins);
   if (missing.length > 0) throw new TypeError(`Add ${quote(missing)} to the store \`logins\`.`);
-  if (domains !== undefined && domains !== true) {
-    throw new TypeError('`logins` needs verified domains. Remove the option `domains`.');
-  }
   if (!Array.isArray(roles) || roles.length === 0 || !roles.every(isRole)) {
     throw new TypeError(
       'Pass `roles`, the roles that a provider may give, from the highest to the default. ' +
@@ -48,10 +45,6 @@ export function validateLoginsOptions<C>(options: LoginsOptions<C>): void {
   if (guest !== undefined && (!isRole(guest) || guest === OWNER)) {
     throw new TypeError('Set `guest` to the name of the role of guests, which cannot be `owner`.');
   }
-}
-
-function givenCallbacks(options: object): string[] {
-  return CALLBACKS.filter((name) => Object(options)[name] !== undefined);
 }
 
 function isRole(role: unknown): boolean {

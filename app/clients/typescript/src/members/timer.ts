@@ -144,13 +144,13 @@ export class Timer<C> {
     const { engine } = this;
     const { customer, domains } = await engine.read(name, async (store) => ({
       customer: await store.customer(),
-      domains: engine.options.passesOwns ? await readDomains(store) : null,
+      domains: await readDomains(store),
     }));
     const { connected, live, sequence } = customer;
     if (!connected) return;
     const { newest, stored } = await this.#readNewest(name);
     if (newest === undefined) return; // The directory is missing.
-    if (domains) this.#domains.set(name, domains);
+    this.#domains.set(name, domains);
     const lacksEvents =
       newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
     if (lacksEvents || !live) await this.#reconcile(customer, newest, lacksEvents);
