@@ -29,8 +29,8 @@ def load_members() -> Members:
 def check_setting(**_: object) -> list[checks.CheckMessage]:
     """Checks ROLLCALL_MEMBERS for Django's system check.
 
-    A missing URL, token or secret is only a warning, because builds and tests run without those
-    environment variables.
+    A missing URL or token is only a warning, because builds and tests run without those environment
+    variables.
     """
     if not getattr(settings, "ROLLCALL_MEMBERS", None):
         return [checks.Warning(_UNSET, id="rollcall_client.W001")]
