@@ -1,14 +1,16 @@
-"""What the tests of `Members` share. members.sql is the application, and declines each "outsider".
+"""What the tests of `Members` share. members.sql is the application.
 
-The application has a `support` token, as in the guides.
+The application has a `support` token, as in the guides. Each company has verified the domain of all
+people but the "outsiders", who therefore need an invitation.
 """
+import json
 import os
 import subprocess
 from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler
 
 import rig
-from rig import Application, Customer, after, claims, numbers, serve, tokens
+from rig import DOMAIN, Application, Customer, claims, numbers, serve, tokens
 from scim import Directory, events, request, same
 from web import CLOSE, connections
 
@@ -28,16 +30,20 @@ def rows_with(text):
 
 
 def attempts(kind):
-    """Returns and resets the number of "creations" or "admissions", with those rolled back."""
+    """Returns and resets the number of "searches", "creations" or "admissions".
+
+    Those are the calls of `holders`, of `add_login`, and of `synced` with a person, including the
+    calls that were rolled back.
+    """
     return sql("SELECT nextval(%s) - 1, setval(%s, 1, false)", kind, kind)[0][0]
 
 
+@contextmanager
 def renaming():
-    """Meanwhile, `changed` renames as the guides do: never an owner, nor to a taken email."""
-    return after("changed", """
-        UPDATE logins SET email = account ->> 'email' FROM members
-        WHERE id = (account ->> 'id')::INT AND login = id AND role <> 'owner'
-        AND NOT EXISTS (SELECT FROM logins WHERE email = account ->> 'email')""")
+    """Meanwhile, logins have no personal workspace, so their emails may follow the provider."""
+    sql("DELETE FROM workspaces")
+    yield
+    sql("INSERT INTO workspaces VALUES ('personal')")
 
 
 @contextmanager
@@ -90,15 +96,19 @@ class Gateway:
 
 
 class Company(Customer):
-    """Its directory exists only after `connect`. Names sort in the order of creation."""
+    """Its directory exists only after `connect`, which also verifies `domain` unless it is None.
 
-    def __init__(self, app):
+    Names sort in the order of creation.
+    """
+
+    def __init__(self, app, domain=DOMAIN):
         vars(connections).clear()  # nginx may have closed an idle connection meanwhile.
         self.app = app
         self.name = f"{rig.language}{os.getpid()}-{next(numbers):05}"
         self.root = f"/directories/{self.name}"
         self.cursor = ""
         self.bearer = None
+        self.domain = domain
 
     def call(self, name, /, *arguments, **options):
         return self.app.call(name, self.name, *arguments, **options)
@@ -109,7 +119,21 @@ class Company(Customer):
             body = {"name": "idp", "role": "write", "directory": self.name}
             token = request("POST", "/tokens", body).json["token"]
             self.bearer = {"Authorization": f"Bearer {token}"}
+        if self.domain and not request("GET", f"{self.root}/domains").json:
+            self._verify_at_once()
         return link
+
+    def verify(self, domain=DOMAIN):
+        """The application learns of the domain in its next run."""
+        same(request("POST", f"{self.root}/domains", {"name": domain}).status, 201)
+        same(request("PATCH", f"{self.root}/domains/{domain}", {"verified": True}).status, 200)
+
+    def _verify_at_once(self):
+        """Stores the domain as a run would. A real run would also do what a test is to observe."""
+        self.verify(self.domain)
+        sql("""INSERT INTO rollcall_items (customer, kind, id, data) VALUES (%s, 'domains', %s, %s)
+               ON CONFLICT (customer, kind, id) DO UPDATE SET data = excluded.data""",
+            self.name, self.name, json.dumps({"names": [self.domain], "added": []}))
 
     def begin(self, *people, **options):
         self.connect(**options)
@@ -214,8 +238,19 @@ class Company(Customer):
                         claims(person)["email"], verified, self.name, role)
         return login
 
+    def squat(self, person):
+        """Somebody signs up with this person's email, and does not verify it."""
+        [[login]] = sql("""INSERT INTO logins (email, verified, password)
+                           VALUES (%s, false, 'secret') RETURNING id::text""",
+                        claims(person)["email"])
+        return login
+
+    def set_seats(self, total):
+        sql("INSERT INTO seats VALUES (%s, %s) ON CONFLICT (org) DO UPDATE SET total = %s",
+            self.name, total, total)
+
     def rename(self, user, person):
-        """The application leaves the login's email as it is."""
+        """Outside `renaming`, the login keeps its email."""
         email = claims(person)["email"]
         self.patch(user, ("replace", "userName", email), ("replace", "emails", [{"value": email}]))
 
@@ -232,6 +267,9 @@ class Company(Customer):
     def waiting(self):
         return [[one["email"].split("@")[0], one["former"], one["removed"]]
                 for one in self.call("status")["waiting"]]
+
+    def reasons(self):
+        return {one["email"].split("@")[0]: one["reason"] for one in self.call("status")["waiting"]}
 
     def pending(self):
         return [one["email"].split("@")[0] for one in self.call("status")["pending"]]

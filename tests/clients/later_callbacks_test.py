@@ -21,7 +21,7 @@ pytestmark = [
 def _history() -> list[str]:
     """Returns the names of the callbacks that have run since the last call."""
     rows = sorted(sql("DELETE FROM calls RETURNING number, callback"))
-    return [name for _, name in rows if name != "list"]
+    return [name for _, name in rows if name not in ("members", "add_login")]
 
 
 def _begin_without_teams(company: Company) -> list[str]:
@@ -38,7 +38,7 @@ def _begin_without_teams(company: Company) -> list[str]:
 def test_teams_get_their_members_once(app: Application, company: Company) -> None:
     groups = _begin_without_teams(company)
     Endpoint(company, members=True)
-    same([sorted(calls("group", "id")), calls("changed", "groups")], [groups, [groups[:2]]])
+    same([sorted(calls("group", "id")), calls("synced", "groups")], [groups, [groups[:2]]])
     _history()
     Endpoint(company, members=True)
     same(_history(), [])
@@ -47,7 +47,7 @@ def test_teams_get_their_members_once(app: Application, company: Company) -> Non
 def test_a_new_profile_names_no_group_before_its_team(app: Application, company: Company) -> None:
     _begin_without_teams(company)
     Endpoint(company, members=True, extras=["group", "profile"])
-    same(calls("changed", "profile")[-1], {"badge": "BAKER", "at": company.name})
+    same(calls("synced", "profile")[-1], {"badge": "BAKER", "at": company.name})
     same(_history()[:2], ["group", "group"])
 
 
@@ -58,7 +58,7 @@ def test_the_timer_repeats_a_new_callback_that_has_failed(
         Endpoint(company, members=True)
     same(_history(), [])
     app.call("catch_up")
-    same([sorted(calls("group", "id")), calls("changed", "groups")], [groups, [groups[:2]]])
+    same([sorted(calls("group", "id")), calls("synced", "groups")], [groups, [groups[:2]]])
 
 
 def test_a_new_team_brings_no_removed_member_back(app: Application, company: Company) -> None:
@@ -76,7 +76,7 @@ def test_a_sync_makes_up_for_a_process_without_teams(app: Application, company: 
     Application(members=True, extras=[]).receive(company)
     _history()
     Endpoint(company, members=True)
-    same(_history(), ["group", "changed"])
+    same(_history(), ["group", "synced"])
 
 
 def test_a_large_team_fills_in_portions() -> None:
@@ -110,7 +110,7 @@ def test_the_option_repeats_the_callbacks_of_members(company: Company) -> None:
     _history()
     Endpoint(company, members=True, repeat_callbacks=True)
     assert set(calls("group", "id")) == {group}
-    same(sorted(calls("changed", "groups")), [[], [group]])
+    same(sorted(calls("synced", "groups")), [[], [group]])
     same([_history()[0], list(company.members())], ["group", ["ann", "bob"]])
 
 

@@ -60,7 +60,7 @@ def test_a_failed_callback_is_rolled_back_alone_and_repeated(app, company):
     for user in company.begin("ann", "bob"):
         company.deactivate(user)
     ann = company.login("ann")
-    with failing("changed", id=ann):
+    with failing("synced", id=ann):
         app.receive(company)
     same([one["id"] for one in app.call("failures")], [ann])
     same([list(company.members()), company.call("status")["failing"]], [["ann"], [ann]])
@@ -72,7 +72,7 @@ def test_a_failing_or_malformed_list_holds_up_no_leaver(app, company):
     ann, bob = company.begin("ann", "bob")
     company.group(bob)
     company.deactivate(ann)
-    with failing("list"):
+    with failing("members"):
         app.receive(company)
     assert app.call("failures")
     sql("""CREATE OR REPLACE FUNCTION on_list(asked JSONB) RETURNS JSON LANGUAGE sql
@@ -106,7 +106,7 @@ def _costs(app, count):
     with app.counting() as leaver:
         staff.deactivate(staff.ids[0])
     print(f"{count} people, going live: {live}, a leaver: {leaver}", flush=True)
-    same([calls("list", "ids"), len(company.members())], [[[login]] * 2, count - 1])
+    same([calls("members", "ids"), len(company.members())], [[[login]] * 2, count - 1])
     return {"live": live, "leaver": leaver}
 
 
@@ -117,7 +117,7 @@ def test_slow_joiners_are_left_to_later_transactions_and_hold_up_no_leaver(app, 
     ann, *_ = map(company.assign, ["ann", "bob", "eve", "kim"])
     company.deliver()
     company.go_live()
-    with after("create", "PERFORM pg_sleep(3.1) WHERE currval('creations') = 1"):
+    with after("add_login", "PERFORM pg_sleep(3.1) WHERE currval('creations') = 1"):
         same([len(company.deliver()), len(company.pending())], [2, 2])
     company.deactivate(ann)
     assert "ann" not in company.deliver()
@@ -129,7 +129,7 @@ def test_slow_joiners_of_a_live_customer_hold_up_no_leaver_in_their_batch(app, c
     for person in "bob", "eve", "kim":
         company.assign(person)
     company.deactivate(ann)
-    with after("create", "PERFORM pg_sleep(3.1) WHERE currval('creations') = 2"):
+    with after("add_login", "PERFORM pg_sleep(3.1) WHERE currval('creations') = 2"):
         same([company.deliver(), company.pending()], [["bob"], ["eve", "kim"]])
     same(company.catch_up(), ["bob", "eve", "kim"])
 
@@ -146,7 +146,7 @@ def test_a_decline_repeats_nobodys_callback(app, company):
 def test_what_a_declining_create_has_written_is_undone(app, company):
     sql("INSERT INTO logins (email, verified) VALUES ('bob@x.example', false)")
     company.begin("ann", "bob", "kim")
-    same(calls("create", "email"), ["ann@x.example", "kim@x.example"])
+    same(calls("add_login", "email"), ["ann@x.example", "kim@x.example"])
 
 
 def test_changed_never_admits_a_leaver_whose_login_create_returns(app, company):

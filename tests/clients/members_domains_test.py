@@ -11,7 +11,7 @@ from vendor import ask
 pytestmark = [
     pytest.mark.group("database/members_domains_in_{language}"),
     pytest.mark.needs("clients"),
-    pytest.mark.application(members=True, domains=True),
+    pytest.mark.application(members=True),
 ]
 
 
@@ -32,7 +32,7 @@ def _begin(company: Company, *people: str) -> list[str]:
 
 
 def _renaming() -> AbstractContextManager[None]:
-    return after("changed", """UPDATE logins SET email = account ->> 'email'
+    return after("synced", """UPDATE logins SET email = account ->> 'email'
                                WHERE id = (account ->> 'id')::INT AND account -> 'owned' <> '[]'""")
 
 
@@ -56,7 +56,7 @@ def test_owns_accepts_exactly_the_customers_verified_domains(app, company):
     other = Company(app)
     other.connect()
     _verify(other, "other.example")
-    company.app = Application(members=True, domains=True, probes=owned + foreign)
+    company.app = Application(members=True, probes=owned + foreign)
     assert "/setup/?domains#" in company.connect()
     _verify(company)
     _verify(company, "kx.example")
@@ -65,7 +65,7 @@ def test_owns_accepts_exactly_the_customers_verified_domains(app, company):
     company.assign("ann", emails=[{"value": "ann@foreign.example"}])
     company.go_live()
     same(company.deliver(), ["ann"])  # This `create` accepts her, and the library declines nobody.
-    same([calls("create", "owned"), calls("changed", "owned")], [[owned], [owned]])
+    same([calls("add_login", "owned"), calls("synced", "owned")], [[owned], [owned]])
 
 
 def test_an_international_domain_covers_both_spellings_unless_one_is_unsafe(company):
@@ -73,14 +73,14 @@ def test_an_international_domain_covers_both_spellings_unless_one_is_unsafe(comp
              "a@xn--acme-ue8a.example"]
     foreign = ["a@BÄCKER.example", "a@ba\N{COMBINING DIAERESIS}cker.example", "a@backer.example",
                "a@kacme.example", "a@\N{KELVIN SIGN}acme.example", "a@bücher.example"]
-    company.app = Application(members=True, domains=True, probes=owned + foreign)
+    company.app = Application(members=True, probes=owned + foreign)
     company.connect()
     _verify(company, "xn--bcker-gra.example")
     _verify(company, "xn--acme-ue8a.example")
     ask(201, "POST", f"{company.root}/domains", {"name": "xn--bcher-kva.example"})
     company.run_timer()
     company.go_live_with("ann")
-    same(calls("create", "owned"), [owned])
+    same(calls("add_login", "owned"), [owned])
 
 
 def test_a_person_who_was_declined_for_a_unicode_email_gets_a_login_after_the_upgrade(company):
@@ -99,12 +99,12 @@ def test_without_the_option_nothing_is_asked_or_passed(app, company):
     company.app = gateway.app
     assert "?domains" not in company.connect()
     _begin(company, "ann")
-    same([company.run_timer(), calls("create", "owned")], [["ann"], [None]])
+    same([company.run_timer(), calls("add_login", "owned")], [["ann"], [None]])
     same([path for path in gateway.paths if "domains" in path], [])
 
 
 def test_no_webhook_fetches_the_list_and_a_quiet_run_writes_nothing(app, company):
-    gateway = Gateway(domains=True)
+    gateway = Gateway()
     company.app = gateway.app
     [ann] = _begin(company, "ann")
     company.run_timer()
@@ -152,8 +152,8 @@ def test_a_retry_outlasts_a_failing_callback(app, company, callback):
 def test_a_retry_outlasts_a_crash(app, company):
     with _renaming():
         _skip_a_rename_and_a_joiner(company)
-        job = Application(members=True, domains=True)
-        with after("create", "PERFORM pg_advisory_xact_lock(1)"):
+        job = Application(members=True)
+        with after("add_login", "PERFORM pg_advisory_xact_lock(1)"):
             sql("SELECT pg_advisory_lock(1)")
             has_begun = is_blocked(job.start("catch_up", company.name))
             job.stop()
@@ -179,7 +179,7 @@ def test_an_overtaken_job_brings_no_deleted_domain_back(app, company):
 
     _begin(company)
     _verify(company, "y.example")
-    gateway = Gateway(after=overtake, domains=True)
+    gateway = Gateway(after=overtake)
     gateway.app.call("catch_up", company.name)
     company.assign("ann")
     same([company.deliver(), gateway.app.call("failures")], [[], []])
@@ -195,7 +195,7 @@ def test_failing_lists_keep_no_leaver_and_the_stored_domains_count(app, company)
     remaining = []
     for one in [company, *(Company(app) for _ in range(3))]:
         one.deactivate(*_begin(one, "ann"))
-    job = Gateway(before=fail, domains=True).app
+    job = Gateway(before=fail).app
     job.call("catch_up")
     same([remaining, len(job.call("failures"))], [[0, 0, 0], 3])
     company.assign("bob")
@@ -225,18 +225,18 @@ def _return_in_a_pause(company: Company) -> None:
 
 
 def test_connect_readmits_with_the_domains_that_are_verified_now(company):
-    company.app = Application(members=True, domains=True, probes=["a@x.example", "a@y.example"])
+    company.app = Application(members=True, probes=["a@x.example", "a@y.example"])
     _return_in_a_pause(company)
     _delete_domain(company)
     _verify(company, "y.example")
     company.connect()
-    same([company.deliver(), calls("changed", "owned")[-1]], [["ann", "bob"], ["a@y.example"]])
+    same([company.deliver(), calls("synced", "owned")[-1]], [["ann", "bob"], ["a@y.example"]])
 
 
 def test_connect_readmits_nobody_if_it_cannot_read_the_domains(app, company):
     _return_in_a_pause(company)
     path = f"{company.root}/domains"
-    gateway = Gateway(before=lambda asked: 500 if asked == path else None, domains=True)
+    gateway = Gateway(before=lambda asked: 500 if asked == path else None)
     gateway.app.fails("connect", company.name, provider="okta")
     same([company.catch_up(), company.name in app.call("customers")], [["bob"], False])
     company.connect()

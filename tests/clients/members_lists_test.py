@@ -122,9 +122,9 @@ def test_malformed_warnings_do_not_hide_a_restore(company, ann):
 def test_malformed_domains_leave_the_stored_ones_and_keep_no_leaver(company, ann):
     ask(201, "POST", f"{company.root}/domains", {"name": "x.example"})
     ask(200, "PATCH", f"{company.root}/domains/x.example", {"verified": True})
-    Gateway(domains=True).app.call("catch_up")
+    Gateway().app.call("catch_up")
     company.deactivate(ann)
-    for app in _forging("/domains", [*ARRAYS, [{"name": "x.example"}]], domains=True):
+    for app in _forging("/domains", [*ARRAYS, [{"name": "x.example"}]]):
         _assert_job_fails(app, company)
         assert sql("SELECT id FROM rollcall_items WHERE kind = 'domains' AND data ~ 'x.example'")
         same(list(company.members()), ["bob"])

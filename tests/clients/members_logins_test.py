@@ -4,7 +4,7 @@ import itertools
 import pytest
 
 from company import attempts, rows_with, sql
-from rig import after, calls, claims, failing, numbers
+from rig import calls, claims, failing, numbers
 from scim import same
 
 pytestmark = [
@@ -76,7 +76,7 @@ def test_whoever_accepts_after_being_deleted_stays_unmanaged(app, company):
     people = ["outsider1", "outsider2", "outsider3"]
     logins = [company.invite(person) for person in people]
     company.delete(unseen)
-    with failing("list"):
+    with failing("members"):
         app.receive(company)
     assert app.call("failures")
     same(company.catch_up(), people)
@@ -169,7 +169,7 @@ def test_a_second_login_leaves_after_losing_its_email(app, company):
     same(company.catch_up(), [])
 
 
-def test_a_second_login_of_the_rehearsal_leaves_even_if_list_fails(app, company):
+def test_a_second_login_of_the_rehearsal_leaves_even_if_members_fails(app, company):
     company.invite("ann")
     company.connect()
     ann = company.assign("ann")
@@ -178,7 +178,7 @@ def test_a_second_login_of_the_rehearsal_leaves_even_if_list_fails(app, company)
     company.invite("anna")
     company.catch_up()
     company.deactivate(ann)
-    with failing("list"):
+    with failing("members"):
         app.receive(company)
     assert app.call("failures")
     same([list(company.members()), company.catch_up()], [[], []])
@@ -213,7 +213,7 @@ def test_a_leaver_with_a_second_login_reads_few_rows(app, company):
     sql("TRUNCATE calls")
     with app.counting() as cost:
         same(len(company.deliver()), 60)
-    assert cost["rows"] <= 30 and None not in calls("list", "ids"), cost
+    assert cost["rows"] <= 30 and None not in calls("members", "ids"), cost
 
 
 def test_a_removed_member_stays_out_until_invited_or_reactivated(app, company):
@@ -281,7 +281,7 @@ def test_a_person_whose_login_was_deleted_returns_as_a_joiner(app, company):
 
 def test_a_return_whose_callback_failed_is_checked_when_it_is_repeated(app, company):
     [ron] = company.begin("ron")
-    for callback in "changed", "list", "create":
+    for callback in "synced", "members", "add_login":
         company.deactivate(ron)
         company.deliver()
         sql("DELETE FROM logins")
@@ -292,7 +292,7 @@ def test_a_return_whose_callback_failed_is_checked_when_it_is_repeated(app, comp
         same([callback, company.run_timer()], [callback, ["ron"]])
 
 
-def test_a_return_goes_to_the_old_login_without_create(app, company):
+def test_a_return_goes_to_the_old_login_without_a_search(app, company):
     company.invite("outsider")
     users = company.begin("ann", "outsider")
     for user in users:
@@ -301,24 +301,20 @@ def test_a_return_goes_to_the_old_login_without_create(app, company):
     company.rename(users[0], "anna")
     for user in users:
         company.reactivate(user)
-    attempts("creations")
-    same([company.deliver(), attempts("creations")], [["ann", "outsider"], 0])
+    attempts("searches")
+    same([company.deliver(), attempts("searches")], [["ann", "outsider"], 0])
 
 
-def test_a_return_waits_for_a_seat_that_both_callbacks_refuse(app, company):
+def test_a_return_waits_for_a_seat(app, company):
     ann, bob = company.begin("ann", "bob")
     login = company.login("ann")
     company.deactivate(ann)
     company.assign("kim")
     company.deliver()
-    sql("""CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE sql AS $$
-           SELECT id FROM logins
-           WHERE email = account ->> 'email' AND (SELECT count(*) FROM members) < 2 $$""")
-    with after("changed", """DELETE FROM members WHERE serial IN (
-                                 SELECT serial FROM members ORDER BY serial OFFSET 2)"""):
-        company.reactivate(ann)
-        same([company.deliver(), company.run_timer()], [["bob", "kim"]] * 2)
-        same(company.waiting(), [["ann", None, False]])
-        company.deactivate(bob)
-        company.deliver()
-        same([company.run_timer(), company.login("ann")], [["ann", "kim"], login])
+    company.set_seats(2)
+    company.reactivate(ann)
+    same([company.deliver(), company.run_timer()], [["bob", "kim"]] * 2)
+    same([company.waiting(), company.reasons()], [[["ann", None, False]], {"ann": "seat"}])
+    company.deactivate(bob)
+    company.deliver()
+    same([company.run_timer(), company.login("ann")], [["ann", "kim"], login])

@@ -4,7 +4,7 @@ import itertools
 import pytest
 
 from company import Company, renaming, sql
-from rig import OKTA, numbers
+from rig import OKTA, claims, numbers
 from scim import request, same
 
 pytestmark = [
@@ -146,7 +146,7 @@ def test_a_login_matched_by_user_name_keeps_it_until_that_changes(app, company):
 
 def test_an_invited_login_keeps_its_user_name_and_a_created_one_follows_the_email(app, company):
     [ann] = company.begin("ann")
-    company.assign("tq123", emails=[{"value": "outsider@x.example"}])
+    company.assign("tq123", emails=[{"value": claims("outsider")["email"]}])
     company.patch(ann, ("replace", "emails", [{"value": "anna@x.example"}]))
     with renaming():
         company.deliver()

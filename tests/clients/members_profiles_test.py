@@ -54,7 +54,7 @@ def test_it_reads_all_pages_omits_guests_and_outsiders_and_writes_nothing(compan
 def test_a_leaver_is_omitted_before_the_webhook_and_until_the_return_arrives(company, boss):
     company.deactivate(boss)
     same(_managers(company), {"ann": None})
-    with failing("changed", open=False):
+    with failing("synced", open=False):
         company.app.receive(company)
     company.reactivate(boss)
     same([list(company.members()), _managers(company)], [["ann", "boss"], {"ann": None}])

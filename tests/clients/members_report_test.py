@@ -97,7 +97,7 @@ def test_a_failed_role_update_does_not_prevent_a_confirmation(app, company):
     ann, bob = _begin(company, "ann", "bob")
     company.map_bakers(bob)
     company.deactivate(ann)
-    with failing("changed", open=True):
+    with failing("synced", open=True):
         app.receive(company)
         app.call("catch_up")
         company.reports(failing=[company.login("bob")])
@@ -110,7 +110,7 @@ def test_a_leaver_who_is_invited_again_remains_until_the_removal_works(app, comp
     company.deliver()
     company.run_timer()
     company.invite("ann")
-    with failing("changed", open=False):
+    with failing("synced", open=False):
         app.call("catch_up")
     assert app.call("failures")
     _assert_remaining(company)
@@ -120,7 +120,7 @@ def test_a_leaver_who_is_invited_again_remains_until_the_removal_works(app, comp
 
 def test_a_failed_removal_remains_although_list_omits_the_leaver(app, company):
     company.deactivate(*_begin(company, "ann"))
-    with failing("changed", open=False):
+    with failing("synced", open=False):
         app.receive(company)
         company.expel("ann")  # To the library, a suspended member whom `list` omits looks the same.
         app.call("catch_up")
@@ -134,7 +134,7 @@ def test_nothing_is_called_for_a_leaver_whom_list_has_omitted_before(company):
     [ann] = _begin(company, "ann")
     company.expel("ann")
     company.deactivate(ann)
-    with failing("changed"):
+    with failing("synced"):
         company.deliver()
         company.run_timer()
     company.assert_confirmed()
@@ -146,7 +146,7 @@ def test_a_leaver_whom_the_comparison_finds_is_reported_out_of_turn(app, company
     company.run_timer()
     sql("INSERT INTO rollcall_customers SELECT '0-' || n, '{}' FROM generate_series(1, 110) n")
     company.invite("ann")
-    with failing("changed", open=False):
+    with failing("synced", open=False):
         app.call("catch_up")
     assert app.call("failures")
     _assert_remaining(company)
@@ -155,7 +155,7 @@ def test_a_leaver_whom_the_comparison_finds_is_reported_out_of_turn(app, company
 def test_a_callback_that_removes_nobody_is_not_believed(app, company):
     company.deactivate(*_begin(company, "ann"))
     undo = "INSERT INTO members SELECT account ->> 'customer', (account ->> 'id')::INT, 'member'"
-    with after("changed", undo):
+    with after("synced", undo):
         app.call("catch_up")
     _assert_remaining(company)
 
@@ -172,7 +172,7 @@ def test_a_failed_comparison_reports_nothing(app, company):
     company.deactivate(*_begin(company, "ann"))
     company.deliver()
     before = company.report()
-    with failing("list"):
+    with failing("members"):
         app.call("catch_up")
     same([len(app.call("failures")), company.report()], [1, before])
 

@@ -16,7 +16,7 @@ def test_an_owed_removal_rests_in_a_pause_and_ends_with_a_release(app, company):
     login = company.invite("ann", "owner")
     [ann] = company.begin("ann")
     company.deactivate(ann)
-    with failing("changed"):
+    with failing("synced"):
         app.receive(company)
     assert app.call("failures")
     company.call("disconnect")

@@ -33,7 +33,7 @@ def test_nobody_waits_for_an_invitation_until_create_has_declined(app, company):
         company.assign(person)
     company.deliver()
     company.go_live()
-    with failing("create", email="ann@x.example"):
+    with failing("add_login", email="ann@x.example"):
         app.receive(company)
         assert {person for person, *_ in company.waiting()} <= {"outsider"}
         company.call("catch_up")

@@ -27,9 +27,9 @@ def test_catching_up_compares_in_a_stored_turn(app, company):
             json_build_object('customer', org, 'id', login::text, 'open', true)
         FROM members""", names)
     app.call("catch_up")
-    same(calls("list", "customer"), names[:2])
+    same(calls("members", "customer"), names[:2])
     Application(members=True).call("catch_up")
-    same(calls("list", "customer"), names + names[:1])
+    same(calls("members", "customer"), names + names[:1])
 
 
 def test_customers_without_work_share_the_search_for_it(app, language):
@@ -178,7 +178,7 @@ def test_a_rehearsal_that_the_timer_overtakes_admits_only_the_right_people(app, 
     company.delete(company.assign("tester"))
     company.go_live()
     same([company.run_timer(), company.deliver()], [[], ["ann"]])
-    same(calls("create", "user_key"), ["key-ann"])
+    same(calls("add_login", "user_key"), ["key-ann"])
 
 
 def test_a_return_brings_no_former_team_back(app, company):
@@ -190,7 +190,7 @@ def test_a_return_brings_no_former_team_back(app, company):
     sql("TRUNCATE calls")
     company.reactivate(ann)
     company.run_timer()
-    same(calls("changed", "open"), [])
+    same(calls("synced", "open"), [])
     company.deliver()
     same(company.members()["ann"]["groups"], [])
 
@@ -215,7 +215,7 @@ def _with_leavers(app, count):
 
 
 def _fail_to_remove(company):
-    with failing("changed"):
+    with failing("synced"):
         company.app.receive(company)
     assert company.app.call("failures") and company.members()
 
@@ -317,7 +317,7 @@ def test_overlapping_timers_reach_a_later_customers_leaver(app, company):
 def test_a_leaver_whose_callback_fails_holds_up_no_other(app, company):
     for user in company.begin("ann", "bob"):
         company.deactivate(user)
-    with failing("changed", id=company.login("ann")):
+    with failing("synced", id=company.login("ann")):
         app.call("catch_up")
     same([len(app.call("failures")), list(company.members())], [1, ["ann"]])
     same(company.run_timer(), [])

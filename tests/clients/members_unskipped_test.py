@@ -53,10 +53,10 @@ def test_a_member_with_a_refused_name_is_matched_and_keeps_its_login(company):
     _give_names(NAMES)
     company.rehearse("wide")
     login = company.login("wide")
-    assert set(calls("changed", "name")) <= {NAMES["wide"]}
+    assert set(calls("synced", "name")) <= {NAMES["wide"]}
     user = company.assign("wide", displayName="wide@x.example")
     company.go_live_with()
-    same(calls("changed", "name")[-1], "wide@x.example")
+    same(calls("synced", "name")[-1], "wide@x.example")
     same(company.login("wide"), login)
     company.deactivate(user)
     same(company.deliver(), [])

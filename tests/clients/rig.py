@@ -36,9 +36,11 @@ from web import CLOSE, PATIENCE_S
 
 HERE = Path(__file__).resolve().parent
 DEPLOY = HERE.parents[1] / "deploy"
+DOMAIN = "x.example"
 OKTA = {"issuer": "https://idp.example", "provider": "okta"}
 KEY = b"the key that signs the webhooks"
 SECRET = "whsec_" + base64.b64encode(KEY).decode()
+ROLES = ["baker", "member"]  # Of these, Rollcall knows only the first.
 PROVISIONING = {"provision": True, "tickets": True,
                 "callbacks": ["changed", "end_sessions", "group", "failed"]}
 BACKENDS = "pg_stat_activity WHERE usename = 'application'"
@@ -116,20 +118,20 @@ class Application(Caller):
     The hosts list the drivers. With `swallows`, callbacks ignore errors of SQL.
     `callbacks` names those beside `create`. With `records`, they also write to the table `calls`.
     With `nests`, `changed` calls the library: it "reads" its account, or "writes" by removing it.
-    With `members`, the calls are those of `Members`, whose callbacks are in members.sql.
-    Of `group` and `profile` it has those in `extras`.
-    With `domains`, their account has `owned`: those of `probes` and its email that `owns` accepts.
+    With `members`, the calls are those of `Members`, whose store is in members.sql.
+    Of `group` and `profile` it has those in `extras`. Its call `accept` needs no `expires`.
+    An option that is None, such as `secret`, is left out.
     The call `failures` returns what `failed` has got since the last such call.
     """
 
     def __init__(self, driver="default", swallows=False, records=False, nests=None,
                  callbacks=("changed", "end_sessions"), members=False, extras=("group",),
-                 probes=(), **options):
+                 **options):
         defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": tokens["admin"],
-                    "timeout": PATIENCE_S, "secret": SECRET}
+                    "timeout": PATIENCE_S, "secret": SECRET, "roles": ROLES if members else None}
+        given = {name: value for name, value in (defaults | options).items() if value is not None}
         settings = {"driver": driver, "swallows": swallows, "records": records, "nests": nests,
-                    "callbacks": callbacks, "members": members, "extras": extras, "probes": probes,
-                    "options": defaults | options}
+                    "callbacks": callbacks, "members": members, "extras": extras, "options": given}
         self.pending = {}
         self.process = subprocess.Popen(
             [*host_command(), json.dumps(settings)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -190,6 +192,8 @@ class Application(Caller):
                 SELECT * FROM statistics.pg_stat_statements WHERE userid = 'application'::regrole)
             SELECT json_build_object(
                 'statements', (SELECT sum(calls) FROM statements),
+                'store_calls', (SELECT coalesce(sum(calls), 0) FROM statements
+                                WHERE query ~ '^SELECT store_'),
                 'rows', sum(seq_tup_read + idx_tup_fetch),
                 'blocks', sum(heap_blks_read + heap_blks_hit + idx_blks_read + idx_blks_hit),
                 'writes', sum(n_tup_ins + n_tup_upd + n_tup_del),
@@ -253,7 +257,9 @@ def signed(messages):
 
 
 def claims(person):
-    return {"iss": OKTA["issuer"], "sub": f"key-{person}", "email": f"{person}@x.example"}
+    """The email of each "outsider" is in another domain."""
+    domain = "elsewhere.example" if str(person).startswith("outsider") else DOMAIN
+    return {"iss": OKTA["issuer"], "sub": f"key-{person}", "email": f"{person}@{domain}"}
 
 
 def sessions():

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 const pg = createRequire(import.meta.url)('pg');
 const { Members, Rollcall, fromBroker, fromPolis, fromSaml, postgres } = await import(process.argv[2]);
 const settings = JSON.parse(process.argv[3]);
+const DAY_MS = 24 * 3600 * 1000;
 const connections = new Map();
 const failures = [];
 
@@ -104,20 +105,22 @@ const CALLBACKS = {
     failed: (error, subject) => failures.push({ ...subject, error: error.message }),
 };
 
-/** If the callback has got `owns`, adds the emails for which that is true. */
-function withOwned(account, owns) {
-    if (!owns) return account;
-    return { ...account, owned: [...(settings.probes ?? []), account.email].filter(owns) };
+const STORE_METHODS = ['members', 'login', 'holders', 'add_login', 'set_email', 'end_credentials',
+    'add_member', 'set_roles', 'remove_member', 'has_seat', 'synced'];
+
+/** Each method of the store is a function of members.sql. */
+function inStore(method) {
+    return async (client, org, ...args) => {
+        const { rows } = await client.query(`SELECT store_${method}($1, $2) AS result`, [org, JSON.stringify(args)]);
+        return rows[0].result;
+    };
 }
 
 function openMembers(pool) {
-    const inSql = name => async (client, subject, owns) =>
-        (await client.query(`SELECT on_${name}($1) AS result`, [withOwned(subject, owns)])).rows[0].result;
-    const extras = { group: inSql('group'), profile: CALLBACKS.profile };
+    const extras = { group: (client, team) => client.query('SELECT on_group($1)', [team]), profile: CALLBACKS.profile };
     return new Members({
         database: postgres(pool),
-        list: (client, customer, ids) => inSql('list')(client, { customer, ids }),
-        ...Object.fromEntries(['create', 'changed'].map(name => [name, inSql(name)])),
+        logins: Object.fromEntries(STORE_METHODS.map(method => [camelCase(method), inStore(method)])),
         ...Object.fromEntries(settings.extras.map(name => [name, extras[name]])),
         failed: CALLBACKS.failed,
         ...translate(settings.options),
@@ -155,6 +158,7 @@ function call(rollcall, { name, args, options }) {
     if (name.startsWith('rollcall.')) return rollcall.rollcall[name.split('.')[1]](...args);
     if (name.endsWith('webhook')) return post(rollcall, name, ...args);
     if (name === 'catch_up') return rollcall.catchUp(...args);
+    if (name === 'accept') return rollcall.accept(...args, { ...options, expires: new Date(Date.now() + DAY_MS) });
     if (name === 'admit' || name === 'check') {
         const { lock = true, ...rest } = options;
         return lock ? rollcall[name](...args, enter, rest) : rollcall[name](...args, rest);
