@@ -33,7 +33,8 @@ helpers = CasesTest.new('plans')
 JSON.load_file('drawn.json', symbolize_names: true).each do |one|
   facts = helpers.send(:facts_from, **one[:facts])
   plan = Rollcall.decide(facts)
-  puts JSON.generate([helpers.send(:shorten, plan), Rollcall.outdated(facts, plan)])
+  puts JSON.generate(expect: helpers.send(:shorten, plan), outdated: Rollcall.outdated(facts, plan),
+                     lacking_keys: facts.leavers_lacking_keys.map(&:id))
 end
 $stdout.flush
 exit!(true)
@@ -59,14 +60,14 @@ def folder(tmp_path_factory):
 def cases(folder):
     seed = int(os.environ.get("SEED", 1))
     random = Random(seed)
-    drawn = [{"name": f"seed {seed}, case {number}", "facts": draw_facts(random), "outdated": []}
+    drawn = [{"name": f"seed {seed}, case {number}", "facts": draw_facts(random)}
              for number in range(COUNT)]
     (folder / "drawn.json").write_text(json.dumps(drawn))
     output = subprocess.check_output(["ruby", "-e", RUBY_PLANS], cwd=folder, encoding="utf-8")
     results = output.splitlines()
     assert len(results) == COUNT, output[-2000:]
     for case, result in zip(drawn, results):
-        case["expect"], case["outdated"] = json.loads(result)
+        case.update(json.loads(result))
     return drawn
 
 
@@ -79,6 +80,8 @@ def test_the_random_facts_reach_each_action_and_field_of_the_written_cases(cases
     written = json.loads((ROOT / CLIENTS / "mirror/cases.json").read_text())
     assert _kinds_of_results(cases) >= _kinds_of_results(written)
     assert any(case["outdated"] for case in cases)
+    assert any(case["lacking_keys"] for case in cases)
+    assert any("tie" in step for case in cases for step in case["expect"]["steps"])
 
 
 @pytest.mark.parametrize("language", ["go", "php"])

@@ -7,8 +7,9 @@ from random import Random
 
 LOGINS = ["0", "1", "9", "10", "01", "1e1", "a", "A", "\uff41", "\U0001d44e"]
 IDS = ["1", "2", "3", "10", "11"]
-KEYS = ["", "", "0", "1", "01", "k", "K"]
+KEYS = ["", "", "0", "1", "01", "k", "K", "k:1"]
 EMAILS = ["", "a@x.example", "b@x.example", "c@y.example", "d@z.example"]
+TIES = ["~1:k", "~1:", "~2:1", "~3:K", "~10:k:1", "~11:0"]
 STATES = ["", "", "out", "leaving", "v1", "v2", "v1!", "v1?", "v1??!", "v1???"]
 DOMAINS = [{}, {"domains_unknown": True}, {"domains": []}, {"domains": ["x.example"]},
            {"domains": ["x.example", "y.example"]}]
@@ -21,6 +22,15 @@ def draw_facts(random: Random) -> dict:
     def chance(share: float) -> bool:
         return random.random() < share
 
+    def link() -> dict:
+        if chance(0.25):
+            return {"id": pick(TIES), "key": "", "state": ""}
+        return {"id": pick([*IDS, "", "-", "-1", "-10"]), "key": pick(KEYS), "state": pick(STATES)}
+
+    def member() -> dict:
+        field = "unverified_email" if chance(0.35) else "email"
+        return {"email": "", "name": "", "keep": chance(0.3), field: pick(EMAILS)}
+
     pick = random.choice
     logins = random.sample(LOGINS, 5)
     active = some(IDS)
@@ -28,10 +38,8 @@ def draw_facts(random: Random) -> dict:
         "live": chance(0.6),
         "was_live": chance(0.6),
         "restored": chance(0.2),
-        "links": {login: {"id": pick([*IDS, "", "-", "-1", "-10"]), "key": pick(KEYS),
-                          "state": pick(STATES)} for login in some(logins)},
-        "members": {login: {"email": pick(EMAILS), "name": "", "keep": chance(0.3)}
-                    for login in some(logins)},
+        "links": {login: link() for login in some(logins)},
+        "members": {login: member() for login in some(logins)},
         "people": [{"id": one, "key": pick(KEYS), "name": "", "email": pick(EMAILS),
                     "user_name": pick([*EMAILS, "7"]), "roles": None, "confirmed": chance(0.8),
                     "version": pick(["v1", "v2"])} for one in active],

@@ -12,6 +12,7 @@ class CasesTest < Minitest::Test
 
       assert_equal one[:expect], shorten(plan)
       assert_equal one[:outdated], Rollcall.outdated(facts, plan) if one[:outdated]
+      assert_equal one[:lacking_keys], facts.leavers_lacking_keys.map(&:id) if one[:lacking_keys]
     end
   end
 
@@ -20,7 +21,7 @@ class CasesTest < Minitest::Test
   def facts_from(links:, members:, people:, leavers:, **flags)
     Rollcall::Facts.new(
       links: links.to_h { |login, link| [login.to_s, Rollcall::Link.new(*link.values_at(:id, :key, :state))] },
-      members: members.to_h { |login, member| [login.to_s, Rollcall::Member.new(**member)] },
+      members: members.to_h { |login, member| [login.to_s, Rollcall::Member.new(unverified_email: '', **member)] },
       people: people.map { |person| Rollcall::Person.new(**person) },
       leavers: leavers.map { |leaver| Rollcall::Leaver.new(*leaver.values_at(:id, :email, :key, :inactive)) },
       **flags
@@ -30,7 +31,8 @@ class CasesTest < Minitest::Test
   # Returns the plan in the format of the field "expect".
   def shorten(plan)
     steps = plan.steps.map do |step|
-      { action: step.action.to_s, login: step.login, link: step.link.to_h, email: step.person&.email || '' }
+      { action: step.action.to_s, login: step.login, link: step.link.to_h, email: step.person&.email || '',
+        tie: step.tie&.to_h }.compact
     end
     plan.to_h.merge(steps:, waiting: plan.waiting.map(&:id), differing: plan.differing.transform_keys(&:to_sym))
   end
