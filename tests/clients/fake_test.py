@@ -19,11 +19,12 @@ pytestmark = [pytest.mark.group("clients/the_fakes_answer_as_a_node_does"),
               pytest.mark.cluster(ROLLCALL_ATTRIBUTES=",".join(f"{one}={one}" for one in DECLARED))]
 
 HERE = Path(__file__).resolve().parent
+OPTIONS = {"attributes": DECLARED, "roles": [*ROLES, "member"]}
 SEED = int(os.environ.get("SEED") or 1)
 PLAYERS = [[sys.executable, "-B", HERE / "fake/player.py"], ["node", HERE / "fake/player.mjs"]]
 # The members of responses that the libraries read, besides lists and sequence numbers.
 MEMBERS = ["user", "roles", "allowed", "confirmed", "live", "reason", "match", "id", "name",
-           "description", "provider", "externalId", "attributes"]
+           "description", "provider", "externalId", "attributes", "email", "active"]
 
 
 def _sequence(number: int, warnings: list[int]) -> int:
@@ -39,6 +40,16 @@ def _event(event: Object, warnings: list[int]) -> list:
     return [event["directory"], _sequence(event["sequence"], warnings), event["type"], data]
 
 
+def _change(change: Object) -> list:
+    """The libraries read a user's whole resource, and of a group only its names."""
+    resource = change.get("resource", {})
+    names = {"id", "displayName", "externalId"}
+    if change["type"] == "User":
+        names = resource.keys() - {"meta", "schemas"}
+    return [change["type"], change["id"], change.get("group"),
+            {name: resource.get(name) for name in names}]
+
+
 def _body(body: Any, warnings: list[int]) -> Any:
     if isinstance(body, list):
         return [_body(one, warnings) for one in body]
@@ -47,6 +58,8 @@ def _body(body: Any, warnings: list[int]) -> Any:
         "users": _body(body.get("users", []), warnings) if "more" in body else [],
         "manager": body.get("manager") and [body["manager"]["id"], body["manager"]["externalId"]],
         "Resources": _body(body.get("Resources", []), warnings),
+        "changes": sorted((_change(one) for one in body.get("changes", [])
+                           if not one.get("deleted")), key=lambda one: one[:3]),
         "events": [_event(event, warnings) for event in body.get("events", [])]}
 
 
@@ -63,7 +76,7 @@ def _compare(name: str, tell=Story.tell, **settings: object) -> None:
     tell(story)
     warnings = [number for outcome in story.outcomes for number in outcome["warnings"]]
     for player in PLAYERS:
-        output = subprocess.check_output([*player, *DECLARED],
+        output = subprocess.check_output([*player, json.dumps(OPTIONS)],
                                          input=json.dumps(story.steps).encode())
         for step, outcome, line in zip(story.steps, story.outcomes, output.splitlines(),
                                        strict=True):
@@ -74,7 +87,7 @@ def _compare(name: str, tell=Story.tell, **settings: object) -> None:
 
 @pytest.fixture(scope="module", autouse=True)
 def roles(cluster: Path) -> None:
-    for role in [*ROLES, "member"]:
+    for role in OPTIONS["roles"]:
         request("POST", "/roles", {"name": role})
 
 
@@ -88,6 +101,10 @@ def test_a_leaver_quits_only_the_groups_without_an_external_id() -> None:
 
 def test_with_a_default_role() -> None:
     _compare("entra", default_role="member")
+
+
+def test_a_recreated_person_and_released_keys() -> None:
+    _compare("anew", Story.tell_of_a_new_start)
 
 
 def test_attributes_and_managers() -> None:

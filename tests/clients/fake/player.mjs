@@ -2,7 +2,7 @@
 import { json } from 'node:stream/consumers';
 import { FakeServer } from '../../../deploy/examples/app/dist/rollcall-client/testing/index.js';
 
-const fake = new FakeServer({ attributes: process.argv.slice(2) });
+const fake = new FakeServer(JSON.parse(process.argv[2]));
 const handles = new Map();
 
 async function request(method, path, body) {

@@ -6,7 +6,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[3] / "app/clients/python"))
 from rollcall_client.testing import FakeServer  # noqa: E402
 
-fake = FakeServer(attributes=sys.argv[1:])
+fake = FakeServer(**json.loads(sys.argv[1]))
 handles = {}
 
 

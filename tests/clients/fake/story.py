@@ -35,7 +35,7 @@ class Story:
         self.groups: dict[str, str] = {}  # The keys, by id.
         self.memberships: list[tuple[str, str]] = []
         self.application = _token(role="admin")
-        settings |= {"name": name, "live": False, "provider": "okta"}
+        settings |= {"name": name, "live": False}
         self.ask("POST", "/directories", settings)
         self.provider = _token(role="write", directory=name)
 
@@ -43,6 +43,7 @@ class Story:
         self.ask("GET", "/directories/missing/access?id=1")
         self.ask("GET", f"{self.root}/access?missed=no_claim")
         self.ask("PATCH", self.root, {"provider": "entra"})
+        self.ask("GET", f"/roles/{ROLES[0]}")
         self.announce()
         self.declare_role()
         actions = [self.join, self.change, self.leave, self.rejoin, self.delete, self.rename,
@@ -62,6 +63,28 @@ class Story:
             self.ask("GET", self.root)
             self.ask("GET", f"{self.root}/access-list")
             self.ask("GET", f"{self.root}/profiles?since=0")
+            self.ask("GET", f"{self.root}/changes?view=scim")
+            self.ask("GET", f"{self.root}/users?active=false&limit=2&after={number}")
+
+    def tell_of_a_new_start(self) -> None:
+        """A person is created again with the same key, and then all keys are released."""
+        self.ask("GET", "/roles")
+        self.ask("GET", "/roles/missing")
+        self.ask("GET", "/directories/-/events?since=now")
+        details = {"email": EMAILS[0], "name": "Li", "key": "k", "attributes": {}}
+        for is_last in False, True:
+            person = self.scim("POST", "/Users", _resource(**details))
+            self.record(None, "join", result=person, **details)
+            if not is_last:
+                self.scim("DELETE", path_of(person))
+                self.record(person, "delete")
+        self.add_group()
+        support = _token(role="support")
+        self.ask("POST", f"{self.root}/release-keys", {"source": "disconnect"}, support)
+        self.ask("GET", f"{self.root}/changes?view=scim")
+        request("PATCH", self.root, {"live": True})
+        self.record(None, "go_live")
+        self.ask("POST", f"{self.root}/release-keys", {"source": "disconnect"}, support)
 
     def tell_of_managers(self) -> None:
         """The managers include a placeholder, a leaver, the same person, and two who both fit."""
@@ -268,6 +291,8 @@ class Story:
                    {"userName": email}]
         filters = [f"externalId eq {json.dumps(key)}",
                    f"active eq true and emails.value eq {json.dumps(email)}"]
+        holders = quote(f"emails.value eq {json.dumps(email)}")
+        self.ask("GET", f"{self.root}/scim/v2/Users?attributes=active,externalId&filter={holders}")
         paths = [f"access?{urlencode(query)}" for query in queries]
         paths += [f"scim/v2/Users?attributes=id&count=2&filter={quote(one)}" for one in filters]
         self.ask("GET", f"{self.root}/{self.pick(paths)}")

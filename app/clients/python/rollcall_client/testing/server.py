@@ -42,6 +42,7 @@ class FakeServer:
 
     Args:
         attributes: The names in your setting `ROLLCALL_ATTRIBUTES`, for `Members.profiles`.
+        roles: The names of Rollcall's shared roles. By default, every role exists.
 
     Attributes:
         options: Keyword arguments for `Members`, `Rollcall`, or their asynchronous forms.
@@ -51,10 +52,14 @@ class FakeServer:
             `Unavailable`, and webhooks stay queued.
     """
 
-    def __init__(self, *, attributes: Sequence[str] = ()) -> None:
-        if isinstance(attributes, str):
-            raise TypeError("Pass a list of names as `attributes`, not a string.")
+    def __init__(
+        self, *, attributes: Sequence[str] = (), roles: Sequence[str] | None = None
+    ) -> None:
+        for option, names in ("attributes", attributes), ("roles", roles):
+            if isinstance(names, str):
+                raise TypeError(f"Pass a list of names as `{option}`, not a string.")
         self._declared = tuple(attributes)
+        self._shared_roles = None if roles is None else tuple(roles)
         self._directories: dict[str, Directory] = {}
         self._lock = threading.Lock()
         self.down = False
@@ -107,7 +112,8 @@ class FakeServer:
         # Answer 500, because the library would retry most other failures, and slow the tests.
         if self.down:
             return 500, {}, b"{}"
-        request = Request(method, urlsplit(url), json.loads(body or b"{}"), self._declared)
+        content = json.loads(body or b"{}")
+        request = Request(method, urlsplit(url), content, self._declared, self._shared_roles)
         with self._lock:
             status, answer = respond(self._directories, request)
             return status, {}, json.dumps(answer).encode()

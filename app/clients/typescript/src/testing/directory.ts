@@ -10,6 +10,7 @@ export type Event = {
   type: string;
   directory: string;
   sequence: number;
+  index: number;
   data: Resource & { user?: User };
 };
 
@@ -30,6 +31,9 @@ function byId(first: string, second: string): number {
   const number = (id: string): number => Number(id.replace('g', ''));
   return number(first) - number(second) || first.localeCompare(second);
 }
+
+/** Orders the events of all directories, as the index of Rollcall's log does. */
+let lastIndex = 0;
 
 export class Directory {
   readonly created = new Date().toISOString();
@@ -75,6 +79,10 @@ export class Directory {
     return group;
   }
 
+  groups(): StoredGroup[] {
+    return [...this.#groups.values()];
+  }
+
   find(by: Lookup, value: string): StoredUser[] {
     const users = [...this.users.values()];
     if (by === 'externalId') return users.filter((user) => user.externalId === value);
@@ -104,6 +112,17 @@ export class Directory {
     for (const user of this.users.values()) {
       if (!user.externalId) this.updateUser(user.id, { active: false });
     }
+  }
+
+  /** Clears the external IDs of a directory that has never been live. */
+  releaseKeys(): void {
+    for (const id of this.users.keys()) this.#writeUser(id, { externalId: null });
+    for (const { summary } of this.#groups.values()) {
+      const previous = { externalId: summary.externalId };
+      summary.externalId = null;
+      if (previous.externalId) this.#emit('group.updated', { group: summary, previous });
+    }
+    this.#deletedGroups.clear();
   }
 
   createUser(details: Omit<StoredUser, 'id' | 'userName' | 'active'>): string {
@@ -280,6 +299,7 @@ export class Directory {
       type,
       directory: this.settings.name,
       sequence,
+      index: ++lastIndex,
       data: JSON.parse(JSON.stringify(data)),
     };
     this.undelivered.add(event);

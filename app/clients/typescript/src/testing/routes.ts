@@ -2,8 +2,9 @@
 import { domainToASCII, domainToUnicode } from 'node:url';
 import type { Role } from '../customers/roles.js';
 import { Directory, type Lookup, type Settings } from './directory.js';
+import { listChanges, listEvents } from './feeds.js';
 import { listProfiles } from './profiles.js';
-import { summaryOf, type StoredUser } from './users.js';
+import { resourceOf, summaryOf, type StoredUser } from './users.js';
 
 type Request = {
   method: string;
@@ -11,13 +12,15 @@ type Request = {
   body: Record<string, unknown>;
   /** The names of the attributes that the server declares. */
   declared: readonly string[];
+  /** The names of the shared roles, or undefined if every role exists. */
+  sharedRoles: readonly string[] | undefined;
 };
 export type Reply = [status: number, body: object];
 type Handler = (directory: Directory, request: Request, id: string) => Reply;
 
 const LOOKUPS: Lookup[] = ['id', 'externalId', 'userName', 'email'];
 const SETTINGS = ['provider', 'checks_sign_ins', 'manager_by'];
-const FILTER = /^(externalId|active eq true and emails\.value) eq (".*")$/s;
+const FILTER = /^(externalId|(?:active eq true and )?emails\.value) eq (".*")$/s;
 const NO_DIRECTORY: Reply = [
   404,
   { reason: 'no_directory', detail: 'The customer has no directory. Call `connect` first.' },
@@ -34,7 +37,10 @@ const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['GET', /^domains$/, listDomains],
   ['GET', /^report$/, showReport],
   ['PUT', /^report$/, storeReport],
-  ['GET', /^events$/, newestEvents],
+  ['POST', /^release-keys$/, releaseKeys],
+  ['GET', /^events$/, (directory, { url }) => [200, listEvents([directory], url.searchParams)]],
+  ['GET', /^changes$/, changes],
+  ['GET', /^users$/, listInactive],
   ['POST', /^users$/, addUser],
   ['DELETE', /^users\/(\d+)$/, eraseUser],
   ['GET', /^announcements$/, listAnnouncements],
@@ -64,6 +70,13 @@ export function respond(directories: Map<string, Directory>, request: Request): 
   }
 
   const [, root, name, ...rest] = url.pathname.split('/');
+  if (method === 'GET' && root === 'roles') {
+    if (name) return findSharedRole(request, decodeURIComponent(name));
+    return [200, [...(request.sharedRoles ?? [])].sort().map((role) => ({ name: role }))];
+  }
+  if (method === 'GET' && url.pathname === '/directories/-/events') {
+    return [200, listEvents(directories.values(), url.searchParams)];
+  }
   if (root !== 'directories' || !name) return unsupported(request);
   const directory = directories.get(name);
   if (!directory) return NO_DIRECTORY;
@@ -95,7 +108,8 @@ function addDirectory(directories: Map<string, Directory>, settings: Settings): 
 }
 
 function changeSetting(directory: Directory, request: Request): Reply {
-  if (!SETTINGS.includes(Object.keys(request.body).join())) return unsupported(request);
+  if (!Object.keys(request.body).every((name) => SETTINGS.includes(name)))
+    return unsupported(request);
   Object.assign(directory.settings, request.body);
   return [200, describe(directory)];
 }
@@ -145,20 +159,30 @@ function search(directory: Directory, request: Request): Reply {
   const match = FILTER.exec(filter);
   if (!match) return unsupported(request);
   const value = JSON.parse(match[2]);
-  const users =
-    match[1] === 'externalId'
-      ? directory.find('externalId', value)
-      : directory.find('email', value).filter((user) => user.active);
-  return [200, { Resources: users.map(({ id }) => ({ id })) }];
+  const users = directory
+    .find(match[1] === 'externalId' ? 'externalId' : 'email', value)
+    .filter((user) => user.active || !match[1].startsWith('active'));
+  const names = ['id', ...(request.url.searchParams.get('attributes') ?? 'id').split(',')];
+  const select = (user: StoredUser): object =>
+    Object.fromEntries(Object.entries(resourceOf(user)).filter(([name]) => names.includes(name)));
+  return [200, { Resources: users.map(select) }];
 }
 
-function newestEvents(directory: Directory, request: Request): Reply {
-  const { type, order, limit, since = '0' } = Object.fromEntries(request.url.searchParams);
-  if (!limit || order !== 'desc') return unsupported(request);
-  const events = directory.events.filter((event) => !type || type.split(',').includes(event.type));
-  const end = Number(since) + Number(limit);
-  const page = events.reverse().slice(Number(since), end);
-  return [200, { events: page, next: String(end), more: end < events.length }];
+function changes(directory: Directory, request: Request): Reply {
+  return request.url.search === '?view=scim' ? [200, listChanges(directory)] : unsupported(request);
+}
+
+function releaseKeys(directory: Directory): Reply {
+  if (directory.live) {
+    return [403, { detail: 'Only an `admin` token may do this once a directory has been live.' }];
+  }
+  directory.releaseKeys();
+  return [200, describe(directory)];
+}
+
+function findSharedRole({ sharedRoles }: Request, name: string): Reply {
+  if (!sharedRoles || sharedRoles.includes(name)) return [200, { name }];
+  return [404, { detail: 'No role has this name.' }];
 }
 
 function addUser(directory: Directory, { body }: Request): Reply {
@@ -181,11 +205,21 @@ function eraseUser(directory: Directory, request: Request, id: string): Reply {
   return [204, {}];
 }
 
-function listAnnouncements(directory: Directory, { url }: Request): Reply {
+function listAnnouncements(directory: Directory, request: Request): Reply {
+  const announced = [...directory.announcements].map((id) => directory.user(id));
+  return listUsers(announced, request);
+}
+
+function listInactive({ users }: Directory, request: Request): Reply {
+  if (request.url.searchParams.get('active') !== 'false') return unsupported(request);
+  const inactive = [...users.values()].filter((user) => !user.active);
+  return listUsers(inactive, request);
+}
+
+function listUsers(users: StoredUser[], { url }: Request): Reply {
   const { after = '0', limit = 'Infinity' } = Object.fromEntries(url.searchParams);
-  const ids = [...directory.announcements].filter((id) => Number(id) > Number(after));
-  const users = ids.slice(0, Number(limit)).map((id) => directory.user(id));
-  return [200, users.map(({ id, name, email }) => ({ id: Number(id), name, email }))];
+  const page = users.filter(({ id }) => Number(id) > Number(after)).slice(0, Number(limit));
+  return [200, page.map(({ id, name, email }) => ({ id: Number(id), name, email }))];
 }
 
 function withdraw(directory: Directory, _request: Request, id: string): Reply {

@@ -17,6 +17,7 @@ export type Receiver = (body: string, headers: Record<string, string>) => unknow
 export class FakeServer {
   readonly #directories = new Map<string, Directory>();
   readonly #declared: readonly string[];
+  readonly #sharedRoles: readonly string[] | undefined;
 
   /**
    * Set this to true to simulate an outage. Requests then fail immediately with `Unavailable`, and
@@ -47,11 +48,15 @@ export class FakeServer {
    *
    * @param options.attributes The names in your setting `ROLLCALL_ATTRIBUTES`, for
    *   `Members.profiles`.
+   * @param options.roles The names of Rollcall's shared roles. By default, every role exists.
    */
-  constructor(options: { attributes?: readonly string[] } = {}) {
-    if (typeof options.attributes === 'string') {
-      throw new TypeError('Pass a list of names as `attributes`, not a string.');
+  constructor(options: { attributes?: readonly string[]; roles?: readonly string[] } = {}) {
+    for (const option of ['attributes', 'roles'] as const) {
+      if (typeof options[option] === 'string') {
+        throw new TypeError(`Pass a list of names as \`${option}\`, not a string.`);
+      }
     }
+    this.#sharedRoles = options.roles;
     this.#declared = options.attributes ?? [];
   }
 
@@ -92,6 +97,7 @@ export class FakeServer {
       url: new URL(url),
       body: JSON.parse(body),
       declared: this.#declared,
+      sharedRoles: this.#sharedRoles,
     });
   }
 }
