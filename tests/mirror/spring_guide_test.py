@@ -17,7 +17,7 @@ from harness import STACK
 from job import ROOT
 from needs import LAST_TREE
 from scim import FRONT, same
-from server import delete, url_of
+from server import api, delete, url_of
 from shop import Shop, on_postgresql
 from spring_app import (EXAMPLE, JAVA, PAGE, QUICK, Instance, commands, compile_quickly,
                         guide_files, save, started)
@@ -114,7 +114,8 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, tree: Path, cleanup: E
 
     terminal.run(add_owner)
     assert owner.signs_in(c.email("owner"))
-    assert "/setup" in owner.submit("/orgs/maple/provisioning", provider="okta").location
+    form = {} if tree == ROOT else {"provider": "okta"}
+    assert "/setup" in owner.submit("/orgs/maple/provisioning", **form).location
     same(json.loads(owner.visit("/orgs/maple/provisioning/status").text)["state"], "REHEARSAL")
 
     terminal.run(assign + go_live)
@@ -138,7 +139,8 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, tree: Path, cleanup: E
     same([instance.errors() for instance in instances], [[], []])
 
     delete("maple")
-    page = owner.visit("/orgs/maple/provisioning/status")
+    api("POST", "/directories", {"name": "maple", "match": "externalId", "live": True})
+    page = owner.submit("/orgs/maple/provisioning", **form)
     assert page.status == 409 and "Rollcall: " in page.text, page
 
     shop.sql("DROP TABLE rollcall_directories")

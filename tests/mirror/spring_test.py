@@ -9,12 +9,12 @@ from contextlib import suppress
 import pytest
 
 import local_stack
-from customer import Customer
+from customer import Customer, create_roles
 from harness import STACK
 from jdbc import falling_silent
 from job import raises
 from scim import FRONT, same
-from server import api, new_token, url_of
+from server import new_token, url_of
 from shop import DATABASES, Shop
 from spring_app import MIGRATIONS, PASSWORD, Instance, compile_quickly, guide_files, save, started
 from waiting import wait_until
@@ -54,8 +54,7 @@ def app(boot: int, shop: Shop) -> Iterator[Instance]:
         adapt_to_mariadb(files, shop)
     save(files, STACK / "shop")
     path = compile_quickly(STACK / "shop", f"boot{boot}-{shop.database}")
-    for role in "admin", "member":
-        api("POST", "/roles", {"name": role})
+    create_roles()
     env = os.environ | {"ROLLCALL_URL": url_of(FRONT), "ROLLCALL_TOKEN": new_token("support"),
                         "SPRING_DATASOURCE_URL": shop.jdbc_url()}
     arguments = ["-cp", path, "shop.Application", "--server.address=127.0.0.1",
@@ -120,7 +119,7 @@ def test_the_store_hides_a_retired_email(c: Customer) -> None:
     c.shop.set_email(ann, f"{ann}@former.invalid")
     c.come_back("ann")
     c.run()
-    assert ann not in [str(login) for _, login, _ in c.shop.members(c.org)]
+    assert c.ends_with("ann", "bob", "cem")["ann"].login != ann
 
 
 def test_a_former_holders_session_ends(app: Instance, c: Customer) -> None:

@@ -61,7 +61,7 @@ record Traps(
 
   @PostMapping("/connect")
   void connect(String org, String provider) {
-    mirror.connect(org, Setup.provider(provider).setting("default_role", "member"));
+    mirror.connect(org, Setup.provider(provider));
   }
 
   @PostMapping("/catch_up")
@@ -250,6 +250,6 @@ record Traps(
   private static Mirror.Builder builder(Transactions transactions, LoginStore store) {
     String url = System.getenv("ROLLCALL_URL");
     String token = System.getenv("ROLLCALL_TOKEN");
-    return Mirror.builder(url, token, transactions, store).roles("admin", "member").report(true);
+    return Mirror.builder(url, token, transactions, store).roles("admin", "member");
   }
 }

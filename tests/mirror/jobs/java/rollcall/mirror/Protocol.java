@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,7 @@ final class Protocol {
         answer.add("result", GSON.toJsonTree(performer.perform(request)));
       } catch (Exception failure) {
         answer.addProperty("error", failure.toString());
+        answer.addProperty("refused", failure instanceof ConnectRefusedException);
       }
       OUTPUT.println(answer);
     }
@@ -75,25 +77,24 @@ final class Protocol {
 
   static Mirror.Builder builder(Json request, DataSource pool, LoginStore store) {
     Json patience = request.get("database_timeout");
-    return Mirror.builder(
-            request.get("url").text(), request.get("token").text(), Transactions.jdbc(pool), store)
-        .httpClient(CLIENT)
-        .timeout(seconds(request.get("timeout")))
-        .databaseTimeout(patience.isNull() ? Duration.ofMinutes(5) : seconds(patience))
-        .budget(seconds(request.get("budget")))
-        .report(!request.get("without").is("report"));
+    Mirror.Builder builder =
+        Mirror.builder(
+                request.get("url").text(),
+                request.get("token").text(),
+                Transactions.jdbc(pool),
+                store)
+            .httpClient(CLIENT)
+            .timeout(seconds(request.get("timeout")))
+            .databaseTimeout(patience.isNull() ? Duration.ofMinutes(5) : seconds(patience))
+            .budget(seconds(request.get("budget")));
+    return request.get("without").is("report") ? builder.report(false) : builder;
   }
 
   /** Performs the calls that both jobs have. */
   static @Nullable Object perform(Mirror mirror, Json request) {
     String org = request.get("org").text();
     return switch (request.get("call").text()) {
-      case "connect" ->
-          mirror.connect(
-              org,
-              Setup.provider(request.get("provider").text())
-                  .setting("default_role", "member")
-                  .imported(request.get("imported").flagOrFalse()));
+      case "connect" -> mirror.connect(org, setup(request));
       case "disconnect" -> {
         mirror.disconnect(org);
         yield null;
@@ -129,6 +130,16 @@ final class Protocol {
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
+  }
+
+  private static Setup setup(Json request) {
+    Json provider = request.get("provider");
+    Setup setup = provider.isNull() ? new Setup() : Setup.provider(provider.text());
+    Json settings = request.get("settings");
+    for (String field : settings.isNull() ? Set.<String>of() : settings.names()) {
+      setup = setup.setting(field, settings.get(field).element());
+    }
+    return setup.imported(request.get("imported").flagOrFalse());
   }
 
   private static Invitation invitation(Json fields) {

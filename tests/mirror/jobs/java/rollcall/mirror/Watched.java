@@ -39,7 +39,7 @@ record Watched(Callbacks inner) implements Callbacks {
     return inner.emailOf(scope, id);
   }
 
-  /** In the other languages, a watched job has only the three callbacks, and repeats no rename. */
+  /** A test that skips `changed` relies on the old email staying. */
   @Override
   public boolean repeatRename(Scope scope, Domains domains, String id, Person person) {
     return false;

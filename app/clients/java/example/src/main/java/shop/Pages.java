@@ -19,18 +19,10 @@ record Pages(Mirror mirror) {
     return """
     <form method="post">
       <input type="hidden" name="_csrf" value="%s">
-      <button name="provider" value="okta">Connect Okta</button>
+      <button>Connect your identity provider</button>
     </form>
     """
         .formatted(csrf.getToken());
-  }
-
-  @PostMapping("/provisioning")
-  ResponseEntity<Void> connect(@PathVariable String org, @RequestParam String provider) {
-    String back = ServletUriComponentsBuilder.fromCurrentRequestUri().toUriString() + "/status";
-    Setup setup = Setup.provider(provider).setting("default_role", "member").returnUrl(back);
-    String link = mirror.connect(org, setup);
-    return ResponseEntity.status(HttpStatus.SEE_OTHER).header("Location", link).build();
   }
 
   @GetMapping("/provisioning/status")
@@ -38,11 +30,15 @@ record Pages(Mirror mirror) {
     return mirror.catchUp(org);
   }
 
+  @PostMapping("/provisioning")
+  ResponseEntity<Void> connect(@PathVariable String org) {
+    String back = ServletUriComponentsBuilder.fromCurrentRequestUri().toUriString() + "/status";
+    String link = mirror.connect(org, new Setup().returnUrl(back));
+    return ResponseEntity.status(HttpStatus.SEE_OTHER).header("Location", link).build();
+  }
+
   @ExceptionHandler
-  ProblemDetail explain(RollcallException failure) {
-    if (failure.getCause() != null) {
-      throw failure; // A database's error belongs in your log, and not on a customer's page.
-    }
-    return ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, failure.getMessage());
+  ProblemDetail explain(ConnectRefusedException refusal) {
+    return ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, refusal.getMessage());
   }
 }

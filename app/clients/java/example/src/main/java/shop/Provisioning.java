@@ -19,9 +19,6 @@ class Provisioning {
       DataSource source,
       Shop shop) {
     var transactions = new SpringTransactions(manager, source);
-    return Mirror.builder(url, token, transactions, shop)
-        .roles("admin", "member")
-        .report(true)
-        .build();
+    return Mirror.builder(url, token, transactions, shop).roles("admin", "member").build();
   }
 }

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One customer's directory in Rollcall. */
 record Directory(Http http, String org) {
+  private static final String FROZEN =
+      "The directory is frozen, so your identity provider cannot remove leavers now.";
+
   record State(
       String created, boolean live, boolean wasLive, boolean restored, List<String> warnings) {}
 
@@ -20,11 +23,11 @@ record Directory(Http http, String org) {
     return new Directory(http.impatient(), org);
   }
 
-  /** Creates the directory, unless it exists. */
-  void create(Setup setup) {
-    var body = new HashMap<>(setup.directoryFields);
+  /** Creates the directory, unless it exists. The set-up's fields override the defaults. */
+  void create(Map<String, Object> defaults, Setup setup) {
+    var body = new HashMap<>(defaults);
+    body.putAll(setup.directoryFields);
     body.put("name", org);
-    body.put("provider", setup.provider);
     body.put("match", "externalId");
     body.put("live", false);
     body.put("checks_sign_ins", false);
@@ -46,12 +49,17 @@ record Directory(Http http, String org) {
     Json found = get("").body();
     List<Json> warnings = found.get("warnings").items();
     List<String> kinds = warnings.stream().map(one -> one.get("kind").text()).toList();
+    var messages = new ArrayList<String>();
+    warnings.forEach(one -> messages.add(one.get("message").textOrEmpty()));
+    if (found.get("frozen").flagOrFalse()) {
+      messages.add(FROZEN);
+    }
     return new State(
         found.get("created").text(),
         found.get("live").flag(),
         found.get("was_live").flag(),
         kinds.contains("restored"),
-        warnings.stream().map(one -> one.get("message").textOrEmpty()).toList());
+        List.copyOf(messages));
   }
 
   /**
@@ -105,7 +113,11 @@ record Directory(Http http, String org) {
 
   Http.Answer request(
       String method, String route, @Nullable Map<String, Object> body, int... tolerated) {
-    return http.request(method, "/directories/" + escape(org) + route, body, tolerated);
+    return http.request(method, path() + route, body, tolerated);
+  }
+
+  String path() {
+    return "/directories/" + escape(org);
   }
 
   static String escape(String text) {

@@ -28,6 +28,12 @@ final class Http {
     boolean isProblem(int code) {
       return status == code && body.get("status").is(code);
     }
+
+    /** Returns true if Rollcall refuses a report because it keeps another application's. */
+    boolean isOtherApplication() {
+      Json type = body.get("type");
+      return status == 409 && type.isText() && type.textOrEmpty().endsWith("/other-application");
+    }
   }
 
   private static final String VERSION = "0.14.0";
@@ -69,14 +75,21 @@ final class Http {
     HttpResponse<String> response = send(route, build(method, path, body));
     int status = response.statusCode();
     Json json = Json.parse(response.body());
+    var answer = new Answer(status, json, response.headers().firstValue("Date").orElse(""));
     if (status / 100 != 2 && Arrays.stream(tolerated).noneMatch(other -> other == status)) {
-      String detail = json.get("detail").isText() ? " " + json.get("detail").textOrEmpty() : "";
-      throw failure(route, "status " + status + detail, status);
+      throw failure(route, describe(answer), status);
     }
     if (json.isNull() && status != 204) {
       throw RollcallException.incomplete();
     }
-    return new Answer(status, json, response.headers().firstValue("Date").orElse(""));
+    return answer;
+  }
+
+  /** Returns the answer's status and detail, for a message. */
+  String describe(Answer answer) {
+    Json detail = answer.body().get("detail");
+    String text = detail.isText() ? " " + detail.textOrEmpty().replace(token, "") : "";
+    return "status " + answer.status() + text;
   }
 
   private HttpRequest build(String method, String path, @Nullable Map<String, Object> body) {

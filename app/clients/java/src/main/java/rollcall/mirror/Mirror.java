@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * Mirror mirror = Mirror.builder(url, token, Transactions.jdbc(pool), store)
  *     .roles("admin", "member")
- *     .report(true)
  *     .build();
  * }</pre>
  *
@@ -55,20 +54,28 @@ public final class Mirror {
     return new Builder(url, token, transactions, logins);
   }
 
+  /** Works like {@link #connect(String, Setup)}, without details. */
+  public String connect(String org) {
+    return connect(org, new Setup());
+  }
+
   /**
    * Creates the customer's directory, and returns a secret set-up link. Until the customer goes
    * live, the mirror removes leavers but adds no new members. The call can be repeated, and changes
-   * no member. It logs a warning if the store reports no owner, or if the roles do not fit
-   * Rollcall.
+   * no member. It logs a warning if the store reports no owner.
+   *
+   * @throws ConnectRefusedException if Rollcall lacks one of the roles, or if the directory has
+   *     been used before, so that following it could remove members who have not left
    */
   public String connect(String org, Setup setup) {
     var directory = new Directory(http, org);
-    directory.create(setup);
+    var integration = new Integration(rules, http, org);
+    directory.create(integration.requireRoles(), setup);
     Customer customer = Customer.readWithoutLimit(database, org);
     reportFor(org).repeatDisconnection(customer);
     adopt(directory, customer, setup.imported);
     String link = directory.createSetupLink(setup);
-    new Integration(rules, http, org).warn();
+    integration.warnOfMissingOwner();
     return link;
   }
 
@@ -182,12 +189,12 @@ public final class Mirror {
       return;
     }
     if (found.wasLive()) {
-      throw RollcallException.foreign();
+      throw RollcallException.refusedAsForeign();
     }
     List<Leaver> leavers = new Users(directory).leavers();
     if (!leavers.isEmpty()) {
       if (!imported) {
-        throw RollcallException.foreignOrImported();
+        throw RollcallException.refusedUnlessImported();
       }
       refuseMassRemoval(directory, leavers);
     }
@@ -206,7 +213,7 @@ public final class Mirror {
             false, false, false, Map.of(), members, people, leavers, Set.of(), Domains.UNREAD);
     int removals = Decision.decide(facts).removals().size();
     if (2 * removals > members.size()) {
-      throw new RollcallException(
+      throw new ConnectRefusedException(
           "connecting %s would remove %s of its %s members, who have a leaver's email; "
                   .formatted(directory.org(), removals, members.size())
               + "if they have left, remove them first, "
@@ -245,7 +252,7 @@ public final class Mirror {
     private List<String> roles = List.of();
     private String guest = "guest";
     private boolean publicMembers;
-    private boolean report;
+    private boolean report = true;
     private Duration timeout = Duration.ofSeconds(10);
     private Duration databaseTimeout = Duration.ofSeconds(60);
     private Duration budget = Duration.ofSeconds(30);
@@ -260,7 +267,7 @@ public final class Mirror {
 
     /**
      * Sets the roles that a provider may give, from the highest to the default. None may be
-     * "owner".
+     * "owner", and the last may be the guests' role only with {@link #publicMembers}.
      */
     public Builder roles(String... roles) {
       this.roles = List.of(roles);
@@ -283,7 +290,8 @@ public final class Mirror {
     }
 
     /**
-     * If true, runs confirm removals, and withdraw placeholders. Set it in only one application.
+     * Sets whether runs confirm removals and withdraw placeholders, which they do by default. If
+     * several applications follow one directory, switch it off in all but one.
      */
     public Builder report(boolean report) {
       this.report = report;

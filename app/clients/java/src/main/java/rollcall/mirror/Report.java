@@ -39,8 +39,7 @@ record Report(Database database, Directory directory, boolean enabled) {
     if (isStored || !Customer.read(database, customer.org()).equals(customer)) {
       return;
     }
-    // The answer is 409 if another run has sent a newer report.
-    request(directory.impatient(), "PUT", result, 409);
+    send(directory.impatient(), result, 409);
     if (!Customer.read(database, customer.org()).isConnected()) {
       disconnect(); // The request above may have overtaken a disconnection.
     }
@@ -101,7 +100,9 @@ record Report(Database database, Directory directory, boolean enabled) {
   }
 
   private void sendDisconnection(long calledMs) {
-    if (request(directory, "PUT", Map.of("connected", false), 404).status() == 204) {
+    Http.Answer answer = send(directory, Map.of("connected", false), 404, 409);
+    // If the report is another application's, Rollcall has none of ours that could raise an alarm.
+    if (answer.status() == 204 || answer.isOtherApplication()) {
       settle(calledMs);
     }
   }
@@ -112,6 +113,16 @@ record Report(Database database, Directory directory, boolean enabled) {
     } catch (RollcallException failure) {
       Log.error(failure); // The next run tries again.
     }
+  }
+
+  /** The answer is also 409 if another run has sent a newer report, which needs no remedy. */
+  private Http.Answer send(Directory target, Map<String, Object> report, int... tolerated) {
+    Http.Answer answer = request(target, "PUT", report, tolerated);
+    if (answer.isOtherApplication()) {
+      String route = "PUT " + target.path() + "/report";
+      Log.error(new RollcallException(route + ": " + target.http().describe(answer)));
+    }
+    return answer;
   }
 
   private Http.Answer request(

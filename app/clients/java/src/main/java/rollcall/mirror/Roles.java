@@ -28,10 +28,26 @@ record Roles(List<String> assignable, String guest, boolean publicMembers) {
       throw new IllegalArgumentException(
           "Rollcall: `guest` must name the role of your guests, and cannot be \"owner\"");
     }
+    // Guests stay although the provider has not assigned them, so a leaver could keep access.
+    if (assignable.getLast().equals(guest) && !publicMembers) {
+      throw new IllegalArgumentException(
+          "Rollcall: the last of `roles` is the default role, and cannot be the guests' role; "
+              + "end `roles` with another role, or set `publicMembers` if anybody may be a member");
+    }
   }
 
   String defaultRole() {
     return assignable.getLast();
+  }
+
+  /**
+   * Returns the roles that Rollcall must share among all customers. No group needs to give the
+   * default role, and a name that begins with "_" is a customer's custom role.
+   */
+  List<String> mapped() {
+    return assignable.stream()
+        .filter(role -> !role.equals(defaultRole()) && !role.startsWith("_"))
+        .toList();
   }
 
   /** Returns the person's assignable roles, highest first, or else the default role. */

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A call of the mirror has failed. The message has no token. */
-public final class RollcallException extends RuntimeException {
+public sealed class RollcallException extends RuntimeException permits ConnectRefusedException {
   private static final long serialVersionUID = 1;
   private static final String FOREIGN =
       "this is not the directory that the customer is connected to; "
@@ -57,8 +57,12 @@ public final class RollcallException extends RuntimeException {
     return new RollcallException(FOREIGN);
   }
 
-  static RollcallException foreignOrImported() {
-    return new RollcallException(
+  static ConnectRefusedException refusedAsForeign() {
+    return new ConnectRefusedException(FOREIGN);
+  }
+
+  static ConnectRefusedException refusedUnlessImported() {
+    return new ConnectRefusedException(
         FOREIGN + "; if you have imported its users, use `Setup.imported(true)` instead");
   }
 

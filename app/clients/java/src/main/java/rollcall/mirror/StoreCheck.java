@@ -78,11 +78,6 @@ final class StoreCheck {
           "at most 63 lower-case letters, digits and inner marks (-_.:)",
           '"' + role + '"');
     }
-    require(
-        roles.publicMembers() || !roles.defaultRole().equals(roles.guest()),
-        "`roles` must not end with the guests' role, because going live keeps guests",
-        "another default role, or the option `publicMembers`",
-        '"' + roles.defaultRole() + '"');
   }
 
   private void checkSignUps(String ann, String bob) {

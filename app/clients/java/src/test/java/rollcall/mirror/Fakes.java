@@ -30,8 +30,7 @@ final class Fakes {
   }
 
   static RollcallException failureOfConnect(Mirror.Builder builder) {
-    return assertThrows(
-        RollcallException.class, () -> builder.build().connect("maple", Setup.provider("okta")));
+    return assertThrows(RollcallException.class, () -> builder.build().connect("maple"));
   }
 
   /** Checks all that a logger would print, including the causes. */

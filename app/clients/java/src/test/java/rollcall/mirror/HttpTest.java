@@ -45,7 +45,7 @@ class HttpTest {
     RollcallException failure =
         failureAfter(FakeServer.answer(401, "{\"detail\": \"bad " + TOKEN + "\"}"));
     assertEquals(401, failure.status());
-    assertShowsWithoutToken("POST /directories: status 401 bad ; check that the token", failure);
+    assertShowsWithoutToken("GET /roles: status 401 bad ; check that the token", failure);
   }
 
   @ParameterizedTest

@@ -47,7 +47,7 @@ class JvmSettingsTest {
               "-Dhttp.nonProxyHosts=");
       request(options, server.url("http"), server.url("https"));
       assertEquals(List.of(), server.heads);
-      assertTrue(plain.heads.get(0).startsWith("POST " + server.url("http") + "/directories "));
+      assertTrue(plain.heads.get(0).startsWith("GET " + server.url("http") + "/roles "));
       assertTrue(tunnel.heads.get(0).startsWith("CONNECT 127.0.0.1:" + server.port()));
       assertFalse(tunnel.heads.get(0).contains(Fakes.TOKEN));
     }
