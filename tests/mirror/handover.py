@@ -65,6 +65,22 @@ def test_the_released_mirror_continues_on_the_new_links(c: Customer, old_job: Jo
     _hand_over(c, c.jobs[0], old_job)
 
 
+def test_the_released_mirror_gives_a_tied_member_nothing_and_keeps_the_tie(c: Customer,
+                                                                           old_job: Job) -> None:
+    new_job = c.jobs[0]
+    c.begin()
+    c.invite("ann", verified=False)
+    c.join("ann", groups=["Admins"])
+    tied = c.run()
+    c.rename("ann", "outanna")
+    c.jobs = [old_job]
+    same(c.run(), tied)
+    c.leave("outanna")
+    c.run()
+    c.jobs = [new_job]
+    c.ends_with("owner")
+
+
 def test_the_released_mirror_continues_after_a_lost_disconnect(c: Customer, old_job: Job) -> None:
     new_job = c.jobs[0]
     c.connect()

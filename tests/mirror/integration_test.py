@@ -125,7 +125,7 @@ def test_the_default_role_may_be_the_guests_only_with_public_members(app: Applic
 def test_a_new_directory_gets_the_default_role(app: Application, options: dict,
                                                role: str | None) -> None:
     app.connect(**options)
-    same(api("GET", MAPLE)["default_role"], role)
+    same(api("GET", MAPLE).get("default_role"), role)
 
 
 def test_an_existing_directory_keeps_its_default_role(app: Application) -> None:
@@ -136,8 +136,7 @@ def test_an_existing_directory_keeps_its_default_role(app: Application) -> None:
 
 def test_without_a_provider_none_is_sent_and_a_stored_one_stays(app: Application) -> None:
     app.connect()
-    unset = api("POST", "/directories", {"name": "oak"})["provider"]
-    same(api("GET", MAPLE)["provider"], unset)
+    assert "provider" not in api("GET", MAPLE)
     api("PATCH", MAPLE, {"provider": "okta"})
     app.connect()
     same(api("GET", MAPLE)["provider"], "okta")

@@ -174,6 +174,20 @@ def test_a_refusal_is_logged_unless_a_newer_report_causes_it(c: Customer, method
     same([answers, c.has_logged(f"{method} {c.root}/report: status {status}")], [[], is_logged])
 
 
+def refuse_as_second_application() -> bytes:
+    return response({"type": "https://rollcall.example/problems/other-application", "status": 409,
+                     "detail": "Switch `report` off in one application."}, 409)
+
+
+def test_a_second_application_logs_the_remedy_and_still_removes_leavers(c: Customer) -> None:
+    c.begin("ann")
+    c.leave("ann")
+    with before("PUT .*/report", refuse_as_second_application) as url:
+        c.ends_with("owner", url=url)
+    assert c.has_logged("Switch `report` off in one application.")
+    assert not c.is_confirmed()
+
+
 def test_a_hanging_request_ends_early(c: Customer) -> None:
     def hang() -> None:
         assert has_listed.wait(timeout - 1), "the run has waited for the whole time limit"
@@ -197,12 +211,15 @@ def test_a_sequence_that_is_too_high_blocks_no_later_report(c: Customer) -> None
     counts(c)
 
 
-def test_a_frozen_directory_takes_the_report(c: Customer) -> None:
+def test_a_frozen_directory_takes_the_report_and_is_a_warning(c: Customer) -> None:
+    warning = "The directory is frozen, so your identity provider cannot remove leavers now."
     c.begin("ann")
     c.leave("ann")
-    api("PATCH", c.root, {"frozen": True})
-    c.run()
-    counts(c)
+    for is_frozen in True, False:
+        api("PATCH", c.root, {"frozen": is_frozen})
+        c.ends_with("owner")
+        counts(c)
+        same(c.status["warnings"].count(warning), int(is_frozen))
 
 
 def test_a_disconnection_outlasts_a_simultaneous_report(c: Customer) -> None:
@@ -244,6 +261,17 @@ def test_a_lost_disconnect_is_repeated_until_it_is_acknowledged(c: Customer) -> 
 def test_an_acknowledged_disconnect_is_never_repeated(c: Customer) -> None:
     c.begin()
     c.jobs[0].call("disconnect", c.org)
+    asks_nothing(c)
+
+
+@pytest.mark.parametrize("is_repeated", [False, True])
+def test_a_second_applications_disconnect_counts_as_delivered(c: Customer,
+                                                              is_repeated: bool) -> None:
+    c.begin()
+    if is_repeated:
+        lose_disconnect(c)
+    with before("PUT .*/report", [refuse_as_second_application()].pop) as url:
+        c.jobs[0].call("catch_up" if is_repeated else "disconnect", c.org, url=url)
     asks_nothing(c)
 
 
