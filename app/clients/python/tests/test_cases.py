@@ -29,7 +29,7 @@ def parse_step(step: Json) -> steps.Step:
             members["person"] = messages.parse_answer(step["person"])
         case "settle":
             return steps.Settle(messages.parse_status(members))
-        case "restore" | "match" | "spare" | "note" | "reserve" | "mark":
+        case "restore" | "match" | "spare" | "note" | "reserve" | "expel" | "mark":
             members["people"] = [*map(messages.parse_answer, step["people"])]
     return getattr(steps, step["do"].capitalize())(**members)
 

@@ -73,6 +73,8 @@ class Tables:
             raise TypeError(f"`logins.{method}` must return `LoginRow`, not {type(row).__name__}.")
         if not isinstance(row.roles, Mapping) or not all(map(_is_list, row.roles.values())):
             raise TypeError(f"`logins.{method}` must map each customer to a list of roles.")
+        if not isinstance(row.email, str | None):
+            raise TypeError(f"`logins.{method}` must return an `email` that is text or None.")
         elsewhere = {str(org): list(roles) for org, roles in row.roles.items()}
         roles = elsewhere.pop(self._org, None)
         id = _id_from(method, row.id)

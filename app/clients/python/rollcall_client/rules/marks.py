@@ -13,10 +13,13 @@ from .steps import Listed
 
 
 def mark(draft: Draft, step: Listed) -> None:
-    """Records that an inactive user has `step.email`, unless the customer has gone live."""
+    """Records that an inactive user has `step.email`, unless the customer has gone live.
+
+    A step without an email clears the mark.
+    """
     account = draft.with_id(step.account)
-    if account and step.email and not draft.customer.live:
-        account.marked_hash = hash_email(account.customer, step.email)
+    if account and not draft.customer.live:
+        account.marked_hash = hash_email(account.customer, step.email) if step.email else None
 
 
 def is_marked(account: Account, email: str | None) -> bool:
@@ -29,6 +32,14 @@ def is_marked(account: Account, email: str | None) -> bool:
 def close_marked(draft: Draft, has_just_gone_live: bool) -> None:
     """Deactivates the marked accounts at going live. In a live directory, no mark remains."""
     for account in draft.accounts:
-        if has_just_gone_live and not account.keep and is_marked(account, account.email):
+        if has_just_gone_live and not account.keep and _bears_mark(account):
+            account.login_hash = account.marked_hash
             close_second_login(draft, account)
         account.marked_hash = None
+
+
+def _bears_mark(account: Account) -> bool:
+    """An account lacks an unverified email, so `Members` itself clears such an outdated mark."""
+    if account.email:
+        return is_marked(account, account.email)
+    return bool(account.marked_hash) and not account.guest and awaits_user(account)

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable
 from typing import Protocol
 
 from ..rules.messages import Json
+from ..rules.ties import Tie
 from .store import Store, rows_by_ids
 
 #: Items that belong to no customer are stored under this name, which no directory has.
@@ -91,3 +92,12 @@ class Items[T: Item]:
         ]
         self._unsaved.clear()
         self._sql.insert_each(UPSERT, "(?, ?, ?, ?)", rows)
+
+
+def stored_ties(store: Store) -> Items[Tie]:
+    """Returns the ties of the customer's unmatched members, by the member's id."""
+
+    def from_json(data: Json) -> Tie:
+        return Tie(data["login"], data["user_id"], data["key_hash"], data["email_hash"])
+
+    return Items(store, "tie", from_json)
