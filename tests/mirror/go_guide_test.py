@@ -39,6 +39,8 @@ def _compile() -> Path:
     shutil.copy(ROOT / "tests/mirror/go_guide/guide_test.go", package)
     for name in "shop.go", "provisioning.go", "provisioning_test.go":
         (package / name).write_text(guide_block(f"// {name}"))
+    if "RELEASE" in os.environ:  # This is the changelog's only step for the guide of 0.14.0.
+        (package / "shop.go").write_text(guide_block("// shop.go").replace("Report:  true,", ""))
     (package / "accept_test.go").write_text(ACCEPT % guide_block("// accept.go"))
     (package / "parts_test.go").write_text(_divided(guide_block("// provisioning.go")))
     copy_go_module(STACK)
@@ -49,13 +51,15 @@ def _compile() -> Path:
 @pytest.mark.usefixtures("cluster")
 def test_the_guide_works_in_go() -> None:
     program = _compile()
-    api("POST", "/roles", {"name": "member"})
+    for role in "admin", "member":
+        api("POST", "/roles", {"name": role})
+    api("POST", "/directories", {"name": "used", "live": True})
     with on_postgresql() as shop:
         env = os.environ | {"ROLLCALL_URL": url_of(FRONT), "ROLLCALL_TOKEN": new_token("support")}
         shop.follow_guide()
         output = subprocess.run([program, "-test.v", "-test.skip=Reconcile"], env=env,
                                 capture_output=True, text=True)
-        assert output.stdout.count("--- PASS") == 4, output
+        assert output.stdout.count("--- PASS") == 5, output
         shop.sql("DELETE FROM memberships")
 
         # The job must report the customer whose directory is missing, and go on to the next.

@@ -1,4 +1,4 @@
-"""The application of the last release's guide for Go runs unchanged on today's module."""
+"""The application of the last release's guide for Go runs on today's module, without `Report`."""
 import pytest
 
 from go_guide_test import test_the_guide_works_in_go  # noqa: F401

@@ -99,9 +99,9 @@ func (s *storeWithNames) SetName(_ context.Context, _ Querier, _, _, name string
 func TestAnEmptyNameIsNotWritten(t *testing.T) {
 	store := &storeWithNames{name: "Old"}
 	mirror, _ := mirrorWith(store)
-	ctx := WithDomains(context.Background(), "maple.example")
 	for _, name := range []string{"Ann", ""} {
-		err := mirror.App.Changed(ctx, nil, "maple", "1", &Person{Email: "ann@maple.example", Name: name})
+		person := Person{Email: "ann@maple.example", Name: name}
+		err := mirror.rules.changed(t.Context(), nil, "maple", "1", &person, domains{"maple.example"})
 		if err != nil || store.name != "Ann" {
 			t.Errorf("after the name %q, the store has %q, error %v", name, store.name, err)
 		}

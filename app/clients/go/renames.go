@@ -7,18 +7,10 @@ import (
 	"strings"
 )
 
-// Rule 19: a renamer is an App that is made from a LoginStore, and so can repeat a rename alone.
-type renamer interface {
-	// emailOf returns the member's verified email in lower case, or "".
-	emailOf(ctx context.Context, tx *sql.Tx, org, login string) (string, error)
-	// repeatRename writes the person's email, or returns errDeclined if a rule forbids that.
-	repeatRename(ctx context.Context, tx *sql.Tx, org, login string, person Person) error
-}
-
-// repeatRenames tries the skipped renames again. One that fails or is declined stays in Differing. The order is random,
-// so that those cannot always use up the budget before the same member.
+// Rule 19: repeatRenames tries the skipped renames again. One that fails or is declined stays in Differing. The order
+// is random, so that those cannot always use up the budget before the same member.
 func (r *run) repeatRenames(ctx context.Context) {
-	if !implementsRenamer(r.App) || len(r.status.Differing) == 0 {
+	if len(r.status.Differing) == 0 {
 		return
 	}
 	steps := r.skippedRenames()
@@ -28,11 +20,6 @@ func (r *run) repeatRenames(ctx context.Context) {
 			delete(r.status.Differing, steps[i].login)
 		}
 	}
-}
-
-func implementsRenamer(app App) bool {
-	_, renames := app.(renamer)
-	return renames
 }
 
 // skippedRenames returns a step for each differing member whose rename was skipped, and is within the verified domains.
@@ -58,11 +45,10 @@ func (r *run) skippedRenames() []step {
 // linkAfter returns the link to save once the step's callback has run. The plan cannot know whether a rename succeeds.
 // A mark that outlasted a successful one would undo an email that the member then changes by hand.
 func (r *run) linkAfter(ctx context.Context, tx *sql.Tx, s step) (link, error) {
-	app, renames := r.App.(renamer)
-	if !renames || !r.mayRename(s) {
+	if !r.mayRename(s) {
 		return s.link, nil
 	}
-	email, err := app.emailOf(ctx, tx, r.org, s.login)
+	email, err := r.rules.emailOf(ctx, tx, r.org, s.login)
 	if err != nil {
 		return link{}, err
 	}

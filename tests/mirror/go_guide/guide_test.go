@@ -45,28 +45,35 @@ type storedInvitation struct {
 	Guest, Confirmed bool
 }
 
-func connect(t *testing.T, org, provider string) *httptest.ResponseRecorder {
+// connect names a provider only for the guide of 0.14.0, which reads it from the request.
+func connect(t *testing.T, org string) *httptest.ResponseRecorder {
 	response := httptest.NewRecorder()
-	Connect(response, httptest.NewRequest("POST", "/connect?provider="+provider, nil), testMirror(t), org)
+	Connect(response, httptest.NewRequest("POST", "/connect?provider=okta", nil), testMirror(t), org)
 	return response
 }
 
 func TestSetupLink(t *testing.T) {
-	response := connect(t, "maple", "okta")
+	response := connect(t, "maple")
 	if response.Code != http.StatusSeeOther || !strings.HasPrefix(response.Header().Get("Location"), "http") {
 		t.Fatalf("status %d, body %q", response.Code, response.Body)
 	}
 }
 
 func TestARefusalOfConnectShowsItsMessage(t *testing.T) {
-	response := connect(t, "no valid name", "okta")
-	if response.Code != http.StatusConflict || !strings.Contains(response.Body.String(), "correct the call") {
+	response := connect(t, "used")
+	if response.Code != http.StatusConflict || !strings.Contains(response.Body.String(), "delete the directory") {
+		t.Fatalf("status %d, body %q", response.Code, response.Body)
+	}
+}
+
+func TestAFailureOfConnectRedirectsNobody(t *testing.T) {
+	if response := connect(t, "no valid name"); response.Code < http.StatusBadRequest {
 		t.Fatalf("status %d, body %q", response.Code, response.Body)
 	}
 }
 
 func TestAGuestAcceptsOnce(t *testing.T) {
-	connect(t, "elm", "okta")
+	connect(t, "elm")
 	invitation := storedInvitation{Org: "elm", Email: "gil@other.example", Expires: time.Now().Add(time.Hour), Guest: true}
 	for _, want := range []rollcall.Refusal{"", rollcall.RefusalMember} {
 		result, err := accept(context.Background(), testMirror(t), invitation)

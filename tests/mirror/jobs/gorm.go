@@ -37,22 +37,17 @@ func newGORMMirror(pool *sql.DB, dialect rollcall.Dialect) (rollcall.LoginsMirro
 	replicas := []gorm.Dialector{sqlite.Open(":memory:")}
 	must(db.Use(dbresolver.Register(dbresolver.Config{Replicas: replicas})))
 	mirror, err := shop.NewMirror(db, dialect)
-	mirror.App = nesting{mirror.App, shop.Shop{DB: db}}
-	return mirror, err
+	must(err)
+	options := rollcall.LoginOptions{Logins: nesting{shop.Shop{DB: db}}, Roles: []string{"admin", "member"}}
+	return rollcall.NewLoginsMirror(mirror.Mirror, options)
 }
 
 // nesting follows each change with a nested transaction that fails. That must undo only itself.
-type nesting struct {
-	rollcall.App
-	store shop.Shop
-}
+type nesting struct{ shop.Shop }
 
-func (n nesting) Changed(ctx context.Context, tx *sql.Tx, org, login string, person *rollcall.Person) error {
-	if err := n.App.Changed(ctx, tx, org, login, person); err != nil {
-		return err
-	}
+func (n nesting) Synced(ctx context.Context, tx rollcall.Querier, org, _ string, _ *rollcall.Person) error {
 	undo := errors.New("undo")
-	err := n.store.Join(ctx, tx).Transaction(func(db *gorm.DB) error {
+	err := n.Join(ctx, tx).Transaction(func(db *gorm.DB) error {
 		must(db.Delete(&shop.Membership{}, "org = ?", org).Error)
 		return undo
 	})

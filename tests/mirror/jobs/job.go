@@ -27,11 +27,12 @@ var newMirror = shop.NewMirror
 var postgresDriver = "postgres"
 
 type request struct {
-	Call, Org, URL, Token, Provider, Without, Owned, Query string
-	Timeout, Budget                                        float64
-	Invitation                                             rollcall.Invitation
-	Imported                                               bool
-	Watch                                                  bool
+	Call, Org, URL, Token, Provider, Without, Query string
+	Timeout, Budget                                 float64
+	Invitation                                      rollcall.Invitation
+	Settings                                        map[string]any
+	Imported                                        bool
+	Watch                                           bool
 }
 
 func must(err error) {
@@ -44,28 +45,28 @@ func send(message map[string]any) {
 	must(json.NewEncoder(os.Stdout).Encode(message))
 }
 
-func watch[T any](callback, login, key string, call func() (T, error)) (T, error) {
+// watch asks the test for a verdict before a callback.
+func watch(callback, login, key string, call func() error) error {
 	var verdict string
-	var empty T
 	send(map[string]any{"callback": callback, "login": login, "key": key})
 	must(input.Decode(&verdict))
 	if verdict == "skip" {
-		return empty, nil
+		return nil
 	}
-	result, err := call()
+	err := call()
 	switch verdict {
 	case "crash":
 		os.Exit(1)
 	case "fail":
-		return empty, errors.New("the test makes this callback fail")
+		return errors.New("the test makes this callback fail")
 	}
 	if err != nil && verdict == "wrap" {
-		return empty, wrapped{err}
+		return wrapped{err}
 	}
 	if err != nil && verdict == "quote" {
-		return empty, errors.New("the shop has failed: " + err.Error())
+		return errors.New("the shop has failed: " + err.Error())
 	}
-	return result, err
+	return err
 }
 
 type wrapped struct{ cause error }
@@ -74,51 +75,21 @@ func (w wrapped) Error() string { return "the shop has failed" }
 
 func (w wrapped) Unwrap() error { return w.cause }
 
-// watched asks the test for a verdict before each callback.
-type watched struct {
-	app   rollcall.App
-	owned string
-}
-
-func (w watched) List(ctx context.Context, db *sql.DB, org string) (map[string]rollcall.Member, error) {
-	return watch("list", "", "", func() (map[string]rollcall.Member, error) { return w.app.List(ctx, db, org) })
-}
-
-func (w watched) Create(ctx context.Context, tx *sql.Tx, org string, person rollcall.Person) (string, error) {
-	return watch("create", "", person.Key, func() (string, error) { return w.app.Create(ctx, tx, org, person) })
-}
-
-func (w watched) Changed(ctx context.Context, tx *sql.Tx, org, login string, person *rollcall.Person) error {
-	if w.owned != "" && !rollcall.Owns(ctx, w.owned) {
-		return errors.New("the email is not owned")
-	}
-	key := ""
-	if person != nil {
-		key = person.Key
-	}
-	_, err := watch("changed", login, key, func() (any, error) { return nil, w.app.Changed(ctx, tx, org, login, person) })
-	return err
-}
-
 func perform(mirror rollcall.LoginsMirror, r request) (any, error) {
 	mirror.URL = r.URL
 	mirror.Token = r.Token
 	mirror.Timeout = time.Duration(r.Timeout * float64(time.Second))
 	mirror.Budget = time.Duration(r.Budget * float64(time.Second))
-	switch r.Without {
-	case "domains":
-		mirror.Domains = false
-	case "report":
-		mirror.Report = false
+	if r.Without == "report" {
+		mirror.NoReport = true
 	}
 	if r.Watch {
-		mirror.App = watched{mirror.App, r.Owned}
+		mirror = rollcall.Watched(mirror, watch)
 	}
 	ctx := context.Background()
 	switch r.Call {
 	case "connect":
-		settings := map[string]any{"default_role": "member"}
-		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: settings, Imported: r.Imported})
+		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: r.Settings, Imported: r.Imported})
 	case "disconnect":
 		return nil, mirror.Disconnect(ctx, r.Org)
 	case "profiles":
@@ -194,7 +165,7 @@ func main() {
 		var r request
 		must(input.Decode(&r))
 		if result, err := perform(mirror, r); err != nil {
-			send(map[string]any{"error": err.Error()})
+			send(map[string]any{"error": err.Error(), "refused": errors.Is(err, rollcall.ErrConnectRefused)})
 		} else {
 			send(map[string]any{"result": result})
 		}

@@ -25,7 +25,8 @@ type request struct {
 	Timeout, Budget                        float64
 	Roles, Without                         []string
 	Domains                                *bool
-	Callbacks                              bool
+	Callbacks, Imported                    bool
+	Settings                               map[string]any
 	PublicMembers                          bool `json:"public_members"`
 	Check                                  struct {
 		SignUpVerifies bool `json:"sign_up_verifies"`
@@ -184,9 +185,6 @@ func newMirror(base rollcall.Mirror, r request) (rollcall.LoginsMirror, error) {
 	base.Token = r.Token
 	base.Timeout = time.Duration(r.Timeout * float64(time.Second))
 	base.Budget = time.Duration(r.Budget * float64(time.Second))
-	if r.Callbacks {
-		base.App = struct{ rollcall.App }{}
-	}
 	options := rollcall.LoginOptions{Logins: fullStore{}, Roles: r.Roles, Guest: r.Guest}
 	options.PublicMembers = r.PublicMembers
 	if len(r.Without) > 0 {
@@ -196,8 +194,8 @@ func newMirror(base rollcall.Mirror, r request) (rollcall.LoginsMirror, error) {
 }
 
 func perform(base rollcall.Mirror, r request) (any, error) {
-	// The compiler refuses a store that lacks a method, and a field that is false cannot be told from an unset one.
-	if r.Call == "new" && (len(r.Without) > 0 || r.Domains != nil) {
+	// The compiler refuses a store that lacks a method, and the fields App and Domains.
+	if r.Call == "new" && (len(r.Without) > 0 || r.Domains != nil || r.Callbacks) {
 		return "impossible", nil
 	}
 	mirror, err := newMirror(base, r)
@@ -209,8 +207,7 @@ func perform(base rollcall.Mirror, r request) (any, error) {
 	case "new":
 		return nil, nil
 	case "connect":
-		settings := map[string]any{"default_role": "member"}
-		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: settings})
+		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: r.Settings, Imported: r.Imported})
 	case "disconnect":
 		return nil, mirror.Disconnect(ctx, r.Org)
 	case "accept":
@@ -256,8 +253,8 @@ func main() {
 	for input.More() {
 		var r request
 		must(input.Decode(&r))
-		if result, err := perform(rollcall.Mirror{DB: db, Dialect: dialect, Report: true}, r); err != nil {
-			send(map[string]any{"error": err.Error()})
+		if result, err := perform(rollcall.Mirror{DB: db, Dialect: dialect}, r); err != nil {
+			send(map[string]any{"error": err.Error(), "refused": errors.Is(err, rollcall.ErrConnectRefused)})
 		} else {
 			send(map[string]any{"result": result})
 		}

@@ -19,7 +19,6 @@ func NewMirror(db *sql.DB, dialect rollcall.Dialect) (rollcall.LoginsMirror, err
 		Token:   os.Getenv("ROLLCALL_TOKEN"),
 		DB:      db,
 		Dialect: dialect,
-		Report:  true,
 	}
 	return rollcall.NewLoginsMirror(base, rollcall.LoginOptions{Logins: Shop{dialect}, Roles: []string{"admin", "member"}})
 }

@@ -48,7 +48,6 @@ func NewMirror(db *gorm.DB, dialect rollcall.Dialect) (rollcall.LoginsMirror, er
 		Token:   os.Getenv("ROLLCALL_TOKEN"),
 		DB:      pool,
 		Dialect: dialect,
-		Report:  true,
 	}
 	return rollcall.NewLoginsMirror(base, rollcall.LoginOptions{Logins: Shop{db}, Roles: []string{"admin", "member"}})
 }
