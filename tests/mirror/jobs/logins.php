@@ -97,15 +97,12 @@ function newMirror(PDO $db, object $request): LoginsMirror
 {
     $store = empty($request->without) ? new FullStore() : new PlainStore();
     return new LoginsMirror(
-        ...array_intersect_key((array) $request, array_flip(['roles', 'guest', 'domains', 'timeout', 'budget'])),
-        url: $request->url,
-        token: $request->token,
+        ...fieldsOf($request, 'url', 'token', 'roles', 'guest', 'domains', 'timeout', 'budget'),
+        ...(empty($request->callbacks) ? [] : ['app' => $store]),
         db: $db,
         logins: $store,
         publicMembers: $request->public_members ?? false,
         onError: fn (Throwable $error): mixed => relay($db, 'report', $error->getMessage()),
-        report: true,
-        app: empty($request->callbacks) ? null : new LoginRules($store, ['member'], 'guest'),
     );
 }
 

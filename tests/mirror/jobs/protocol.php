@@ -6,13 +6,15 @@ declare(strict_types=1);
 
 namespace Rollcall;
 
+use Closure;
 use DateTimeImmutable;
 use PDO;
+use ReflectionProperty;
 
-/** Asks the test for a verdict before each callback. */
-final class WatchedShop implements App
+/** Asks the test for a verdict before each callback, and repeats no skipped rename. */
+final class WatchedShop implements Callbacks
 {
-    public function __construct(private readonly App $shop, private readonly ?string $owned)
+    public function __construct(private readonly Callbacks $shop)
     {
     }
 
@@ -21,18 +23,24 @@ final class WatchedShop implements App
         return $this->watch('list', '', null, func_get_args()) ?? [];
     }
 
-    public function create(PDO $db, string $org, Person $person, ?\Closure $owns = null): ?string
+    public function create(PDO $db, string $org, Person $person, Closure $owns): ?string
     {
-        return $this->watch('create', '', $person, [$db, $org, $person, $owns ?? fn (): bool => false]);
+        return $this->watch('create', '', $person, func_get_args());
     }
 
-    public function changed(PDO $db, string $org, string $login, ?Person $person, ?\Closure $owns = null): void
+    public function changed(PDO $db, string $org, string $login, ?Person $person, Closure $owns): void
     {
-        $owns ??= fn (): bool => false;
-        if ($this->owned !== null && !$owns($this->owned)) {
-            throw new \RuntimeException('the email is not owned');
-        }
-        $this->watch('changed', $login, $person, [$db, $org, $login, $person, $owns]);
+        $this->watch('changed', $login, $person, func_get_args());
+    }
+
+    public function emailOf(PDO $db, string $org, string $login): string
+    {
+        return $this->shop->emailOf($db, $org, $login);
+    }
+
+    public function repeatRename(PDO $db, string $org, string $login, Person $person, Closure $owns): void
+    {
+        throw new Declined();
     }
 
     private function watch(string $callback, string $login, ?Person $person, array $arguments): mixed
@@ -66,33 +74,33 @@ function connectToShop(): PDO
     });
 }
 
-/** A watched call runs the callbacks that LoginsMirror has built, in a Mirror. */
 function perform(object $request, LoginStore $shop, mixed ...$wiring): mixed
 {
-    $without = $request->without ?? '';
-    $options = $wiring + [
-        'url' => $request->url,
-        'token' => $request->token,
-        'timeout' => $request->timeout,
-        'budget' => $request->budget,
-        'report' => $without !== 'report',
-    ];
-    $mirror = new LoginsMirror(...$options, logins: $shop, roles: ['admin', 'member']);
+    $mirror = new LoginsMirror(
+        ...$wiring,
+        ...(($request->without ?? '') === 'report' ? ['report' => false] : []),
+        ...fieldsOf($request, 'url', 'token', 'timeout', 'budget'),
+        logins: $shop,
+        roles: ['admin', 'member'],
+    );
     if ($request->watch) {
-        $callbacks = new WatchedShop($mirror->rules, $request->owned ?? null);
-        $mirror = new Mirror(...$options, app: $callbacks, domains: $without !== 'domains');
+        (new ReflectionProperty($mirror, 'callbacks'))->setValue($mirror, new WatchedShop($mirror->rules));
     }
     return call($mirror, $request);
 }
 
-function call(Mirror $mirror, object $request): mixed
+/** Returns those of the fields that the request has. */
+function fieldsOf(object $request, string ...$names): array
 {
-    $settings = ['default_role' => 'member'];
+    return array_intersect_key((array) $request, array_flip($names));
+}
+
+function call(LoginsMirror $mirror, object $request): mixed
+{
     return match ($request->call) {
-        'connect' => (($request->imported ?? false) ? $mirror->connectImported(...) : $mirror->connect(...))(
-            $request->org,
-            ...array_intersect_key((array) $request, ['provider' => true]),
-            settings: $settings,
+        'connect' => $mirror->connect(
+            ...fieldsOf($request, 'org', 'provider', 'imported'),
+            settings: (array) ($request->settings ?? []),
         ),
         'disconnect' => $mirror->disconnect($request->org),
         'catch_up' => $mirror->catchUp($request->org),
@@ -120,7 +128,7 @@ function serve(callable $answer): void
         try {
             echo json_encode(['result' => $answer(json_decode($line))]), "\n";
         } catch (\Exception | \AssertionError $error) {
-            echo json_encode(['error' => $error->getMessage()]), "\n";
+            echo json_encode(['error' => $error->getMessage(), 'refused' => $error instanceof ConnectRefused]), "\n";
         }
     }
 }

@@ -25,7 +25,6 @@ final class Shop extends LoginStore
             db: $db,
             logins: new self(),
             roles: ['admin', 'member'],
-            report: true,
         );
     }
 

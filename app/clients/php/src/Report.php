@@ -73,10 +73,11 @@ final class Report
         }
     }
 
+    /** If Rollcall keeps another application's report, it would refuse each repetition too. */
     private function sendDisconnect(Store $store, int $calledMs): void
     {
-        $answer = $this->request('PUT', ['connected' => false], tolerated: [404], patience: 1);
-        if (($answer['status'] ?? null) === 204) {
+        $answer = $this->request('PUT', ['connected' => false], tolerated: [404, 409], patience: 1);
+        if (($answer['status'] ?? null) === 204 || self::isOtherApplication($answer)) {
             $this->settle($store, $calledMs);
         }
     }
@@ -124,10 +125,25 @@ final class Report
         float $patience = self::PATIENCE,
     ): array {
         try {
-            return $this->directory->report($method, $body, $tolerated, $patience);
+            $answer = $this->directory->report($method, $body, $tolerated, $patience);
         } catch (RuntimeException $error) {
             $this->log->error($error);
             return [];
         }
+        if (self::isOtherApplication($answer)) {
+            $route = "$method {$this->directory->path}/report";
+            $this->log->error(new RuntimeException("Rollcall: $route: status 409 " . ($answer['detail'] ?? '')));
+        }
+        return $answer;
+    }
+
+    /**
+     * Checks whether Rollcall has refused a report because it keeps another application's.
+     *
+     * @param array<mixed> $answer
+     */
+    private static function isOtherApplication(array $answer): bool
+    {
+        return is_string($answer['type'] ?? null) && str_ends_with($answer['type'], '/other-application');
     }
 }

@@ -11,6 +11,7 @@ use Illuminate\Foundation\Testing\RefreshDatabaseState;
 use Illuminate\Foundation\Testing\TestCase;
 use PDO;
 use Rollcall\Acceptance;
+use Rollcall\ConnectRefused;
 use Rollcall\LoginsMirror;
 use Rollcall\Status;
 use Symfony\Component\HttpKernel\Exception\HttpException;
@@ -90,7 +91,7 @@ class ShopTest extends TestCase
         $invitation = (object) ['org' => 'invited', 'email' => 'Eve@invited.example', 'expires' => now()->addDay(),
             'guest' => true, 'confirmed' => false];
         $this->assertSame('ordinary', $this->follow($invitation));
-        app(LoginsMirror::class)->connect('invited', provider: 'okta');
+        app(LoginsMirror::class)->connect('invited');
         $login = (new Shop())->login(\DB::getPdo(), 'invited', $this->follow($invitation)->login);
         $this->assertSame(['eve@invited.example', ['invited' => ['guest']]], [$login->email, $login->roles]);
         $this->expectExceptionObject(new HttpException(409, 'The invitation is refused: member'));
@@ -100,7 +101,7 @@ class ShopTest extends TestCase
     public function test_the_controller_answers_a_refused_connection_with_its_message(): void
     {
         $mirror = $this->instance(LoginsMirror::class, $this->createMock(LoginsMirror::class));
-        $mirror->method('connect')->willThrowException(new \RuntimeException('delete the directory'));
+        $mirror->method('connect')->willThrowException(new ConnectRefused('delete the directory'));
         $this->expectExceptionObject(new HttpException(409, 'delete the directory'));
         // From the guide: In a controller
     }
@@ -108,7 +109,7 @@ class ShopTest extends TestCase
     public function test_the_mirror_joins_the_transaction_of_a_test(): void
     {
         $mirror = app(LoginsMirror::class);
-        $mirror->connect('tested', provider: 'okta');
+        $mirror->connect('tested');
         $this->assertSame('rehearsal', $mirror->catchUp('tested')->state);
         $mirror->disconnect('tested');
         $this->assertSame('off', $mirror->catchUp('tested')->state);
