@@ -59,5 +59,9 @@ class ApiError(Exception):
         return type(self), (self.status, self.problem), vars(self)
 
 
+class ConnectRefused(ValueError):
+    """`connect` cannot connect the customer safely. The message says what your staff must do."""
+
+
 class BadSignature(Exception):
     """The webhook's signature is wrong, or older than five minutes."""

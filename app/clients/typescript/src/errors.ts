@@ -61,6 +61,11 @@ export class ApiError extends Error {
   }
 }
 
+/** `connect` cannot connect the customer safely. The message says what your staff must do. */
+export class ConnectRefused extends Error {
+  readonly name = 'ConnectRefused';
+}
+
 /** The webhook's signature is wrong, or older than five minutes. */
 export class BadSignature extends Error {
   readonly name = 'BadSignature';

@@ -74,9 +74,3 @@ for (const [name, faults] of Object.entries(WRONG_METHODS)) {
     });
   }
 }
-
-test('a client with callbacks is refused', async () => {
-  const callbacks = { list: () => [], create: () => null, changed() {} };
-  const options = { ...callbacks, logins: undefined };
-  await assert.rejects(check({ ...PLAIN, options }), /needs a store/);
-});

@@ -1,70 +1,81 @@
-// Tests that `connect` warns of a store or options that do not fit Rollcall.
+// Tests that `connect` compares the store and the options with Rollcall.
 import assert from 'node:assert/strict';
-import { mock, test } from 'node:test';
-import { Members, sqlite } from 'rollcall-client';
+import { test } from 'node:test';
+import { ApiError, ConnectRefused, Members, sqlite, Unavailable } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
 import { openDatabase, signUp, store } from './login-store.js';
 
-const SHARED = [{ name: 'admin' }, { name: 'member' }];
+const SHARED = ['admin', 'member'];
 
 /**
- * Connects a customer whose only member has the given role, and returns the log's lines. The fake
- * has no shared roles, so `shared` is the answer for them, unless it is false.
+ * Connects a customer whose only member has the role `held`, and returns the body of each request
+ * that is no read. `failure` is the HTTP status with which each request for a role fails.
  */
-async function connect(role, { shared = SHARED, ...options } = {}) {
-  const fake = new FakeServer();
+async function connect({
+  held = 'owner',
+  fake = new FakeServer({ roles: SHARED }),
+  failure,
+  roles,
+  settings,
+} = {}) {
   const db = openDatabase();
-  const errors = [];
+  const writes = [];
   const members = new Members({
     ...fake.options,
     async fetch(url, init) {
-      if (shared === false || !String(url).endsWith('/roles')) return fake.options.fetch(url, init);
-      return Response.json(shared);
+      if (failure && url.includes('/roles/')) return Response.json({}, { status: failure });
+      if (init.method !== 'GET') writes.push(JSON.parse(init.body));
+      return fake.options.fetch(url, init);
     },
+    timeoutMs: 100,
     database: sqlite(db),
     logins: store,
-    roles: ['admin', 'member'],
-    failed: (error) => errors.push(error),
-    ...options,
+    roles: roles ?? ['admin', 'member'],
   });
   await members.migrate();
-  store.addMember(db, 'maple', signUp(db, { email: 'ann@maple.example', verified: true }), [role]);
-  const log = mock.method(console, 'warn', () => {});
-  assert.ok(await members.connect('maple', { provider: 'okta' }));
-  const lines = log.mock.calls.map((call) => call.arguments.join(' '));
-  log.mock.restore();
-  assert.deepEqual(errors, []);
-  return lines;
+  store.addMember(db, 'maple', signUp(db, { email: 'ann@maple.example', verified: true }), [held]);
+  try {
+    assert.ok(await members.connect('maple', { settings }));
+  } catch (error) {
+    assert.deepEqual([writes, db.all('SELECT * FROM rollcall_customers')], [[], []]);
+    throw error;
+  }
+  return writes;
 }
 
-test('a correct integration logs nothing', async () => {
-  assert.deepEqual(await connect('owner'), []);
-  assert.deepEqual(await connect('owner', { roles: ['_atlas:editor', 'admin', 'visitor'] }), []);
-  assert.deepEqual(await connect('owner', { roles: ['admin', 'guest'], publicMembers: true }), []);
+test('a correct integration logs nothing', async (t) => {
+  const log = t.mock.method(console, 'warn', () => {});
+  await connect();
+  await connect({ roles: ['_atlas:editor', 'admin', 'visitor'] });
+  assert.equal(log.mock.callCount(), 0);
 });
 
-test('each problem has one warning', async () => {
-  const roles = ['boss', 'admin', 'ADMIN', 'visitor'];
-  const lines = await connect('OWNER', { roles, guest: 'visitor' });
-  assert.equal(lines.length, 3);
-  assert.match(lines[0], /^Rollcall: maple: .*returns the roles \["OWNER"\]/);
-  assert.match(lines[1], /has \["ADMIN", "boss"\], but .* are \["admin", "member"\]/);
-  assert.match(lines[2], /default role "visitor"/);
+test('a missing owner is logged', async (t) => {
+  const log = t.mock.method(console, 'warn', () => {});
+  await connect({ held: 'OWNER' });
+  assert.equal(log.mock.callCount(), 1);
+  assert.match(log.mock.calls[0].arguments[0], /^Rollcall: maple: .*returns the roles \["OWNER"\]/);
 });
 
-test('a contractor counts as a guest', async () => {
-  const [line] = await connect('owner', { roles: ['admin', 'contractor'] });
-  assert.match(line, /default role "contractor"/);
+test('a missing role is refused', async () => {
+  const error = await connect({ roles: ['boss', 'admin', 'ADMIN', 'visitor'] }).catch((one) => one);
+  assert.ok(error instanceof ConnectRefused && !('code' in error));
+  assert.match(error.message, /lacks the roles \["ADMIN", "boss"\].*POST \/roles/);
 });
 
-test('the fake server causes no warning', async () => {
-  assert.deepEqual(await connect('owner', { roles: ['boss', 'member'], shared: false }), []);
+test('unreadable roles fail the call', async () => {
+  await assert.rejects(connect({ failure: 500 }), Unavailable);
+  await assert.rejects(connect({ failure: 403 }), ApiError);
 });
 
-test('a malformed list of roles skips only its comparison', async () => {
-  for (const shared of [{}, [{}], null]) {
-    const lines = await connect('admin', { roles: ['boss', 'member'], shared });
-    assert.equal(lines.length, 1);
-    assert.match(lines[0], /nobody with the role/);
-  }
+test('the fake server has the roles without set-up', async () => {
+  await assert.doesNotReject(connect({ roles: ['boss', 'member'], fake: new FakeServer() }));
+});
+
+test('the default role is the last if it is shared', async () => {
+  const defaultRole = async (options) => (await connect(options))[0].default_role;
+  assert.equal(await defaultRole(), 'member');
+  assert.equal(await defaultRole({ roles: ['admin', 'visitor'] }), undefined);
+  assert.equal(await defaultRole({ settings: { default_role: 'admin' } }), 'admin');
+  assert.equal(await defaultRole({ settings: { default_role: null } }), null);
 });

@@ -4,9 +4,10 @@ from .binding import awaits_user, set_user_id
 from .draft import Draft
 from .forgotten import resume_unassigned, second_account_warnings
 from .identity import spell
-from .issuers import FORMER, is_same_tenant, uses_issuer
+from .issuers import FORMER, changes_provider, is_same_tenant, uses_issuer
 from .lost_users import remember_lost_user
 from .messages import Status
+from .records import was_connected
 from .steps import Connect
 
 LOST = "The connection to your identity provider was lost, and must be set up again."
@@ -20,11 +21,11 @@ def connect(draft: Draft, step: Connect) -> None:
         _rewind(draft, step.rewound)
 
     is_released = step.released is not None
-    if not customer.provider:
+    if not was_connected(customer):
         _keep_added_keys(draft, step)
     elif is_released or not is_same_tenant(customer, step):
         _forget_keys(draft)
-        if is_released and step.provider != customer.provider:
+        if is_released and changes_provider(customer, step):
             _mark_subjects_as_former(draft, step)
     elif step.claim != customer.claim:
         for account in draft.accounts:
@@ -36,7 +37,8 @@ def connect(draft: Draft, step: Connect) -> None:
     customer.connected = True
     customer.issuer = step.issuer
     customer.aliases = step.aliases
-    customer.provider = step.provider
+    customer.provider = step.provider or customer.provider
+    customer.unnamed_provider = not customer.provider
     customer.claim = step.claim
 
 

@@ -81,13 +81,18 @@ def without_mark(issuer: str | None) -> str | None:
     return issuer and issuer.removeprefix(FORMER)
 
 
+def changes_provider(before: Tenant, after: Tenant) -> bool:
+    """Naming the provider for the first time, or leaving it out, is no change."""
+    return bool(before.provider and after.provider) and before.provider != after.provider
+
+
 def is_same_tenant(before: Tenant, after: Tenant) -> bool:
     """Returns True if the old and new settings refer to the same tenant of the provider.
 
     The stored external IDs then stay valid.
     """
     if not before.issuer or not after.issuer:
-        return before.provider == after.provider
+        return not changes_provider(before, after)
     known = [_tenant_of(issuer, before.provider) for issuer in issuers_of(before)]
     return any(
         uses_issuer(before, issuer) or _tenant_of(issuer, after.provider) in known

@@ -2,14 +2,15 @@
 import { catchUp, finishPostponed } from '../engine/catch-up.js';
 import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
-import { ApiError } from '../errors.js';
+import { ApiError, ConnectRefused } from '../errors.js';
 import { pathOf, unlessMissing, validateName, type Api } from '../http/api.js';
 import { keepsCopy } from '../options.js';
 import type { Account, Connect, Customer, Provider, Status } from '../records.js';
 import { NOBODY } from '../rules/checks.js';
 import { newestSequence } from '../rules/draft.js';
 import { CLAIMS } from '../rules/identity.js';
-import { isSameTenant } from '../rules/issuers.js';
+import { changesProvider, isSameTenant } from '../rules/issuers.js';
+import { wasConnected } from '../rules/records.js';
 import { Enrolment } from './enrolment.js';
 
 /** How a customer's people sign in. */
@@ -33,7 +34,7 @@ export type ConnectOptions = SignIn & {
   settings?: object;
 };
 
-type DirectoryOptions = Pick<ConnectOptions, 'provider' | 'release' | 'settings'>;
+type DirectoryOptions = Pick<ConnectOptions, 'release' | 'settings'>;
 export type Directory = Status & {
   match: string;
   created: string;
@@ -80,7 +81,7 @@ export async function connect<C>(
   const accounts = await engine.write(customer, (writer) =>
     record(writer, step, directory, prepare),
   );
-  if (!step.created && directory.provider !== step.provider) {
+  if (step.provider && !step.created && directory.provider !== step.provider) {
     // The setting preselects the provider on the set-up page, and `pocket-id` also adapts SCIM
     // lists to that provider. A value that was set by hand is overwritten here.
     await engine.api.request('PATCH', pathOf(customer), { provider: step.provider });
@@ -157,14 +158,14 @@ async function prepareDirectory<C>(
   const isNew = !directory;
   const release = options.release ?? releasesByDefault(known, step, isNew);
   if (!directory) {
-    directory = await createDirectory(api, customer, options);
+    directory = await createDirectory(api, customer, step.provider, options.settings);
     step.created = true;
     step.sequence = await sequenceOf(api, customer);
     // Set `released`, so that the rules clear the external IDs that the accounts still have from
     // the former directory.
     if (release) step.released = step.sequence;
   } else if (directory.match !== 'externalId') {
-    throw new Error(`The directory ${customer} must match by externalId.`);
+    throw new ConnectRefused(`The directory ${customer} must match by externalId.`);
   }
 
   // Check whether Rollcall was restored from a backup. In that case its sequence number may be
@@ -176,7 +177,7 @@ async function prepareDirectory<C>(
   // Clear the external IDs only after the check above. Clearing them first would raise Rollcall's
   // sequence number, which could hide that Rollcall was restored from a backup.
   if (release && !isNew) {
-    directory = await releaseKeys(api, known, directory);
+    directory = await releaseKeys(engine, known, directory);
     step.released = await sequenceOf(api, customer);
   }
   return { step, directory };
@@ -190,16 +191,21 @@ export function findDirectory(api: Api, customer: string): Promise<Directory | n
  * Clears (releases) the external IDs of the directory's users. A `support` token is not allowed to
  * do so once the directory has been live. The error then says what the vendor's staff must do.
  */
-async function releaseKeys(api: Api, known: Customer, directory: Directory): Promise<Directory> {
+async function releaseKeys<C>(
+  { api, options }: Engine<C>,
+  known: Customer,
+  directory: Directory,
+): Promise<Directory> {
   const customer = known.name;
   try {
     return await api.request('POST', `${pathOf(customer)}/release-keys`, { source: 'disconnect' });
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 403 || !directory.was_live) throw error;
     if (await isReleased(api, customer, directory)) return directory;
-    const ask = known.provider && !known.connected ? askToDelete : askToRelease;
+    const ask = wasConnected(known) && !known.connected ? askToDelete : askToRelease;
     const cause = `${customer} has been live with its provider.`;
     const detail = `${cause} ${askToRepeat(known, directory)}${ask(customer)}`;
+    if (options.listMembers) throw new ConnectRefused(detail);
     throw new ApiError(403, { ...error.problem, detail });
   }
 }
@@ -249,10 +255,10 @@ export function releasesByDefault(known: Customer, step: Connect, isNew: boolean
   // For a new directory, compare the providers as well as the issuers, because all providers behind
   // a sign-in broker share one issuer. Clearing the external IDs is safe here, because a new
   // directory has no SCIM token to revoke.
-  if (isNew && known.provider && known.provider !== step.provider) return true;
-  if (!known.provider) return false;
+  if (isNew && (changesProvider(known, step) || mayHideChange(known, step))) return true;
+  if (!wasConnected(known)) return false;
   if (!isSameTenant(known, step)) return true;
-  if (step.aliases?.length && step.provider !== known.provider) {
+  if (step.aliases?.length && changesProvider(known, step)) {
     throw new TypeError(
       "A list has one tenant's issuers, but the provider has changed. " +
         'Name only the new issuer, or set `release`.',
@@ -261,11 +267,24 @@ export function releasesByDefault(known: Customer, step: Connect, isNew: boolean
   return false;
 }
 
-function createDirectory(api: Api, name: string, options: DirectoryOptions): Promise<Directory> {
+/**
+ * Returns true if a change of provider would not show, because a provider is not named. A call that
+ * names no provider, but keeps the customer's issuer, also keeps the provider.
+ */
+export function mayHideChange(known: Customer, step: Connect): boolean {
+  return known.unnamed_provider || (wasConnected(known) && !step.provider && !step.issuer);
+}
+
+function createDirectory(
+  api: Api,
+  name: string,
+  provider: Provider | null,
+  settings?: object,
+): Promise<Directory> {
   return api.request('POST', '/directories', {
-    ...options.settings,
+    ...settings,
     name,
-    provider: options.provider,
+    ...(provider && { provider }),
     match: 'externalId',
     live: false,
   });

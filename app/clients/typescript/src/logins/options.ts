@@ -18,14 +18,14 @@ export type LoginsOptions<C> = {
   /** The role of guests, who stay although the provider has not assigned them. Default: `guest`. */
   guest?: string | undefined;
   /**
-   * Declares that anybody may become a member, as on a public forum. The default role may then be a
-   * guests' role, whose members stay although the provider has not assigned them.
+   * Declares that anybody may become a member, as on a public forum. Only then may the default role
+   * be that of guests.
    */
   publicMembers?: boolean | undefined;
 };
 
 export function validateLoginsOptions<C>(options: LoginsOptions<C>): void {
-  const { logins, roles, guest } = options;
+  const { logins, roles, guest = 'guest', publicMembers } = options;
   const removed = REMOVED_OPTIONS.filter((name) => Object(options)[name] !== undefined);
   if (removed.length > 0) {
     throw new TypeError(`Remove ${quote(removed)}, and pass a store as \`logins\`. ${GUIDE}`);
@@ -42,8 +42,15 @@ export function validateLoginsOptions<C>(options: LoginsOptions<C>): void {
   if (roles.includes(OWNER)) {
     throw new TypeError('Remove `owner` from `roles`, because a provider must not name owners.');
   }
-  if (guest !== undefined && (!isRole(guest) || guest === OWNER)) {
+  if (!isRole(guest) || guest === OWNER) {
     throw new TypeError('Set `guest` to the name of the role of guests, which cannot be `owner`.');
+  }
+  if (roles.at(-1) === guest && !publicMembers) {
+    throw new TypeError(
+      `The default role "${guest}", the last of \`roles\`, is that of guests, who stay although the ` +
+        'provider has not assigned them. End `roles` with another role, or set `publicMembers` if ' +
+        'anybody may be a member.',
+    );
   }
 }
 

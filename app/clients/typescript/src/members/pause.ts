@@ -11,6 +11,7 @@ import type { Customer, Message } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { isKnownOnlyByEmail } from '../rules/logins.js';
 import type { Found, UserEvent } from '../rules/messages.js';
+import { wasConnected } from '../rules/records.js';
 import { Items } from '../storage/items.js';
 import { isMember, readPairs, type Pair } from '../storage/rows.js';
 import { chunks } from '../storage/sql.js';
@@ -49,7 +50,7 @@ export async function reserveLoginsOfDeleted<C>(
 ): Promise<void> {
   const { name } = known;
   const ids = messages.flatMap((one) => (one.type === 'user.deleted' ? one.data.user.id : []));
-  if (ids.length === 0 || known.connected || !known.provider) return;
+  if (ids.length === 0 || known.connected || !wasConnected(known)) return;
   const leavers: Found[] = [];
   for (const id of ids) {
     const copied = await engine.read(name, (store) => new Items<C, Found>(store, 'user').get(id));

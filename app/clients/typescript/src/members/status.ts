@@ -33,6 +33,7 @@ export type Waiting = {
 /** The result of `Members.status`. It always has every field, even the two typed as optional. */
 export type MembersStatus = {
   state: 'off' | 'rehearsal' | 'live';
+  /** The identity provider, if the customer is connected and `connect` has named one. */
   provider: Provider | null;
   /** Messages for the customer's administrators. */
   warnings: string[];

@@ -3,9 +3,10 @@ import { awaitsUser, setUserId } from './binding.js';
 import type { Draft } from './draft.js';
 import { resumeUnassigned, secondAccountWarnings } from './forgotten.js';
 import { spell } from './identity.js';
-import { FORMER, isSameTenant, usesIssuer } from './issuers.js';
+import { changesProvider, FORMER, isSameTenant, usesIssuer } from './issuers.js';
 import { rememberLostUser } from './lost-users.js';
 import type { Status } from './messages.js';
+import { wasConnected } from './records.js';
 import type { Connect } from './steps.js';
 
 const LOST = 'The connection to your identity provider was lost, and must be set up again.';
@@ -16,11 +17,11 @@ export function connect(draft: Draft, step: Connect): void {
   if (step.rewound !== undefined) rewind(draft, step.rewound);
 
   const isReleased = step.released !== undefined;
-  if (!customer.provider) {
+  if (!wasConnected(customer)) {
     keepAddedKeys(draft, step);
   } else if (isReleased || !isSameTenant(customer, step)) {
     forgetKeys(draft);
-    if (isReleased && step.provider !== customer.provider) markSubjectsAsFormer(draft, step);
+    if (isReleased && changesProvider(customer, step)) markSubjectsAsFormer(draft, step);
   } else if (step.claim !== customer.claim) {
     for (const account of draft.accounts) account.entered_key = null;
   }
@@ -30,7 +31,9 @@ export function connect(draft: Draft, step: Connect): void {
   customer.issuer = step.issuer;
   if (step.aliases?.length) customer.aliases = step.aliases;
   else delete customer.aliases;
-  customer.provider = step.provider;
+  customer.provider = step.provider ?? customer.provider;
+  if (customer.provider) delete customer.unnamed_provider;
+  else customer.unnamed_provider = true;
   customer.claim = step.claim;
 }
 

@@ -78,12 +78,17 @@ const OKTA = /^https:\/\/([^/#]+)(?:\/oauth2\/[^/#]+)?$/;
 const OKTA_HOST = /\.(?:okta|oktapreview|okta-emea)\.com$/;
 const SHARED_BY_OKTA_TENANTS = 'www.okta.com';
 
+/** Naming the provider for the first time, or leaving it out, is no change. */
+export function changesProvider(before: Tenant, after: Tenant): boolean {
+  return Boolean(before.provider && after.provider) && before.provider !== after.provider;
+}
+
 /**
  * Returns true if the old and new settings refer to the same tenant of the provider. The stored
  * external IDs then stay valid.
  */
 export function isSameTenant(before: Tenant, after: Tenant): boolean {
-  if (!before.issuer || !after.issuer) return before.provider === after.provider;
+  if (!before.issuer || !after.issuer) return !changesProvider(before, after);
   const known = issuersOf(before).map((issuer) => tenantOf(issuer, before));
   return issuersOf(after).some(
     (issuer) => usesIssuer(before, issuer) || known.includes(tenantOf(issuer, after)),

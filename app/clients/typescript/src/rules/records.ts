@@ -158,6 +158,8 @@ export type Customer = {
   /** Additional issuers that belong to the same tenant of the provider. */
   aliases?: string[];
   provider: Provider | null;
+  /** True if the customer has been connected, but no call of `connect` has named its provider. */
+  unnamed_provider?: boolean;
   /** The claim of a sign-in that equals the user's `externalId`. */
   claim: string | null;
   /** The sequence number of the last message that was applied. */
@@ -253,4 +255,9 @@ export function newAccount(customer: string, id: string): Account {
     leaver: null,
     namesake: null,
   };
+}
+
+/** Returns true if the customer is connected, or has been. */
+export function wasConnected(customer: Customer): boolean {
+  return Boolean(customer.provider || customer.unnamed_provider);
 }

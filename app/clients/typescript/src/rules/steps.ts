@@ -40,7 +40,8 @@ export type Connect = {
   issuer: string | null;
   /** Additional issuers that belong to the same tenant of the provider. */
   aliases?: string[];
-  provider: Provider;
+  /** Null keeps the stored provider, if there is one. */
+  provider: Provider | null;
   claim: string | null;
   /** The directory has just been created. */
   created?: boolean;

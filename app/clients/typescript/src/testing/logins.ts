@@ -97,7 +97,7 @@ type Trial<C> = {
   emailOf: (name: string) => string;
 };
 
-function checkRoles<C>({ roles, guestRoles, publicMembers }: LoginRules<C>): void {
+function checkRoles<C>({ roles }: LoginRules<C>): void {
   for (const role of roles) {
     demand(
       ROLE_NAME.test(role),
@@ -106,13 +106,6 @@ function checkRoles<C>({ roles, guestRoles, publicMembers }: LoginRules<C>): voi
       JSON.stringify(role),
     );
   }
-  const last = roles[roles.length - 1];
-  demand(
-    publicMembers || !guestRoles.includes(last),
-    "`roles` must not end with a guests' role, because going live keeps guests",
-    'another default role, or the option `publicMembers`',
-    JSON.stringify(last),
-  );
 }
 
 async function checkSignUps<C>(trial: Trial<C>): Promise<void> {
