@@ -41,7 +41,7 @@ const ADAPTERS = {
   },
   ...adaptersOn({
     drizzle,
-    kysely: pool => new Kysely({dialect: new PostgresDialect({pool}), plugins: [new CamelCasePlugin()]}),
+    kysely: pool => ({db: new Kysely({dialect: new PostgresDialect({pool}), plugins: [new CamelCasePlugin()]}), pool}),
     knex(pool) {
       const db = knex({client: 'pg', connection: {database: pool.options.database}});
       after(() => db.destroy());

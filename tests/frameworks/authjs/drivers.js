@@ -58,10 +58,8 @@ export const NETWORKED = {
   'Drizzle behind a proxy on pg': withPg(client => drizzle(proxyOf(onPg({client})))),
   'Drizzle behind a proxy on postgres.js 3': withPostgresJs(config => proxyOf(onPostgresJs(config)), postgresJs),
   'Kysely': withPg(pool => kysely(kyselyOn(pool), {pool})),
-  'Kysely with a search': withPg(pool => kysely(kyselyOn(pool))),
   'Kysely on Neon': withPg(pool => kysely(kyselyOn(pool), {pool}), NeonPool),
   'Prisma': withPg(pool => prisma(prismaOn(pool), {pool})),
-  'Prisma with a search': withPg(pool => prisma(prismaOn(pool))),
   async 'Prisma on Neon'(settings) {
     const adapter = new PrismaNeon(settings);
     const pool = await openNeon(adapter);

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import {EventEmitter} from 'node:events';
-import {after, before, describe, it} from 'node:test';
+import {after, before, describe, it, mock} from 'node:test';
 import {drizzle as onMysql} from 'drizzle-orm/mysql-proxy';
 import {drizzle as onProxy} from 'drizzle-orm/pg-proxy';
 import {drizzle as onSqlite} from 'drizzle-orm/sqlite-proxy';
@@ -19,9 +19,10 @@ const TABLES = [
 ];
 const LIMIT = {timeout: 60_000};
 const {emit} = EventEmitter.prototype;
+mock.method(console, 'warn', () => {}); // No customer has an owner.
 const main = new pg.Pool({allowExitOnIdle: true});
 
-/** An application with one live customer, whose `create` ends by calling `fault` for Bob. */
+/** An application with one live customer, whose `addMember` ends by calling `fault` for Bob. A login's id is its email. */
 class Application {
   static #count = 0;
   name = `customer-${Application.#count++}`;
@@ -35,17 +36,27 @@ class Application {
     this.database = database;
     this.members = new Members({
       ...this.fake.options, database,
-      list: db => this.run(db, 'SELECT id, id AS email FROM members'),
-      create: async (db, {email}) => {
-        await this.add(db, email);
-        if (email.startsWith('bob@')) await this.fault?.(db);
-        return email;
+      roles: ['member'],
+      logins: {
+        members: async db => (await this.run(db, 'SELECT id FROM members')).map(({id}) => this.rowOf(id, true)),
+        login: async (db, _org, id) => this.rowOf(id, (await this.run(db, 'SELECT id FROM members WHERE id = ?', id)).length > 0),
+        holders: () => [],
+        addLogin: (_db, _org, email) => email,
+        addMember: async (db, _org, id) => {
+          await this.add(db, id);
+          if (id.startsWith('bob@')) await this.fault?.(db);
+        },
+        removeMember: (db, _org, id) => this.run(db, 'DELETE FROM members WHERE id = ?', id),
+        setEmail() {},
+        setRoles() {},
+        endCredentials() {},
       },
-      changed: (db, {id, open}) => open || this.run(db, 'DELETE FROM members WHERE id = ?', id),
       failed: error => this.failures.push(error),
     });
   }
 
+  rowOf = (id, isMember) =>
+    ({id, email: id, name: null, verified: true, staff: false, roles: isMember ? {[this.name]: ['member']} : {}});
   run = (db, sql, ...values) => this.database.query(db, sql, values);
   /** An adapter without `borrow` reads in a transaction. */
   borrow = work => this.database.borrow?.(work) ?? this.database.transaction(work);
@@ -57,8 +68,10 @@ class Application {
   async goLive() {
     await this.database.transaction(db => this.run(db, 'DELETE FROM members'));
     await this.members.migrate();
-    await this.members.connect(this.name, {provider: 'okta'});
+    await this.members.connect(this.name);
+    this.fake.customer(this.name).verify('example.com');
     this.fake.customer(this.name).goLive();
+    await this.catchUp();
     this.ann = this.join('ann');
     await this.deliver();
   }

@@ -1,8 +1,10 @@
-// What the adapters touch besides public interfaces: `EventEmitter.prototype`, and private fields.
+// What the adapters touch besides public interfaces: the pool's listeners, and private fields.
 
 import assert from 'node:assert/strict';
 import {EventEmitter} from 'node:events';
 import {it} from 'node:test';
+import {PrismaNeon} from '@prisma/adapter-neon';
+import {PrismaClient} from '@prisma/client';
 import {drizzle as onPg} from 'drizzle-orm/node-postgres';
 import {withReplicas} from 'drizzle-orm/pg-core';
 import {drizzle as onPostgresJs} from 'drizzle-orm/postgres-js';
@@ -53,7 +55,7 @@ async function replacesEmit(work) {
 }
 
 for (const [adapt, open] of [[kysely, kyselyOn], [prisma, prismaOn]]) {
-  it(`\`${adapt.name}\` patches nothing global if it is given the pool`, async test => {
+  it(`\`${adapt.name}\` patches nothing global`, async test => {
     const pool = poolFor(test);
     assert.equal(await replacesEmit(() => use(adapt(open(pool), {pool}))), false);
   });
@@ -64,12 +66,11 @@ for (const [adapt, open] of [[kysely, kyselyOn], [prisma, prismaOn]]) {
     assert.equal(pool.listenerCount('error'), 1);
   });
 
-  it(`\`${adapt.name}\` otherwise finds a pool of pg, without a warning`, async test => {
-    const warn = test.mock.method(process, 'emitWarning', () => {});
-    const pool = poolFor(test);
-    assert.equal(await replacesEmit(() => use(adapt(open(pool)))), true);
-    assert.notEqual(pool.listenerCount('acquire'), 0);
-    assert.equal(warn.mock.callCount(), 0);
+  it(`\`${adapt.name}\` demands the pool at the start`, test => {
+    const db = open(poolFor(test));
+    const message = new RegExp(`${adapt.name}\\(\\w+, \\{ pool \\}\\)`);
+    assert.throws(() => adapt(db), {name: 'TypeError', message});
+    assert.throws(() => adapt(db, {}), {name: 'TypeError', message});
   });
 
   it(`\`${adapt.name}\` refuses an option \`pool\` that is no pool`, test => {
@@ -78,11 +79,9 @@ for (const [adapt, open] of [[kysely, kyselyOn], [prisma, prismaOn]]) {
   });
 }
 
-it('warns once if the search finds no pool', async test => {
-  const warn = test.mock.method(process, 'emitWarning', () => {});
-  await use(kysely(kyselyOn(poolFor(test, NeonPool))));
-  assert.equal(warn.mock.callCount(), 1);
-  assert.match(warn.mock.calls[0].arguments[0], /kysely\(db, \{ pool \}\)/);
+it('demands the pool of Prisma on Neon too', () => {
+  const client = new PrismaClient({adapter: new PrismaNeon(settings)});
+  assert.throws(() => prisma(client), /prisma\(client, \{ pool \}\)/);
 });
 
 it('reads no private field of Prisma if it is given the pool', async test => {

@@ -14,10 +14,16 @@ import {stallCases} from '../../clients/stalls.mjs';
 import {adaptersOn} from './adapters.js';
 
 const ADAPTERS = {
-  prisma: (settings, options) => prisma(new PrismaClient({adapter: new PrismaPg(new pg.Pool(settings), options)})),
+  prisma(settings, options) {
+    const pool = new pg.Pool(settings);
+    return prisma(new PrismaClient({adapter: new PrismaPg(pool, options)}), {pool});
+  },
   ...adaptersOn({
     drizzle: settings => drizzle(new pg.Pool(settings)),
-    kysely: settings => new Kysely({dialect: new PostgresDialect({pool: new pg.Pool(settings)})}),
+    kysely(settings) {
+      const pool = new pg.Pool(settings);
+      return {db: new Kysely({dialect: new PostgresDialect({pool})}), pool};
+    },
     knex({Client, options}) {
       const db = knex({client: 'pg', connection: {options}, pool: {min: 0, max: 1, idleTimeoutMillis: 1000}});
       db.client.driver = {...pg, Client};

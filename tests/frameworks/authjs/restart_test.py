@@ -54,7 +54,7 @@ def play(server: Server) -> None:
 
 def test_the_application_outlasts_two_restarts(cluster) -> None:
     with postgres() as server:
-        query("""CREATE TABLE people (id serial PRIMARY KEY, email text CHECK (email !~ '^bad'));
+        query("""CREATE TABLE people (email text PRIMARY KEY CHECK (email !~ '^bad'));
             INSERT INTO people (email)
             VALUES ('ann@maple.example'), ('unassigned@maple.example')""")
         command = ["node", HERE / "starter.js"]

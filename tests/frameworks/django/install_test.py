@@ -8,13 +8,14 @@ import pytest
 from packages import ROOT, make_venv
 
 SETTINGS = """
-from rollcall_client import Members
+from rollcall_client import LoginStore, Members
 SECRET_KEY = "test"
 DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"}}
 INSTALLED_APPS = ["rollcall_client.django"]
 ROLLCALL_MEMBERS = "settings.members"
 from rollcall_client.testing import FakeServer
-members = Members(**FakeServer().options, list=print, create=print, changed=print)
+# No customer connects, so the store is never called.
+members = Members(**FakeServer().options, logins=LoginStore, roles=["member"])
 """
 STEPS = """
     . venv/bin/activate

@@ -1,7 +1,7 @@
 // The adapter for Kysely.
 import { randomUUID } from 'node:crypto';
 import { withBorrow, type Database, type Values } from '../database.js';
-import { guardAll, protectPool, type PoolOptionsOrIndex } from './pools.js';
+import { guardAll, requirePool, type PoolOptions } from './pools.js';
 import { numberParameters } from './postgres.js';
 
 interface Lender {
@@ -19,28 +19,13 @@ interface KyselyDatabase {
  * through the application's plugins, and the library's do not.
  *
  * @param db A `Kysely` with `PostgresDialect`.
- * @param options Pass the dialect's pool, as in `kysely(db, { pool })`.
+ * @param options The dialect's pool, as in `kysely(db, { pool })`.
+ * @throws {TypeError} The pool is missing.
  */
-export function kysely<Db extends KyselyDatabase>(
-  db: Db,
-  options: PoolOptionsOrIndex = {},
-): Database<Db> {
-  const awaitProtection = protectPool(options, guardAll, (watch) =>
-    db.connection().execute(async () => watch()),
-  );
-
-  async function guardPool(): Promise<void> {
-    // A transaction keeps its connection, so a search through it would see no release.
-    if (!Object(db).isTransaction) await awaitProtection();
-  }
-
-  async function borrow<T>(work: (connection: Db) => Promise<T>): Promise<T> {
-    await guardPool();
-    return work(db);
-  }
+export function kysely<Db extends KyselyDatabase>(db: Db, options: PoolOptions): Database<Db> {
+  guardAll(requirePool(options?.pool, 'kysely(db, { pool })'));
 
   async function transaction<T>(work: (connection: Db) => Promise<T>): Promise<T> {
-    await guardPool();
     return db.connection().execute(async (connection) => {
       const builder = connection.transaction().setIsolationLevel('read committed');
       try {
@@ -52,7 +37,7 @@ export function kysely<Db extends KyselyDatabase>(
     });
   }
 
-  return withBorrow<Db>(borrow, { dialect: 'postgres', transaction, query });
+  return withBorrow<Db>((work) => work(db), { dialect: 'postgres', transaction, query });
 }
 
 async function query(db: KyselyDatabase, text: string, parameters: Values): Promise<unknown[]> {

@@ -1,5 +1,4 @@
 // Prevents a lost `pg` connection from crashing the process or shrinking the connection pool.
-import { EventEmitter } from 'node:events';
 
 export interface ErrorSource {
   on?(event: 'error', listener: () => void): unknown;
@@ -20,19 +19,12 @@ interface PoolEvents {
 export interface PoolOptions {
   /**
    * The pool that the ORM uses, of `pg` or `@neondatabase/serverless`. The adapter listens to it,
-   * so that a lost connection fails only the call. Without this option, the adapter searches for
-   * the pool at its first use, and replaces `EventEmitter.prototype.emit` during that search.
+   * so that a lost connection fails only the call.
    */
-  pool?: PoolEvents;
+  pool: PoolEvents;
 }
 
-/** The options, or the index that `shards.map(kysely)` passes in their place, which is ignored. */
-export type PoolOptionsOrIndex = PoolOptions | (number & PoolOptions);
-
 const NOT_A_POOL = 'The option `pool` must be a Pool of pg or of @neondatabase/serverless.';
-const NOT_FOUND =
-  'Rollcall did not find the connection pool, so a lost connection may end the process or shrink ' +
-  'the pool. Pass the pool to the adapter: kysely(db, { pool }) or prisma(client, { pool }).';
 
 const guarded = new WeakSet<ErrorSource>();
 
@@ -85,73 +77,14 @@ function track(this: PoolInternals, client: Connection): void {
   });
 }
 
-/** Makes the ORM acquire and release a connection, and calls `watch` just before the release. */
-type PoolUse = (watch: () => void) => PromiseLike<unknown>;
-
-/**
- * Protects the ORM's pool, and returns a function that the adapter awaits before it uses the ORM.
- * If the application has not passed the pool, that function searches for it once.
- */
-export function protectPool(
-  { pool }: PoolOptions,
-  protect: (pool: PoolEvents) => void,
-  use: PoolUse,
-): () => Promise<void> {
-  if (pool && !isPool(pool)) throw new TypeError(NOT_A_POOL);
-  if (pool) protect(pool);
-  let isDone = Boolean(pool);
-  return async () => {
-    if (isDone) return;
-    const pools = await findPools(use);
-    pools.forEach(protect);
-    // Simultaneous first calls each search, and only the first to finish warns.
-    if (pools.length === 0 && !isDone) process.emitWarning(NOT_FOUND);
-    isDone = true;
-  };
-}
-
-/**
- * For each running `findPools` call, the pools that it has found so far. The calls share one patch
- * of `emit`, because separate patches could be undone in the wrong order.
- */
-const searches = new Set<EventEmitter[]>();
-let stopWatching: (() => void) | undefined;
-
-/**
- * Finds the `pg` pool that an ORM keeps in private fields. A pool emits `release` when it gets a
- * connection back, so this function watches all event emitters while the ORM releases one. The
- * result may include unrelated pools that emitted `release` at the same time. It misses Neon's
- * pool, which has its own copy of `EventEmitter`.
- */
-async function findPools(use: PoolUse): Promise<EventEmitter[]> {
-  const found: EventEmitter[] = [];
-  try {
-    await use(() => {
-      stopWatching ??= watchReleases();
-      searches.add(found);
-    });
-    return found;
-  } finally {
-    searches.delete(found);
-    if (searches.size === 0) {
-      stopWatching?.();
-      stopWatching = undefined;
-    }
+/** Returns the option `pool`, or throws an error that shows the call `usage`. */
+export function requirePool(pool: PoolEvents | undefined, usage: string): PoolEvents {
+  if (!pool) {
+    throw new TypeError(
+      `Pass the ORM's pool to the adapter, as in ${usage}. ` +
+        'Without it, a lost connection could end the process or shrink the pool.',
+    );
   }
-}
-
-/**
- * Patches `emit` to see which pools emit `release`, and returns a function that undoes the patch.
- * It uses `Reflect.set`, because an assignment would throw on a frozen prototype.
- */
-function watchReleases(): () => void {
-  const { emit } = EventEmitter.prototype;
-  function watching(this: EventEmitter, event: string, ...values: unknown[]): boolean {
-    if (event === 'release' && isPool(this)) searches.forEach((found) => found.push(this));
-    return emit.call(this, event, ...values);
-  }
-  Reflect.set(EventEmitter.prototype, 'emit', watching);
-  return () => {
-    if (EventEmitter.prototype.emit === watching) EventEmitter.prototype.emit = emit;
-  };
+  if (!isPool(pool)) throw new TypeError(NOT_A_POOL);
+  return pool;
 }

@@ -1,6 +1,6 @@
 // The adapter for Prisma.
 import { DIALECT_PROBE, dialectOf, withBorrow, type Database, type Dialect } from '../database.js';
-import { protectPool, replaceLostConnections, type PoolOptionsOrIndex } from './pools.js';
+import { replaceLostConnections, requirePool, type PoolOptions } from './pools.js';
 import { numberParameters } from './postgres.js';
 
 interface RawQueries {
@@ -44,18 +44,17 @@ type Place = { schema: string; isCurrent: boolean; isMigrated: boolean };
  * `rollcall.prisma` into your schema, or Prisma's migrations drop the library's tables.
  *
  * @param client The application's `PrismaClient`.
- * @param options If the client uses a pool, pass it, as in `prisma(client, { pool })`.
+ * @param options The pool of `PrismaPg` or `PrismaNeon`, as in `prisma(client, { pool })`.
+ * @throws {TypeError} The client is on a pool, which is missing.
  */
 export function prisma<Client extends RawQueries & { $transaction: unknown }>(
   client: Client,
-  options: PoolOptionsOrIndex = {},
+  options: Partial<PoolOptions> = {},
 ): Database<PrismaTransaction<Client>> {
   type Connection = PrismaTransaction<Client>;
   let dialect: Dialect | undefined;
-  const awaitProtection = protectPool(options, replaceLostConnections, (watch) => {
-    watch();
-    return client.$queryRawUnsafe('SELECT 1');
-  });
+  const isPooled = Boolean(options.pool) || usesPool(client);
+  if (isPooled) replaceLostConnections(requirePool(options.pool, 'prisma(client, { pool })'));
 
   async function isPostgres(connection: RawQueries): Promise<boolean> {
     dialect ??= dialectOf((await connection.$queryRawUnsafe(DIALECT_PROBE)) as unknown[]);
@@ -64,12 +63,11 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
 
   /**
    * Wraps a transaction's work, so that its connection cannot leak. Prisma 6 never releases a `pg`
-   * connection whose COMMIT or ROLLBACK has failed. So this function makes the pool drop lost
-   * connections by itself, and checks deferred constraints before the COMMIT.
+   * connection whose COMMIT or ROLLBACK has failed. So the pool drops lost connections by itself,
+   * and this function checks deferred constraints before the COMMIT.
    */
-  async function withoutLeaks<T>(work: Work<Connection, T>): Promise<Work<Connection, T>> {
-    if (!options.pool && !usesPg(client)) return work;
-    await awaitProtection();
+  function withoutLeaks<T>(work: Work<Connection, T>): Work<Connection, T> {
+    if (!isPooled) return work;
     return async (connection) => {
       const result = await work(connection);
       await connection.$executeRawUnsafe('SET CONSTRAINTS ALL IMMEDIATE');
@@ -81,7 +79,7 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
     checkSchema,
     async transaction(work) {
       const level = (await isPostgres(client)) ? { isolationLevel: 'ReadCommitted' } : {};
-      const run = await withoutLeaks(work);
+      const run = withoutLeaks(work);
       return (client.$transaction as Transact<Connection>)(run, { ...LIMITS, ...level });
     },
     async query(connection, sql, values) {
@@ -95,9 +93,10 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
   });
 }
 
-/** Returns true if the client is on a pool of `pg`. Prisma says so only in a private field. */
-function usesPg(client: object): boolean {
-  return Object(client)._engineConfig?.adapter?.adapterName === '@prisma/adapter-pg';
+/** Returns true if the client is on a pool. Prisma says so only in a private field. */
+function usesPool(client: object): boolean {
+  const name = Object(client)._engineConfig?.adapter?.adapterName;
+  return name === '@prisma/adapter-pg' || name === '@prisma/adapter-neon';
 }
 
 /**
