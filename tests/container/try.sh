@@ -203,7 +203,7 @@ port_is_free() { ! docker exec rollcall-run grep " 0100007F:$(printf %04X "$1") 
 # The endpoint is that of the guide to Express.
 provisions_from_host() {
     mkdir "$work/shop" && (cd "$work/shop" && follows_provisioning on_host \
-        "$(commands docs/guides/express.md 'Create a webhook endpoint'); echo \$WEBHOOK_SECRET >secret")
+        "$(commands docs/guides/express.md 'Make changes immediate with webhooks'); echo \$WEBHOOK_SECRET >secret")
 }
 application_gets_ann() {
     receive 3000 "$(<"$work/shop/secret")"

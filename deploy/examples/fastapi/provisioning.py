@@ -8,7 +8,7 @@ from os import environ
 from typing import Any
 
 from fastapi import APIRouter, HTTPException, Request, Response
-from rollcall_client import Acceptance, ApiError, AsyncMembers, LoginRow, Unavailable
+from rollcall_client import Acceptance, AsyncMembers, ConnectRefused, LoginRow, Unavailable
 from sqlalchemy import Boolean, Column, ForeignKey, Integer, MetaData, Table, Text
 from sqlalchemy import delete, insert, select, update
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
@@ -91,8 +91,7 @@ class Logins:
 members = AsyncMembers(
     environ["ROLLCALL_URL"],
     environ["ROLLCALL_TOKEN"],
-    secret=environ["WEBHOOK_SECRET"],
-    report=True,
+    secret=environ.get("WEBHOOK_SECRET"),
     logins=Logins(),
     roles=["admin", "member"],
     guest="contractor",
@@ -101,6 +100,7 @@ members = AsyncMembers(
 
 @router.post("/webhook")
 async def webhook(request: Request) -> Response:
+    """Applies each change at once. Without this route, changes wait for `reconcile`."""
     async with AsyncSession(engine) as db:
         status = await members.webhook(db, await request.body(), request.headers)
     return Response(status.text, status_code=status, media_type="text/plain")
@@ -111,12 +111,11 @@ async def reconcile() -> None:
         await members.catch_up(db)
 
 
-async def setup_link(org: str, provider: str) -> str:
-    settings = {"default_role": "member"}
+async def setup_link(org: str) -> str:
     async with AsyncSession(engine) as db:
         try:
-            return await members.connect(db, org, provider=provider, settings=settings)
-        except (ValueError, ApiError) as refusal:
+            return await members.connect(db, org)
+        except ConnectRefused as refusal:
             raise HTTPException(400, str(refusal))
         except Unavailable:
             raise HTTPException(503, "Please try again.")

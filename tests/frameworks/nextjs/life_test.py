@@ -104,7 +104,7 @@ class Life:
 
     def an_owner_gets_a_set_up_link(self) -> None:
         for owner, customer in (self.ann, "birch"), (self.dee, "oak"):
-            page = owner.press(f"/customers/{customer}/settings", "set-up link", provider="okta")
+            page = owner.press(f"/customers/{customer}/settings", "set-up link")
             [token] = re.findall(r'<a href="http[^"]*\?domains#([^"]+)"', page.text)
             link = ask(200, "GET", "/whoami", None, {"Authorization": f"Bearer {token}"})
             same([link["role"], link["directory"]], ["setup", customer])
@@ -290,8 +290,8 @@ class Life:
         assert ida.enters(BIRCH)
 
     def a_refused_connection_is_explained(self) -> None:
-        page = self.ann.press(SETTINGS, "set-up link", provider="unknown")
-        assert re.search(r"could not be created\. [^<]*provider", page.text)
+        page = self.ann.press(SETTINGS, "set-up link")
+        assert re.search(r"could not be created\. [^<]*directory remove birch", page.text)
 
     def the_store_passes_the_examples_test(self) -> None:
         self.stage.run("npm", "test", cwd=APP)

@@ -3,6 +3,7 @@
 
 import { revalidatePath } from 'next/cache';
 import { redirect } from 'next/navigation';
+import { ConnectRefused } from 'rollcall-client';
 import { requireAdmin, requireUser } from '@/lib/auth';
 import { db } from '@/lib/db';
 import { sendMail } from '@/lib/mail';
@@ -15,13 +16,9 @@ type LinkResult = { link?: string; error?: string };
 
 export async function createLink(_previous: LinkResult, form: FormData): Promise<LinkResult> {
   const { id, name } = await requireAdmin(String(form.get('customer')));
-  // Another provider would revoke the working token, so a connected customer keeps its own.
-  const provider = (await members.status(id)).provider ?? String(form.get('provider'));
   try {
     const link = await members.connect(id, {
-      provider,
       name,
-      settings: { default_role: 'member' },
       return_url: new URL(`/customers/${id}/settings?returned`, setting('NEXTAUTH_URL')).href,
       contact: 'support@app.example',
     });
@@ -29,8 +26,7 @@ export async function createLink(_previous: LinkResult, form: FormData): Promise
     return { link };
   } catch (error) {
     console.error('No set-up link for', id, error);
-    // An error of the database has a code. It is no refusal, so its message is not shown.
-    const isRefusal = error instanceof Error && !('code' in error);
+    const isRefusal = error instanceof ConnectRefused;
     const reason = isRefusal ? error.message : 'Try again later, or ask our support.';
     return { error: `The link could not be created. ${reason}` };
   }

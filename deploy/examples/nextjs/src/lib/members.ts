@@ -54,9 +54,8 @@ export const logins: LoginStore<Prisma.TransactionClient> = {
 export const members = new Members<Prisma.TransactionClient>({
   url: setting('ROLLCALL_URL'),
   token: setting('ROLLCALL_TOKEN'),
-  secret: setting('WEBHOOK_SECRET'),
+  secret: process.env.WEBHOOK_SECRET, // Only webhooks need it.
   database: prisma(db, { pool }),
-  report: true,
   logins,
   roles: ['admin', 'member'],
   guest: 'guest',

@@ -8,15 +8,6 @@ export function LinkForm({ customer, isConnected }: { customer: string; isConnec
   return (
     <form action={action}>
       <input type="hidden" name="customer" value={customer} />
-      {!isConnected && (
-        <label>
-          Identity provider{' '}
-          <select name="provider">
-            <option value="okta">Okta</option>
-            <option value="entra">Microsoft Entra ID</option>
-          </select>{' '}
-        </label>
-      )}
       <button disabled={isPending}>Create a set-up link</button>
       {error && <p role="alert">{error}</p>}
       {link && isConnected && (
