@@ -8,8 +8,8 @@ A tie names a user, and so outlasts a change of either email. It ends when the m
 gone, or when the directory is replaced.
 """
 
-from collections.abc import Iterable
-from dataclasses import asdict, dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
@@ -131,6 +131,18 @@ def has_left(member: Unmatched, tie: Tie, known: People, active: People) -> bool
         return False
     tie = known.follow_or_find_leaver(member, tie)
     return not known.spares(member, tie) and active.lacks(active.follow(member, tie))
+
+
+def with_leavers(people: list[Found], leavers: Sequence[Found]) -> list[Found]:
+    """Adds the inactive users of events, which come newest first, to the people.
+
+    The events of an erased user have only its id, so that user is taken from `people`. Any other
+    event without an external ID shows no assigned person's departure.
+    """
+    erased = {one.user.id for one in leavers if not one.user.user_name}
+    gone = [one for one in people if one.user.id in erased]
+    gone = [replace(one, user=replace(one.user, active=False)) for one in gone]
+    return [*people, *gone, *(one for one in reversed(leavers) if one.user.external_id)]
 
 
 def expel(draft: Draft, step: Listed) -> None:

@@ -44,7 +44,8 @@ export class LoginRules<C> {
     const members = await this.readerOf(db, org).members(ids);
     return members.map(({ id, email, name, verified, held }) => ({
       id,
-      email: verified ? email : null,
+      email: (verified && email) || null,
+      unverifiedEmail: verified ? null : email,
       name,
       keep: held.some((role) => kept.includes(role)),
     }));

@@ -10,6 +10,7 @@ import type { Account, Customer, Message } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import { fold } from '../rules/identity.js';
 import { secondLoginsOf } from '../rules/logins.js';
+import type { Found } from '../rules/messages.js';
 import { isVacated } from '../rules/records.js';
 import type { Listed } from '../rules/steps.js';
 import { Items } from '../storage/items.js';
@@ -17,6 +18,7 @@ import { changeOf, isMember, readPairs, type Pair } from '../storage/rows.js';
 import { matchesOf } from '../storage/scope.js';
 import { chunks } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
+import { tieBeforeEvents, Ties } from './ties.js';
 
 const COMPARED_PER_TRANSACTION = 100;
 /**
@@ -26,6 +28,8 @@ const COMPARED_PER_TRANSACTION = 100;
 const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 
 export class Comparison<C> {
+  /** True if the last comparison has found a member about whom Rollcall must be asked. */
+  isUnsure = false;
   /**
    * Maps each email and userName to the ids of the users who have it. The map is filled from the
    * local copy of the directory when needed.
@@ -42,15 +46,35 @@ export class Comparison<C> {
   }
 
   /**
-   * Records all of the application's changes to the members, and returns the members. They include
-   * each leaver whose removal has not committed, even if `list` omits that leaver.
+   * Records all of the application's changes to the members, and returns the members. It also
+   * removes the tied members whose people the local copy shows as deactivated. The result includes
+   * each leaver whose removal has not committed, even if the store omits them.
    */
-  async compareAll(): Promise<Pair[]> {
+  compareAll(): Promise<Pair[]> {
+    return this.#compare(null);
+  }
+
+  /**
+   * Like `compareAll`, but asks Rollcall if the local copy cannot decide about a member.
+   *
+   * @param leavers The users of events that are not applied yet. Their tied members go too.
+   */
+  compareWithDirectory(leavers: Found[] = []): Promise<Pair[]> {
+    return this.#compare(leavers);
+  }
+
+  async #compare(leavers: Found[] | null): Promise<Pair[]> {
     if (!this.customer.connected) return [];
     let pairs = await this.#readPairs(null);
     const changed = await this.#findChanged(pairs);
     await this.#apply(changed);
     if (changed.length > 0) pairs = await this.#readPairs(null);
+    const ties = new Ties(this.engine, this.customer, pairs);
+    await this.#read((store) => ties.read(store));
+    let hasRemoved = await ties.followCopy();
+    if (leavers && (await ties.followDirectory(leavers))) hasRemoved = true;
+    this.isUnsure = ties.isUnsure;
+    if (hasRemoved) pairs = await this.#readPairs(null);
     return pairs.filter(({ row, account }) => row || awaitsRemoval(account));
   }
 
@@ -96,6 +120,13 @@ export class Comparison<C> {
     };
     const others = changed.filter((pair) => !isUrgent(pair));
     await this.#apply([...changed.filter(isUrgent), ...others.slice(0, COMPARED_PER_TRANSACTION)]);
+    if (changed.length > 0) {
+      const present = pairs.filter(({ row }) => row).map(({ id }) => id);
+      pairs = await this.#readPairs(needsAll ? null : present);
+    }
+    const losingIds = new Set(losing.map(({ id }) => id));
+    const before = messages.flatMap(namedBefore);
+    await tieBeforeEvents(this.engine, this.customer, pairs, before, losingIds);
   }
 
   /** Returns the ids of the members who still need to be linked to a directory user. */
@@ -183,6 +214,13 @@ export class Comparison<C> {
   #read<T>(work: (store: Store<C>) => Promise<T>): Promise<T> {
     return this.engine.read(this.customer.name, work);
   }
+}
+
+/** Returns the message's users. One whom the message deactivates is still active. */
+function namedBefore(message: Message): Found[] {
+  const { type, sequence } = message;
+  const before = type === 'user.deactivated' ? { active: true } : {};
+  return usersOf(message).map((user) => ({ user: { ...user, ...before }, sequence }));
 }
 
 function awaitsRemoval(account: Account | undefined): boolean {

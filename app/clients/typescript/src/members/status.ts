@@ -14,6 +14,7 @@ import { Items } from '../storage/items.js';
 import { changeOf, isMember, readPairs, type Pair } from '../storage/rows.js';
 import type { Store } from '../storage/store.js';
 import type { DirectoryReader, Listing } from './directory.js';
+import { Ties } from './ties.js';
 
 const NO_OWNER = 'The last owner is gone. Ask support to name another.';
 
@@ -101,6 +102,8 @@ export async function readStatus<C>(
   // Read the local tables before the directory. In the other order, a person who joins between the
   // two reads would seem to be missing from the directory.
   const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
+  const ties = new Ties(engine, customer, tables.pairs);
+  await engine.read(name, (store) => ties.read(store, tables.copied));
   const listing = await reader.read(engine, name);
   const told = tables.copied.filter(({ user }) => user.active);
   const directory = listing ?? {
@@ -112,7 +115,11 @@ export async function readStatus<C>(
   status.provider = customer.provider;
   status.checked = listing !== null;
   status.warnings = warningsOf(customer, directory, tables);
-  for (const pair of tables.pairs) addMember(status, pair, directory);
+  const leavers = ties.findLeavers(listing && listing.people.values());
+  for (const pair of tables.pairs) {
+    if (leavers.has(pair.id)) status.failing.push(pair.id);
+    else addMember(status, pair, directory);
+  }
   if (!directory.live) return reading;
   const decided = findDecided(customer, tables);
   for (const [user, person] of findOutside(customer, directory, tables)) {
@@ -158,7 +165,8 @@ function warningsOf(customer: Customer, directory: Listing, { pairs }: Tables): 
 function markedEmails(pairs: Pair[]): string[] {
   const emails = [];
   for (const { row, account } of pairs) {
-    if (row?.email && !row.keep && account && isMarked(account, row.email)) emails.push(row.email);
+    const email = row?.email ?? row?.unverifiedEmail;
+    if (email && !row?.keep && account && isMarked(account, email)) emails.push(email);
   }
   return emails.sort();
 }

@@ -11,7 +11,7 @@ import type { Found, MembershipEvent, Page, Person } from '../rules/messages.js'
 import { newAccount } from '../rules/records.js';
 import { Allowance, Backlog, unmarkIfFinished } from '../storage/backlog.js';
 import { clearDomains } from '../storage/domains.js';
-import { Items } from '../storage/items.js';
+import { Items, storedTies } from '../storage/items.js';
 import { Memberships, isGroupId } from '../storage/memberships.js';
 import type { Store } from '../storage/store.js';
 import { Groups } from './groups.js';
@@ -168,6 +168,7 @@ export class Copy<C> {
     await this.#directory.clear();
     await clearDomains(this.store);
     await this.users.clear();
+    await storedTies(this.store).clear(); // Another directory gives their user ids to other people.
     await this.#memberships.clear();
     await this.stale.clear();
     await this.untold.clear();

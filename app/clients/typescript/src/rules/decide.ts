@@ -17,6 +17,7 @@ import { remove } from './removal.js';
 import { match, restore, spare } from './roster.js';
 import { admit } from './sign-ins.js';
 import { accepted, type Outcome, type Step, type Verdict } from './steps.js';
+import { expel } from './ties.js';
 
 const DONE: Verdict = { kind: 'done' };
 
@@ -76,6 +77,9 @@ function take(draft: Draft, step: Step): Verdict {
       return DONE;
     case 'reserve':
       reserve(draft, step);
+      return DONE;
+    case 'expel':
+      expel(draft, step);
       return DONE;
     case 'mark':
       mark(draft, step);

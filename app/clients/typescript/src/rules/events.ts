@@ -10,6 +10,7 @@ import {
   mayBeAnnounced,
   setUserId,
   update,
+  withPresentKey,
   type Evidence,
 } from './binding.js';
 import { closeReserved } from './claimants.js';
@@ -249,14 +250,6 @@ function spareIfKept(account: Account, { user, sequence }: Found): boolean {
   account.roles = null;
   account.stamp = sequence;
   return true;
-}
-
-/**
- * Returns the user without its external ID if that ID came from a former provider. The current
- * provider may use the same ID for another person.
- */
-function withPresentKey(customer: Customer, user: User, sequence: number): User {
-  return sequence > customer.released ? user : { ...user, externalId: null };
 }
 
 function isInvitedAgain(draft: Draft, account: Account, user: User): boolean {

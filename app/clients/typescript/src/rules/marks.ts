@@ -8,11 +8,15 @@ import { closeSecondLogin, hashEmail } from './logins.js';
 import type { Account } from './records.js';
 import type { Listed } from './steps.js';
 
-/** Records that an inactive user has `step.email`, unless the customer has gone live. */
+/**
+ * Records that an inactive user has `step.email`, unless the customer has gone live. A step without
+ * an email clears the mark.
+ */
 export function mark(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
-  if (!account || !step.email || draft.customer.live) return;
-  account.marked_hash = hashEmail(account.customer, step.email);
+  if (!account || draft.customer.live) return;
+  if (step.email) account.marked_hash = hashEmail(account.customer, step.email);
+  else delete account.marked_hash;
 }
 
 /** Returns true if the account is an unmatched member's, and was marked for this email. */
@@ -24,9 +28,16 @@ export function isMarked(account: Account, email: string | null): boolean {
 /** Deactivates the marked accounts at going live. In a live directory, no mark remains. */
 export function closeMarked(draft: Draft, hasJustGoneLive: boolean): void {
   for (const account of draft.accounts) {
-    if (hasJustGoneLive && !account.keep && isMarked(account, account.email)) {
+    if (hasJustGoneLive && !account.keep && bearsMark(account)) {
+      account.login_hash = account.marked_hash;
       closeSecondLogin(draft, account);
     }
     delete account.marked_hash;
   }
+}
+
+/** An account lacks an unverified email, so `Members` itself clears such an outdated mark. */
+function bearsMark(account: Account): boolean {
+  if (account.email) return isMarked(account, account.email);
+  return Boolean(account.marked_hash) && !account.guest && awaitsUser(account);
 }

@@ -81,7 +81,7 @@ export type Step = { answers?: Answers } & Features &
      * if the member has merely disappeared from the application, and was not removed on purpose.
      */
     | { do: 'remove'; account: string; withholds?: boolean }
-    | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' | 'mark' } & Listed)
+    | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' | 'expel' | 'mark' } & Listed)
     | { do: 'provide' | 'decline'; person: Found }
     | { do: 'leave'; person: Found; missed?: boolean }
     | ({ do: 'message' } & Message)

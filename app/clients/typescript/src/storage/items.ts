@@ -1,4 +1,5 @@
 // The table `rollcall_items`, which stores JSON records such as a customer's users and groups.
+import type { Tie } from '../rules/ties.js';
 import { rowsByIds, type Store } from './store.js';
 
 /** Items that belong to no customer are stored under this name, which no directory has. */
@@ -92,4 +93,9 @@ export class Items<C, T> {
     this.#unsaved.clear();
     await sql.insertEach(UPSERT, '(?, ?, ?, ?)', rows);
   }
+}
+
+/** Returns the ties of the customer's unmatched members, by the member's id. */
+export function storedTies<C>(store: Store<C>): Items<C, Tie> {
+  return new Items(store, 'tie');
 }

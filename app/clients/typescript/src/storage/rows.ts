@@ -1,14 +1,14 @@
 // Reads the application's table of members, and compares it with the library's accounts.
-import type { Id, Options } from '../options.js';
+import type { Options } from '../options.js';
 import type { Account, Customer } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { hasMoved, hashEmail } from '../rules/logins.js';
 import type { Store } from './store.js';
 
-/** A member, as the application's table has it. */
+/** A member, as the application's store has it. */
 export type Row = {
-  /** The person's id in your table of users, as `create` returns it. It must never be reused. */
-  id: Id;
+  /** The id of the member's login. */
+  id: string;
   /**
    * A verified email, or null. If the identity provider provisions a person with this email, the
    * library links that person to this member.
@@ -16,39 +16,28 @@ export type Row = {
   email: string | null;
   name?: string | null;
   /**
-   * If true, this member keeps access when the directory goes live, even if the identity provider
-   * has not provisioned them. Once the provider does provision them, it can also remove them.
+   * True for an owner or a guest, who keeps access when the directory goes live, even if the
+   * identity provider has not provisioned them. Once it does, it can also remove them.
    */
-  keep?: boolean;
+  keep: boolean;
+  /** An email that the member has not verified. It can only end the membership. */
+  unverifiedEmail: string | null;
 };
 
-/**
- * Your callback that lists the customer's current members. If `ids` is null, it must return all of
- * them. Otherwise it must return at least the members with these ids.
- */
-export type List<C> = (
-  connection: C,
-  customer: string,
-  ids: string[] | null,
-) => Row[] | Promise<Row[]>;
+/** Lists the customer's members: at least those with these ids, or all if `ids` is null. */
+export type List<C> = (connection: C, customer: string, ids: string[] | null) => Promise<Row[]>;
 
 /** The application's row and the library's account that have the same id. */
 export type Pair = { id: string; row?: Row; account?: Account };
 
-/** Calls the application's `list` callback, and returns the rows by their ids. */
+/** Reads the members from the application's store, and returns them by their ids. */
 export async function readRows<C>(
   app: Options<C>,
   store: Store<C>,
   ids: string[] | null,
 ): Promise<Map<string, Row>> {
   const rows = await app.listMembers?.(store.sql.connection, store.name, ids);
-  // Reject a malformed result, because it would look as if the application had removed everybody.
-  if (!Array.isArray(rows) || !rows.every(isRow)) {
-    throw new TypeError(
-      '`list` must return an array of rows, each with an `id`, and with an `email` that is text or null.',
-    );
-  }
-  return new Map(rows.map((row) => [String(row.id), row]));
+  return new Map(rows?.map((row) => [row.id, row]));
 }
 
 export async function readPairs<C>(
@@ -85,7 +74,7 @@ function givesUpUser(account: Account, { email, keep }: Row): boolean {
 }
 
 function isNoted(account: Account, { email, keep }: Row): boolean {
-  if (Boolean(keep) !== Boolean(account.keep)) return false;
+  if (keep !== Boolean(account.keep)) return false;
   return !email || account.login_hash === hashEmail(account.customer, email);
 }
 
@@ -96,9 +85,4 @@ function isNoted(account: Account, { email, keep }: Row): boolean {
  */
 export function isMember(account: Account): boolean {
   return account.open || account.unproven;
-}
-
-function isRow(row: unknown): boolean {
-  const { id, email } = Object(row);
-  return String(id ?? '') !== '' && (!email || typeof email === 'string');
 }

@@ -47,6 +47,7 @@ async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Pr
     case 'remove':
     case 'note':
     case 'reserve':
+    case 'expel':
     case 'mark':
       return store.accounts([['id', step.account], ...answered]);
     case 'restore':
