@@ -42,8 +42,10 @@ def mirror_for(request)
   logger.singleton_class.alias_method(:warn, :error)
   options = request.slice(:url, :token, :timeout, :budget, :roles, :guest, :public_members, :domains)
   options[:app] = Object.new if request[:callbacks]
-  Rollcall::LoginsMirror.new(logins: store_without(request[:without].to_a), report: true, logger:, **options)
+  Rollcall::LoginsMirror.new(logins: store_without(request[:without].to_a), logger:, **options)
 end
+
+def plain(status) = status.to_h.merge(waiting: status.waiting.map(&:to_h), pending: status.pending.map(&:to_h))
 
 def accept(mirror, org, email:, expires:, **flags)
   mirror.accept(org, email, expires: Time.iso8601(expires), **flags).to_h
@@ -59,9 +61,9 @@ def perform(request)
   mirror = mirror_for(request)
   org = request[:org]
   case request[:call]
-  when 'connect' then mirror.connect(org, provider: request[:provider], settings: { default_role: 'member' })
+  when 'connect' then mirror.connect(org, **request.slice(:provider, :settings, :imported))
   when 'disconnect' then mirror.disconnect(org)
-  when 'catch_up' then mirror.catch_up(org).to_h.slice(:state, :differing)
+  when 'catch_up' then plain(mirror.catch_up(org))
   when 'accept' then accept(mirror, org, **request[:invitation])
   when 'check' then check(mirror, **request[:check])
   end
@@ -71,5 +73,5 @@ $stdout.sync = true
 $stdin.each_line do |line|
   puts JSON.generate(result: perform(JSON.parse(line, symbolize_names: true)))
 rescue StandardError => e
-  puts JSON.generate(error: e.message)
+  puts JSON.generate(error: e.message, refused: e.is_a?(Rollcall::ConnectRefused))
 end

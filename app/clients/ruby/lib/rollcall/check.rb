@@ -126,11 +126,6 @@ module Rollcall
         expected = 'at most 63 lower-case letters, digits and inner marks (-_.:)'
         demand(:roles, 'have names that a role in Rollcall can have', expected, role.inspect) { role.match?(NAME) }
       end
-      return if mirror.public_members
-
-      default = mirror.roles.last
-      demand(:roles, "not end with the guests' role, because going live keeps guests",
-             'another default role, or the option `public_members`', default.inspect) { default != mirror.guest }
     end
   end
 

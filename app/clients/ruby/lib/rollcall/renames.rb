@@ -1,18 +1,19 @@
 # frozen_string_literal: true
 
 module Rollcall
-  # Rule 19: marks the renames that `changed` has skipped, and repeats them. It acts only with a LoginStore.
+  # Rule 19: marks the renames that `changed` has skipped, and repeats them.
   class Renames
     # @yieldreturn [Facts] with the verified domains, which are fetched on first use
-    def initialize(app, &facts)
-      @app = app
+    def initialize(rules, org, &facts)
+      @rules = rules
+      @org = org
       @facts = facts
     end
 
     # Yields a step for each skipped rename, and deletes it from `differing` if the block has committed it. The order
     # is random, so that declined renames cannot always use up the budget before the same member.
     def repeat(differing)
-      return unless @app.renames? && differing.any?
+      return if differing.empty?
 
       people = facts.people.to_h { |person| [[person.id, person.key], person] }
       differing.keys.shuffle.each do |login|
@@ -24,10 +25,10 @@ module Rollcall
     # Returns the link to save once the step's callback has run. The plan cannot know whether a rename succeeds. A
     # mark that outlasted a successful one would undo an email that the member then changes by hand.
     def link_after(step)
-      return step.link unless @app.renames? && may_rename?(step)
+      return step.link unless may_rename?(step)
 
       person = step.person
-      email = @app.email_of(step.login)
+      email = @rules.email_of(@org, step.login)
       skipped = !email.empty? && !person.addresses.include?(email)
       person.link(person.version + (DOUBT * facts.doubts(email, person)) + (skipped ? CONTESTED : ''))
     end

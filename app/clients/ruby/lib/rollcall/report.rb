@@ -62,8 +62,12 @@ module Rollcall
     end
 
     def send_disconnect(store, called_ms)
-      answer = request('PUT', { connected: false }, tolerated: [404], patience: 1)
+      answer = @directory.report('PUT', { connected: false }, tolerated: [404])
       settle(store, called_ms) if answer in { status: 204 }
+    rescue Error => e
+      @logger.error(e.message)
+      # Rollcall keeps only the other application's report, so it has none of this one's to end.
+      settle(store, called_ms) if e.is_a?(Http::OtherApplication)
     end
 
     def settle(store, called_ms)

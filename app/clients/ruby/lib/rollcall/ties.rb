@@ -28,9 +28,7 @@ module Rollcall
     end
 
     def active?(tie) = @people.key?(tie.id)
-
-    # After a restore, a user who is missing has joined since the backup, and has not left.
-    def left?(tie) = !active?(tie) && (@leavers.key?(tie.id) || !@restored)
+    def removes?(tie, member) = left?(tie) && (tie.assigned? || !member.keep)
 
     # Checks whether the link has a tie to a user whom the provider has deactivated or deleted.
     def deprovisioned?(link)
@@ -41,6 +39,9 @@ module Rollcall
     private
 
     def tie_to(user) = user && Tie.new(user.id, user.key)
+
+    # After a restore, a user who is missing has joined since the backup, and has not left.
+    def left?(tie) = !active?(tie) && (@leavers.key?(tie.id) || !@restored)
 
     # The id outlasts a change of provider, and the external ID outlasts a user that is deleted and created again.
     def follow(tie)
