@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 )
 
@@ -12,6 +13,7 @@ type shortStep struct {
 	Login  string
 	Link   link
 	Email  string
+	Tie    tie
 }
 
 // A shortPlan is a plan in the format of the field "expect" in cases.json.
@@ -30,7 +32,7 @@ func shorten(p plan) shortPlan {
 		if s.person != nil {
 			email = s.person.Email
 		}
-		short.Steps = append(short.Steps, shortStep{s.action, s.login, s.link, email})
+		short.Steps = append(short.Steps, shortStep{s.action, s.login, s.link, email, s.tie})
 	}
 	for _, person := range p.waiting {
 		short.Waiting = append(short.Waiting, person.ID)
@@ -44,10 +46,11 @@ func TestCases(t *testing.T) {
 		t.Fatal(err)
 	}
 	var cases []struct {
-		Name     string
-		Facts    facts
-		Expect   shortPlan
-		Outdated []string
+		Name        string
+		Facts       facts
+		Expect      shortPlan
+		Outdated    []string
+		LackingKeys []string `json:"lacking_keys"`
 	}
 	if err := json.Unmarshal(text, &cases); err != nil {
 		t.Fatal(err)
@@ -63,6 +66,14 @@ func TestCases(t *testing.T) {
 		ids := outdated(one.Facts, decide(one.Facts))
 		if one.Outdated != nil && fmt.Sprint(ids) != fmt.Sprint(one.Outdated) {
 			t.Errorf("%s: outdated are %q, want %q", one.Name, ids, one.Outdated)
+			continue
+		}
+		var lacking []string
+		for _, user := range one.Facts.leaversLackingKeys() {
+			lacking = append(lacking, user.ID)
+		}
+		if one.LackingKeys != nil && !slices.Equal(lacking, one.LackingKeys) {
+			t.Errorf("%s: lacking keys are %q, want %q", one.Name, lacking, one.LackingKeys)
 			continue
 		}
 		passed++

@@ -107,8 +107,12 @@ func (m LoginsMirror) refuseMassRemoval(ctx context.Context, org string, leavers
 	if err != nil {
 		return err
 	}
+	first := facts{Members: members, People: people, Leavers: leavers}
+	if err := m.addLeaversKeys(ctx, org, &first); err != nil {
+		return err
+	}
 	removals := 0
-	for _, next := range decide(facts{Members: members, People: people, Leavers: leavers}).steps {
+	for _, next := range decide(first).steps {
 		if next.action == actionRemove {
 			removals++
 		}

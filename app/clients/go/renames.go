@@ -36,7 +36,7 @@ func (r *run) skippedRenames() []step {
 			continue
 		}
 		if r.doubts(r.Members[login].Email, *person) == 0 {
-			steps = append(steps, step{actionRename, login, stored, person})
+			steps = append(steps, step{action: actionRename, login: login, link: stored, person: person})
 		}
 	}
 	return steps

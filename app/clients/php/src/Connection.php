@@ -92,7 +92,8 @@ final class Connection
     private function refuseMassRemoval(array $leavers): void
     {
         $members = $this->db->read(fn (): array => $this->rules->list($this->db->pdo(), $this->org));
-        $plan = decide(new Facts(false, false, false, [], $members, $this->directory->people(), $leavers));
+        $facts = new Facts(false, false, false, [], $members, $this->directory->people(), $leavers);
+        $plan = decide($this->directory->withKeys($facts));
         $removals = count(array_filter($plan->steps, fn (Step $step): bool => $step->action === Action::Remove));
         $total = count($members);
         if (2 * $removals > $total) {

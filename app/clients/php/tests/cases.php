@@ -14,6 +14,12 @@ function personFrom(array $fields): Person
     return new Person(...$fields);
 }
 
+/** @param array<string, mixed> $fields */
+function memberFrom(array $fields): Member
+{
+    return new Member($fields['email'], $fields['name'], $fields['keep'], $fields['unverified_email'] ?? '');
+}
+
 /** @param array<string, mixed> $facts */
 function factsFrom(array $facts): Facts
 {
@@ -22,7 +28,7 @@ function factsFrom(array $facts): Facts
         wasLive: $facts['was_live'],
         restored: $facts['restored'],
         links: array_map(fn (array $link): Link => new Link(...$link), $facts['links']),
-        members: array_map(fn (array $member): Member => new Member(...$member), $facts['members']),
+        members: array_map(memberFrom(...), $facts['members']),
         people: array_map(personFrom(...), $facts['people']),
         leavers: array_map(fn (array $leaver): Leaver => new Leaver(...$leaver), $facts['leavers']),
         domains: $facts['domains'] ?? null,
@@ -39,6 +45,7 @@ function shorten(Plan $plan): array
         'login' => $step->login,
         'link' => (array) $step->link,
         'email' => $step->person?->email ?? '',
+        ...($step->tie === null ? [] : ['tie' => (array) $step->tie]),
     ], $plan->steps);
     return [...(array) $plan, 'steps' => $steps, 'waiting' => array_column($plan->waiting, 'id')];
 }
@@ -52,7 +59,7 @@ function cases(): array
 /** @param array<string, mixed> $case */
 function expected(array $case): array
 {
-    return [$case['expect'], $case['outdated'] ?? null];
+    return [$case['expect'], $case['outdated'] ?? null, $case['lacking_keys'] ?? null];
 }
 
 /** @param array<string, mixed> $case */
@@ -60,5 +67,9 @@ function outcome(array $case): array
 {
     $facts = factsFrom($case['facts']);
     $plan = decide($facts);
-    return [shorten($plan), isset($case['outdated']) ? outdated($facts, $plan) : null];
+    return [
+        shorten($plan),
+        isset($case['outdated']) ? outdated($facts, $plan) : null,
+        isset($case['lacking_keys']) ? array_column($facts->leaversLackingKeys(), 'id') : null,
+    ];
 }
