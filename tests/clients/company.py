@@ -47,6 +47,19 @@ def renaming():
 
 
 @contextmanager
+def slow_searches(seconds, pattern="%"):
+    """Meanwhile, `holders` takes this long for the emails that are like the pattern."""
+    sql("""ALTER FUNCTION store_holders RENAME TO quick_holders;
+           CREATE FUNCTION store_holders(customer TEXT, args JSONB) RETURNS JSON LANGUAGE sql
+           BEGIN ATOMIC
+               SELECT pg_sleep(%s) WHERE args ->> 0 LIKE %s;
+               SELECT quick_holders(customer, args);
+           END""", seconds, pattern)
+    yield
+    sql("DROP FUNCTION store_holders; ALTER FUNCTION quick_holders RENAME TO store_holders")
+
+
+@contextmanager
 def undone():
     """Afterwards, the application's tables are restored to their present state."""
     sql("".join(f"CREATE TABLE saved_{one} AS TABLE {one};" for one in TABLES))

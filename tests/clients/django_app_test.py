@@ -70,6 +70,6 @@ def test_the_guides_test_passes_with_migrations_switched_off():
 
 
 def test_only_the_timer_fails_without_the_variables():
-    assert "lacks these arguments: url, token, secret." in _manage("check")
+    assert "lacks these arguments: url, token." in _manage("check")
     assert "0 static files" in _manage("collectstatic", "--no-input")
     assert _manage("rollcall_catch_up", code=1) == "CommandError: Rollcall's URL is not set.\n"

@@ -10,9 +10,11 @@ import pytest
 
 from driver_kinds import KINDS, Kind, wait
 from postgres import postgres, query
+from rig import DOMAIN
 from rollcall_client import AsyncMembers, Members
 from rollcall_client.testing import FakeServer
 from scim import same
+from small_store import ROLES, SmallStore
 
 pytestmark = [
     pytest.mark.group("database/python_survives_failures_with_each_driver"),
@@ -26,21 +28,23 @@ numbers = count()
 
 
 class _Application:
-    """It has one live customer, and its `create` ends by calling `fault` for Bob."""
+    """It has one live customer, and its `add_member` ends by calling `fault` for Bob."""
 
-    def __init__(self, kind: Kind, report: bool = False) -> None:
+    def __init__(self, kind: Kind) -> None:
         self.kind = kind
         self.name = f"customer-{next(numbers)}"
         self.fake = FakeServer()
         self.failures: list[Exception] = []
         self.fault: Callable[[Any], object] | None = None
         self.members = (AsyncMembers if kind.is_async else Members)(
-            **self.fake.options, list=self._list, create=self._create, changed=self._changed,
-            failed=lambda error, _: self.failures.append(error), report=report)
+            **self.fake.options, logins=SmallStore(self._read, self._add, self._remove),
+            roles=ROLES, failed=lambda error, _: self.failures.append(error))
         query("DELETE FROM members")
         self.call("migrate")
         self.call("connect", self.name, provider="okta")
+        self.fake.customer(self.name).verify(DOMAIN)
         self.fake.customer(self.name).go_live()
+        self.call("catch_up", self.name)
         self.ann = self.join("ann")
         self.deliver()
 
@@ -48,23 +52,21 @@ class _Application:
         return wait(getattr(self.members, name)(self.kind.db(), *arguments, **options))
 
     def join(self, name: str) -> Any:
-        return self.fake.customer(self.name).join(email=f"{name}@example.com")
+        return self.fake.customer(self.name).join(email=f"{name}@{DOMAIN}")
 
     def deliver(self) -> None:
         self.fake.deliver(partial(self.call, "receive"))
 
-    def _list(self, db: Any, *_: Any) -> list[dict[str, str]]:
-        return [{"id": email, "email": email} for [email] in self.kind.run(db, "TABLE members")]
+    def _read(self, db: Any) -> list[str]:
+        return [id for [id] in self.kind.run(db, "TABLE members")]
 
-    def _create(self, db: Any, account: Any) -> str:
-        self.kind.run(db, f"INSERT INTO members VALUES ('{account.email}')")
-        if self.fault and account.email.startswith("bob@"):
+    def _add(self, db: Any, id: str) -> None:
+        self.kind.run(db, f"INSERT INTO members VALUES ('{id}')")
+        if self.fault and id == "bob":
             self.fault(db)
-        return account.email
 
-    def _changed(self, db: Any, account: Any) -> None:
-        if not account.open:
-            self.kind.run(db, f"DELETE FROM members WHERE id = '{account.id}'")
+    def _remove(self, db: Any, id: str) -> None:
+        self.kind.run(db, f"DELETE FROM members WHERE id = '{id}'")
 
 
 @pytest.fixture(scope="module")
@@ -81,7 +83,7 @@ def app(request: pytest.FixtureRequest, database: None) -> Iterator[_Application
 
 
 def _has(*names: str) -> None:
-    same(query("SELECT split_part(id, '@', 1) FROM members ORDER BY 1"), list(names))
+    same(query("SELECT id FROM members ORDER BY 1"), list(names))
     same(query("SELECT query FROM pg_stat_activity WHERE state ~ 'in transaction'"), [])
 
 
@@ -119,7 +121,6 @@ def _fails_only_for_bob(app: _Application, fault: Callable[[Any], object]) -> No
 
 
 def test_the_job_confirms_a_removal(app: _Application) -> None:
-    app = _Application(app.kind, report=True)
     app.ann.leave()
     app.call("catch_up", app.name)
     _has()

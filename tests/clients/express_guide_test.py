@@ -28,7 +28,7 @@ declare global {
     interface Request { org: { id: number; name: string } }
   }
 }"""
-# The guide's annotations would hide it if the pool did not give callbacks their types.
+# The guide's annotations would hide it if the pool did not give the store's methods their types.
 INFERRED = """
 import { Members, postgres } from 'rollcall-client';
 import { pool } from './db.js';
@@ -36,10 +36,19 @@ new Members({
   url: process.env.ROLLCALL_URL,
   token: process.env.ROLLCALL_TOKEN,
   database: postgres(pool),
-  list: async (db, org) => (await db.query('', [org])).rows,
-  create: async (db, { email }) => (await db.query('', [email])).rowCount,
-  // @ts-expect-error There is no such method.
-  changed: (db) => db.missing(),
+  roles: ['member'],
+  logins: {
+    members: async (db, org) => (await db.query('', [org])).rows,
+    login: async (db, org, id) => (await db.query('', [id])).rows[0],
+    holders: async (db, org, email) => (await db.query('', [email])).rows,
+    addLogin: async (db, org, email) => (await db.query('', [email])).rows[0].id,
+    setEmail: (db) => db.query(''),
+    endCredentials: (db) => db.query(''),
+    addMember: (db) => db.query(''),
+    setRoles: (db) => db.query(''),
+    // @ts-expect-error There is no such method.
+    removeMember: (db) => db.missing(),
+  },
 });"""
 
 
@@ -55,7 +64,7 @@ def project(tmp_path_factory):
         yield
 
 
-def test_the_callbacks_pass_their_tests() -> None:
+def test_the_store_passes_its_tests() -> None:
     with postgres():
         query(Path("new/schema.sql").read_text())
         for script in "members.test.js", "express_cases.mjs":
@@ -70,10 +79,9 @@ def test_the_types_fit() -> None:
         (types / name).symlink_to(TOOLS / "@types" / name)
     Path("new/host.d.ts").write_text(HOST)
     Path("new/inferred.ts").write_text(INFERRED)
-    shutil.copy(HERE / "domains_types.mts", "new")
     options = "--strict --allowJs --checkJs --noEmit --skipLibCheck --module nodenext".split()
-    files = ["host.d.ts", "inferred.ts", "domains_types.mts", "members.js", "members.test.js",
-             "invitations.js", "server.js"]
+    files = ["host.d.ts", "inferred.ts", "members.js", "members.test.js", "invitations.js",
+             "server.js"]
     subprocess.run([TOOLS / ".bin/tsc", *options, *files], cwd="new", check=True)
 
 

@@ -1,6 +1,6 @@
 // The types of the option `logins`. This file never runs.
 import { Members, type Database, type LoginRow, type LoginStore } from 'rollcall-client';
-import type { MembersOptions, MembersOptionsWithLogins, Refusal } from 'rollcall-client';
+import type { MembersOptions, Refusal } from 'rollcall-client';
 import { checkLogins } from 'rollcall-client/testing';
 
 type Db = { query(sql: string): Promise<LoginRow[]> };
@@ -9,8 +9,7 @@ type Store = LoginStore<Db>;
 declare const database: Database<Db>;
 declare const logins: Store;
 declare const row: LoginRow;
-declare const withCallbacks: MembersOptions<Db>;
-declare const withStore: MembersOptionsWithLogins<Db>;
+declare const withStore: MembersOptions<Db>;
 declare const incomplete: Omit<Store, 'endCredentials'>;
 
 const settings = { url: process.env.URL, token: process.env.TOKEN, database, roles: ['member'] };
@@ -31,9 +30,13 @@ new Members({ ...settings, logins: incomplete });
 // @ts-expect-error The roles are missing.
 new Members({ url: '', token: '', database, logins });
 // @ts-expect-error The store replaces the callbacks.
-new Members({ ...withCallbacks, logins, roles: ['member'] });
-// @ts-expect-error The store needs verified domains.
+new Members({ ...settings, logins, list: () => [], create: () => null, changed() {} });
+// @ts-expect-error Domains are always verified.
 new Members({ ...settings, logins, domains: false });
+// @ts-expect-error Only `false` switches it off.
+new Members({ ...settings, logins, report: 'no' });
+
+export const open = <C,>(options: MembersOptions<C>): Members<C> => new Members(options);
 
 export const wrong: Partial<Store>[] = [
   // @ts-expect-error The ids may be null.
@@ -45,7 +48,7 @@ export const wrong: Partial<Store>[] = [
   // @ts-expect-error Each customer has a list of roles.
   { login: () => ({ ...row, roles: { maple: 'admin' } }) },
   // @ts-expect-error The result has ids, not rows.
-  { hwithCallbackss: (db) => db.query('') },
+  { holders: (db) => db.query('') },
   // @ts-expect-error The new id is missing.
   { addLogin: async () => {} },
   // @ts-expect-error The customer comes before the id.

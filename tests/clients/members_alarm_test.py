@@ -17,7 +17,7 @@ from web import connections
 pytestmark = [
     pytest.mark.group("database/members_alarm_in_{language}"),
     pytest.mark.needs("clients"),
-    pytest.mark.application(members=True, report=True),
+    pytest.mark.application(members=True),
     pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk,backups_off"),
 ]
 

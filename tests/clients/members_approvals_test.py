@@ -22,22 +22,22 @@ pytestmark = [
 ]
 
 
-def _list(db, org, ids):
-    cursor = db.cursor()
-    cursor.execute("SELECT id, email FROM members JOIN logins ON id = login WHERE org = %s", [org])
-    return [{"id": id, "email": email} for id, email in cursor]
-
-
 @pytest.fixture
 def guide(app, monkeypatch):
     """The job and the requests use different connections, so the job must commit."""
     import psycopg2  # pytest also imports this module on machines that lack the driver.
     monkeypatch.syspath_prepend(DEPLOY.parent / "app/clients/python")
-    from rollcall_client import Members
+    from rollcall_client import LoginRow, Members
+    from small_store import ROLES, SmallStore
+
+    class Store(SmallStore):
+        def members(self, db, org, ids):
+            rows = sql("SELECT id, email FROM members, logins WHERE id = login AND org = %s", org)
+            return [LoginRow(id, email, None, True, False, {org: ROLES}) for id, email in rows]
 
     def copy(timeout=PATIENCE_S):
         members = Members(f"http://127.0.0.1:{FRONT}", tokens["support"], timeout=timeout,
-                          list=_list, create=lambda *_: None, changed=lambda *_: None)
+                          logins=Store(read=lambda db: []), roles=ROLES)
         with closing(psycopg2.connect("dbname=postgres")) as own:
             code["copy_profiles"](own, members)
 

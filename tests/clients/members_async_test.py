@@ -18,12 +18,20 @@ pytestmark = [pytest.mark.group("clients/async_members_withstand_faults"),
 
 @pytest.fixture
 def shop(application_tokens, monkeypatch):
-    """A connected customer. `forged` maps a part of a URL to the response that it gets."""
+    """A connected customer. `forged` maps a part of a URL to the response that it gets.
+
+    `names` has the members' names by their ids.
+    """
     libraries = os.environ.get("LIBRARIES", DEPLOY.parent / "app/clients")
     monkeypatch.syspath_prepend(Path(libraries, "python"))
     from rollcall_client.aio import AsyncMembers
     from rollcall_client.transport import HttpTransport
+    from small_store import ROLES, SmallStore, row_of
     from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
+
+    class Store(SmallStore):
+        def members(self, db, org, ids):
+            return [row_of(org, person, name=name) for person, name in shop.names.items()]
 
     class Proxy(HttpTransport):
         def send(self, method, url, *rest):
@@ -31,11 +39,11 @@ def shop(application_tokens, monkeypatch):
             return forged[0] if forged else super().send(method, url, *rest)
 
     name = f"async-{next(numbers)}"
-    shop = SimpleNamespace(root=f"/directories/{name}", rows=[], forged={}, failures=[])
+    shop = SimpleNamespace(root=f"/directories/{name}", names={}, forged={}, failures=[])
     members = AsyncMembers(
         f"http://127.0.0.1:{FRONT}", tokens["admin"], transport=Proxy(), timeout=PATIENCE_S,
-        report=True, list=lambda *_: shop.rows, create=lambda *_: None, changed=lambda *_: None,
-        failed=lambda error, _: shop.failures.append(str(error)), secret=SECRET)
+        logins=Store(lambda db: shop.names), roles=ROLES, secret=SECRET,
+        failed=lambda error, _: shop.failures.append(str(error)))
     engine = create_async_engine("sqlite+aiosqlite://")
     db = AsyncSession(engine)
     with asyncio.Runner() as loop:
@@ -53,7 +61,7 @@ def shop(application_tokens, monkeypatch):
 
 def test_members_with_refused_names_are_announced(shop):
     for number, name in enumerate(["\u00e9" * 513, "\ud800", "\0", "x" * 2_000_000]):
-        shop.rows.append({"id": number, "email": f"{number}@x.example", "name": name})
+        shop.names[str(number)] = name
     shop.call("catch_up")
     same([len(ask(200, "GET", f"{shop.root}/access-list")["users"]), shop.failures], [4, []])
 
@@ -61,7 +69,7 @@ def test_members_with_refused_names_are_announced(shop):
 def test_profiles_name_the_login_of_the_manager(shop):
     bearer = {"Authorization": f"Bearer {tokens['admin']}"}
     for login in "ann", "bob":
-        shop.rows.append({"id": login, "email": f"{login}@x.example"})
+        shop.names[login] = None
         request("POST", f"{shop.root}/scim/v2/Users", {
             "userName": f"{login}@x.example", "externalId": f"key-{login}",
             ENTERPRISE: {"manager": {"value": "key-bob"}}}, bearer)

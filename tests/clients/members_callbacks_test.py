@@ -1,5 +1,6 @@
 """How `Members` answers webhooks, and when and how often it calls the application back."""
 import os
+import re
 import time
 from concurrent.futures import wait
 
@@ -68,24 +69,26 @@ def test_a_failed_callback_is_rolled_back_alone_and_repeated(app, company):
     same([company.members(), company.call("status")["failing"]], [{}, []])
 
 
-def test_a_failing_or_malformed_list_holds_up_no_leaver(app, company):
+def test_a_failing_or_malformed_read_of_the_members_holds_up_no_leaver(app, company):
     ann, bob = company.begin("ann", "bob")
     company.group(bob)
     company.deactivate(ann)
     with failing("members"):
         app.receive(company)
     assert app.call("failures")
-    sql("""CREATE OR REPLACE FUNCTION on_list(asked JSONB) RETURNS JSON LANGUAGE sql
-           AS $$ SELECT '[{"login": 2}]'::JSON $$""")
+    sql("""ALTER FUNCTION store_members RENAME TO with_ids;
+           CREATE FUNCTION store_members(customer TEXT, args JSONB) RETURNS JSONB LANGUAGE sql
+           AS $$ SELECT jsonb_set(with_ids(customer, args)::JSONB, '{0, id}', 'null') $$""")
     app.call("catch_up")
-    assert "each with an `id`" in app.call("failures")[0]["error"]
+    assert re.search(r"members`.*\bids?\b", app.call("failures")[0]["error"])
     same(list(company.members()), ["bob"])
 
 
 def test_going_live_is_batched_and_a_leaver_reads_few_rows(app):
     small, large = [_costs(app, count) for count in (PEOPLE // 2, PEOPLE)]
-    # Each person needs a statement for `create`, one for `changed`, and two for the savepoint.
-    assert large["live"]["statements"] <= 4.4 * PEOPLE + 100, large
+    # Each person needs eight calls of the store, and two statements for the savepoint.
+    assert large["live"]["store_calls"] <= 8 * PEOPLE + 10, large
+    assert large["live"]["statements"] - large["live"]["store_calls"] <= 2.4 * PEOPLE + 100, large
     assert large["live"]["rows"] <= 2.3 * small["live"]["rows"], (small, large)
     assert large["leaver"]["rows"] <= 30, large
 
@@ -111,7 +114,7 @@ def _costs(app, count):
 
 
 def test_slow_joiners_are_left_to_later_transactions_and_hold_up_no_leaver(app, company):
-    """The first `create` alone uses up the time of its transaction."""
+    """The first `add_login` alone uses up the time of its transaction."""
     company.invite("ann")
     company.connect()
     ann, *_ = map(company.assign, ["ann", "bob", "eve", "kim"])
@@ -135,21 +138,17 @@ def test_slow_joiners_of_a_live_customer_hold_up_no_leaver_in_their_batch(app, c
 
 
 def test_a_decline_repeats_nobodys_callback(app, company):
-    company.begin("ann", "outsider1", "bob", "outsider2")
-    same([attempts("creations"), attempts("admissions")], [4, 2])
-    for person in "eve", "outsider3", "kim":
+    for number in 1, 2, 3:
+        company.squat(f"taken{number}")
+    company.begin("ann", "taken1", "bob", "taken2")
+    same([attempts("searches"), attempts("admissions")], [4, 2])
+    for person in "eve", "taken3", "kim":
         company.assign(person)
     same(company.deliver(), ["ann", "bob", "eve", "kim"])
-    same([attempts("creations"), attempts("admissions")], [3, 2])
+    same([attempts("searches"), attempts("admissions")], [3, 2])
 
 
-def test_what_a_declining_create_has_written_is_undone(app, company):
-    sql("INSERT INTO logins (email, verified) VALUES ('bob@x.example', false)")
-    company.begin("ann", "bob", "kim")
-    same(calls("add_login", "email"), ["ann@x.example", "kim@x.example"])
-
-
-def test_changed_never_admits_a_leaver_whose_login_create_returns(app, company):
+def test_a_leavers_login_is_not_admitted_for_a_moment_for_the_next_holder_of_its_email(app, company):
     [ann] = company.begin("ann")
     login = company.login("ann")
     company.rename(ann, "gone")
@@ -163,8 +162,8 @@ def test_changed_never_admits_a_leaver_whose_login_create_returns(app, company):
 
 
 def test_two_joiners_of_one_batch_cannot_share_a_login(app, company):
-    sql("""INSERT INTO logins (email) VALUES ('shared@x.example');
-           CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE sql
-           AS 'SELECT id FROM logins'""")
-    company.begin("ann", "bob")
-    same([attempts("admissions"), company.waiting()], [1, [["bob", None, False]]])
+    company.begin()
+    for person in "ann", "bob":
+        company.assign(person, emails=[{"value": "shared@x.example"}])
+    same([company.deliver(), attempts("admissions")], [["shared"], 1])
+    same(company.waiting(), [["shared", company.login("shared"), False]])

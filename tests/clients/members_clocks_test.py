@@ -13,7 +13,7 @@ from waiting import wait_until
 pytestmark = [
     pytest.mark.group("database/members_clocks_in_{language}"),
     pytest.mark.needs("clients"),
-    pytest.mark.application(members=True, report=True),
+    pytest.mark.application(members=True),
 ]
 
 YEAR_S = 365 * 24 * 3600
@@ -28,7 +28,7 @@ def ann(company):
 
 
 def _process(**options):
-    return Gateway(report=True, **options).app
+    return Gateway(**options).app
 
 
 def _ahead_by(seconds):

@@ -1,11 +1,10 @@
-"""With `domains`, callbacks get `owns`, and a new domain retries what they have skipped."""
-from contextlib import AbstractContextManager
-
+"""Only verified domains give logins, and a new domain retries what the library has skipped."""
 import pytest
 
-from company import Company, Gateway, attempts, sql
-from rig import Application, after, calls, failing, is_blocked
+from company import Company, Gateway, attempts, renaming, sql
+from rig import Application, after, failing, is_blocked
 from scim import same
+from staff import Staff
 from vendor import ask
 
 pytestmark = [
@@ -15,9 +14,9 @@ pytestmark = [
 ]
 
 
-def _verify(company: Company, domain: str = "x.example") -> None:
-    ask(201, "POST", f"{company.root}/domains", {"name": domain})
-    ask(200, "PATCH", f"{company.root}/domains/{domain}", {"verified": True})
+@pytest.fixture
+def company(app: Application) -> Company:
+    return Company(app, domain=None)
 
 
 def _delete_domain(company: Company) -> None:
@@ -26,14 +25,20 @@ def _delete_domain(company: Company) -> None:
 
 def _begin(company: Company, *people: str) -> list[str]:
     company.connect()
-    _verify(company)
+    company.verify()
     company.catch_up()
     return company.go_live_with(*people)
 
 
-def _renaming() -> AbstractContextManager[None]:
-    return after("synced", """UPDATE logins SET email = account ->> 'email'
-                               WHERE id = (account ->> 'id')::INT AND account -> 'owned' <> '[]'""")
+def _admitted(company: Company, emails: list[str | None]) -> list[str]:
+    """Returns the emails that get a login. The webhooks are forged, as Rollcall refuses some."""
+    staff = Staff(company.app, company, len(emails))
+    staff.go_live()
+    for user_id, email in zip(staff.ids, emails):
+        user = staff.person(user_id)["user"] | {"userName": user_id, "email": email}
+        staff.send(("user.created", {"user": user}))
+    same(company.app.call("failures"), [])
+    return [email for [email] in sql("SELECT email FROM logins ORDER BY id")]
 
 
 def _skip_a_rename_and_a_joiner(company: Company) -> None:
@@ -45,62 +50,45 @@ def _skip_a_rename_and_a_joiner(company: Company) -> None:
     company.deliver()
     # After this run for all customers, only a new domain makes `catch_up(customer)` ask about Cy.
     same(company.run_timer(), ["ann", "bob"])
-    _verify(company, "y.example")
+    company.verify("y.example")
 
 
-def test_owns_accepts_exactly_the_customers_verified_domains(app, company):
-    owned = ["a@x.example", "A@X.Example", "é@kx.example"]
-    foreign = [None, "", "x.example", "a@sub.x.example", "a@notx.example", "a@x.example.",
-               "a@x.example ", "a@b@x.example", "a@x.example@b", "a@\N{KELVIN SIGN}x.example",
-               "a@claimed.example", "a@other.example"]
-    other = Company(app)
-    other.connect()
-    _verify(other, "other.example")
-    company.app = Application(members=True, probes=owned + foreign)
+def test_exactly_the_customers_verified_domains_give_logins(app, company):
+    owned = ["a@x.example", "B@X.Example", "é@kx.example"]
+    foreign = [None, "", "x.example", "c@sub.x.example", "c@notx.example", "c@x.example.",
+               "c@x.example ", "c@b@x.example", "c@x.example@b", "c@\N{KELVIN SIGN}x.example",
+               "c@claimed.example", "c@other.example"]
+    Company(app, domain="other.example").connect()
     assert "/setup/?domains#" in company.connect()
-    _verify(company)
-    _verify(company, "kx.example")
+    company.verify()
+    company.verify("kx.example")
     ask(201, "POST", f"{company.root}/domains", {"name": "claimed.example"})
     company.run_timer()
-    company.assign("ann", emails=[{"value": "ann@foreign.example"}])
-    company.go_live()
-    same(company.deliver(), ["ann"])  # This `create` accepts her, and the library declines nobody.
-    same([calls("add_login", "owned"), calls("synced", "owned")], [[owned], [owned]])
+    same(_admitted(company, owned + foreign), [email.lower() for email in owned])
 
 
 def test_an_international_domain_covers_both_spellings_unless_one_is_unsafe(company):
-    owned = ["a@bäcker.example", "a@BäCKER.Example", "a@xn--bcker-gra.example",
+    owned = ["a@bäcker.example", "b@BäCKER.Example", "a@xn--bcker-gra.example",
              "a@xn--acme-ue8a.example"]
-    foreign = ["a@BÄCKER.example", "a@ba\N{COMBINING DIAERESIS}cker.example", "a@backer.example",
-               "a@kacme.example", "a@\N{KELVIN SIGN}acme.example", "a@bücher.example"]
-    company.app = Application(members=True, probes=owned + foreign)
+    foreign = ["c@BÄCKER.example", "c@ba\N{COMBINING DIAERESIS}cker.example", "c@backer.example",
+               "c@kacme.example", "c@\N{KELVIN SIGN}acme.example", "c@bücher.example"]
     company.connect()
-    _verify(company, "xn--bcker-gra.example")
-    _verify(company, "xn--acme-ue8a.example")
+    company.verify("xn--bcker-gra.example")
+    company.verify("xn--acme-ue8a.example")
     ask(201, "POST", f"{company.root}/domains", {"name": "xn--bcher-kva.example"})
     company.run_timer()
-    company.go_live_with("ann")
-    same(calls("add_login", "owned"), [owned])
+    same(_admitted(company, owned + foreign), [email.lower() for email in owned])
 
 
 def test_a_person_who_was_declined_for_a_unicode_email_gets_a_login_after_the_upgrade(company):
     company.connect()
-    _verify(company, "xn--bcker-gra.example")
+    company.verify("xn--bcker-gra.example")
     company.go_live_with()
     company.run_timer()
     sql("""UPDATE rollcall_items SET data = '{"names": ["xn--bcker-gra.example"], "added": []}'
            WHERE kind = 'domains'""")  # This is what 0.11.0 stored.
     company.assign("ann", emails=[{"value": "ann@bäcker.example"}])
     same([company.deliver(), company.catch_up()], [[], ["ann"]])
-
-
-def test_without_the_option_nothing_is_asked_or_passed(app, company):
-    gateway = Gateway()
-    company.app = gateway.app
-    assert "?domains" not in company.connect()
-    _begin(company, "ann")
-    same([company.run_timer(), calls("add_login", "owned")], [["ann"], [None]])
-    same([path for path in gateway.paths if "domains" in path], [])
 
 
 def test_no_webhook_fetches_the_list_and_a_quiet_run_writes_nothing(app, company):
@@ -123,25 +111,25 @@ def test_no_webhook_fetches_the_list_and_a_quiet_run_writes_nothing(app, company
 
 @pytest.mark.parametrize("run", [Company.catch_up, Company.run_timer])
 def test_a_new_domain_retries_once_and_only_whom_it_concerns(app, company, run):
-    with _renaming():
+    with renaming():
         _skip_a_rename_and_a_joiner(company)
         attempts("admissions")
         same([run(company), attempts("admissions")], [["anna", "bob", "cy"], 2])
     company.set_email(company.login("bob"), "robert")
-    _verify(company, "z.example")
+    company.verify("z.example")
     same([run(company), attempts("admissions")], [["anna", "cy", "robert"], 0])
 
 
 def test_one_call_admits_more_people_than_one_transaction(app, company):
     company.begin(*range(120))
     same(company.run_timer(), [])
-    _verify(company)
+    company.verify()
     same(len(company.catch_up()), 120)
 
 
-@pytest.mark.parametrize("callback", ["list", "create", "changed"])
+@pytest.mark.parametrize("callback", ["members", "add_login", "synced"])
 def test_a_retry_outlasts_a_failing_callback(app, company, callback):
-    with _renaming():
+    with renaming():
         _skip_a_rename_and_a_joiner(company)
         with failing(callback):
             company.call("catch_up")
@@ -150,7 +138,7 @@ def test_a_retry_outlasts_a_failing_callback(app, company, callback):
 
 
 def test_a_retry_outlasts_a_crash(app, company):
-    with _renaming():
+    with renaming():
         _skip_a_rename_and_a_joiner(company)
         job = Application(members=True)
         with after("add_login", "PERFORM pg_advisory_xact_lock(1)"):
@@ -178,7 +166,7 @@ def test_an_overtaken_job_brings_no_deleted_domain_back(app, company):
             company.catch_up()
 
     _begin(company)
-    _verify(company, "y.example")
+    company.verify("y.example")
     gateway = Gateway(after=overtake)
     gateway.app.call("catch_up", company.name)
     company.assign("ann")
@@ -193,7 +181,7 @@ def test_failing_lists_keep_no_leaver_and_the_stored_domains_count(app, company)
         return 500
 
     remaining = []
-    for one in [company, *(Company(app) for _ in range(3))]:
+    for one in [company, *(Company(app, domain=None) for _ in range(3))]:
         one.deactivate(*_begin(one, "ann"))
     job = Gateway(before=fail).app
     job.call("catch_up")
@@ -203,34 +191,37 @@ def test_failing_lists_keep_no_leaver_and_the_stored_domains_count(app, company)
 
 
 def test_a_domain_that_was_deleted_in_a_pause_admits_nobody(app, company):
-    _begin(company, "ann")
+    company.connect()
+    company.verify()
+    company.catch_up()
     company.call("disconnect")
     _delete_domain(company)
-    company.assign("bob")
-    company.deliver()
     company.connect()
-    same(company.catch_up(), ["ann"])
-    _verify(company)
-    same(company.catch_up(), ["ann", "bob"])
+    company.go_live_with("bob")
+    same([list(company.members()), company.catch_up()], [[], []])
+    company.verify()
+    same(company.catch_up(), ["bob"])
 
 
 def _return_in_a_pause(company: Company) -> None:
-    """Ann leaves, and is active again when the customer reconnects."""
-    ann, _ = _begin(company, "ann", "bob")
+    """Ann leaves in the rehearsal, and is active again when the customer reconnects."""
+    company.rehearse("ann", "bob")
+    ann, _ = map(company.assign, ["ann", "bob"])
     company.deactivate(ann)
-    company.deliver()
+    same(company.deliver(), ["bob"])
     company.call("disconnect")
-    company.patch(ann, ("replace", "active", True))
+    company.reactivate(ann)
     company.deliver()
 
 
 def test_connect_readmits_with_the_domains_that_are_verified_now(company):
-    company.app = Application(members=True, probes=["a@x.example", "a@y.example"])
+    """A returning login loses its password only in a verified domain."""
     _return_in_a_pause(company)
-    _delete_domain(company)
-    _verify(company, "y.example")
+    sql("UPDATE logins SET password = 'old'")
+    company.verify()
     company.connect()
-    same([company.deliver(), calls("synced", "owned")[-1]], [["ann", "bob"], ["a@y.example"]])
+    same(company.deliver(), ["ann", "bob"])
+    same(sql("SELECT email FROM logins WHERE password IS NULL"), [["ann@x.example"]])
 
 
 def test_connect_readmits_nobody_if_it_cannot_read_the_domains(app, company):
@@ -254,14 +245,13 @@ def test_a_new_directory_inherits_no_domain(app, company):
 def test_another_directory_of_the_same_name_gives_no_domain(app, company):
     company.begin("ann")
     company.replace_directory()
-    _verify(company)
+    company.verify()
     same(company.catch_up(), [])
 
 
 def test_a_customer_that_is_forgotten_during_the_fetch_leaves_no_row(app, company):
     company.begin("ann")
-    _verify(company)
-    job = Gateway(after=lambda path: path.endswith("/domains") and company.call("forget"),
-                  domains=True).app
+    company.verify()
+    job = Gateway(after=lambda path: path.endswith("/domains") and company.call("forget")).app
     job.call("catch_up", company.name)
     same([company.library_rows(), company.members()], [[], {}])

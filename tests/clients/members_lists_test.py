@@ -11,7 +11,7 @@ from vendor import ask
 pytestmark = [
     pytest.mark.group("database/members_lists_in_{language}"),
     pytest.mark.needs("clients"),
-    pytest.mark.application(members=True, report=True),
+    pytest.mark.application(members=True),
 ]
 
 ARRAYS = [{}, None, "", {"items": []}, [None], [{}], [[]]]
@@ -30,7 +30,7 @@ def _forging(part, bodies, **options):
     def forge(path):
         return part in path and json.dumps(body).encode()
 
-    gateway = Gateway(forge=forge, report=True, **options)
+    gateway = Gateway(forge=forge, **options)
     for body in bodies:
         print("The answer is", body)
         gateway.paths.clear()
@@ -114,15 +114,12 @@ def test_a_search_without_results_may_omit_its_list_as_scim_allows(company, ann)
 def test_malformed_warnings_do_not_hide_a_restore(company, ann):
     company.deactivate(ann)
     forged = json.dumps(ask(200, "GET", company.root) | {"warnings": {}}).encode()
-    gateway = Gateway(forge=lambda path: path == company.root and forged, report=True)
+    gateway = Gateway(forge=lambda path: path == company.root and forged)
     _assert_job_fails(gateway.app, company)
     assert company.report()["unconfirmed_since"]
 
 
 def test_malformed_domains_leave_the_stored_ones_and_keep_no_leaver(company, ann):
-    ask(201, "POST", f"{company.root}/domains", {"name": "x.example"})
-    ask(200, "PATCH", f"{company.root}/domains/x.example", {"verified": True})
-    Gateway().app.call("catch_up")
     company.deactivate(ann)
     for app in _forging("/domains", [*ARRAYS, [{"name": "x.example"}]]):
         _assert_job_fails(app, company)

@@ -10,7 +10,7 @@ from scim import request, same
 pytestmark = [
     pytest.mark.group("database/members_migration_in_{language}"),
     pytest.mark.needs("clients"),
-    pytest.mark.application(members=True, report=True),
+    pytest.mark.application(members=True),
 ]
 
 

@@ -1,4 +1,4 @@
-"""With `report`, the job confirms that leavers are out, but only what it has checked."""
+"""The job confirms that leavers are out, but only what it has checked."""
 import time
 from collections.abc import Callable
 
@@ -12,12 +12,12 @@ from vendor import ask
 pytestmark = [
     pytest.mark.group("database/members_report_in_{language}"),
     pytest.mark.needs("clients"),
-    pytest.mark.application(members=True, report=True),
+    pytest.mark.application(members=True),
 ]
 
 
 def _after_list(action: Callable[[], object]) -> Gateway:
-    return Gateway(after=lambda path: "/access-list" in path and action(), report=True)
+    return Gateway(after=lambda path: "/access-list" in path and action())
 
 
 def _begin(company: Company, *people: str) -> list[str]:
@@ -40,8 +40,8 @@ def test_one_run_removes_and_confirms_a_leaver_whose_webhook_is_late(company):
     company.assert_confirmed()
 
 
-def test_nothing_is_reported_without_the_option(company):
-    gateway = Gateway()
+def test_nothing_is_reported_if_the_option_is_off(company):
+    gateway = Gateway(report=False)
     company.app = gateway.app
     company.begin("ann")
     company.run_timer()
@@ -52,7 +52,7 @@ def test_nothing_is_reported_without_the_option(company):
 
 def test_a_quiet_turn_only_reads_the_report(company):
     _begin(company, "ann")
-    gateway = Gateway(report=True)
+    gateway = Gateway()
     gateway.app.call("catch_up")
     same(gateway.paths, [f"{company.root}/report"])
 
@@ -118,11 +118,11 @@ def test_a_leaver_who_is_invited_again_remains_until_the_removal_works(app, comp
     company.assert_confirmed()
 
 
-def test_a_failed_removal_remains_although_list_omits_the_leaver(app, company):
+def test_a_failed_removal_remains_although_the_store_omits_the_leaver(app, company):
     company.deactivate(*_begin(company, "ann"))
     with failing("synced", open=False):
         app.receive(company)
-        company.expel("ann")  # To the library, a suspended member whom `list` omits looks the same.
+        company.expel("ann")  # To the library, a suspended member whom `members` omits looks the same.
         app.call("catch_up")
     assert app.call("failures")
     _assert_remaining(company)
@@ -130,7 +130,7 @@ def test_a_failed_removal_remains_although_list_omits_the_leaver(app, company):
     company.assert_confirmed()
 
 
-def test_nothing_is_called_for_a_leaver_whom_list_has_omitted_before(company):
+def test_nothing_is_called_for_a_leaver_whom_the_store_has_omitted_before(company):
     [ann] = _begin(company, "ann")
     company.expel("ann")
     company.deactivate(ann)
@@ -184,7 +184,7 @@ def test_a_failed_request_is_ignored_and_not_repeated(company, route, answered):
 
     company.deactivate(*_begin(company, "ann"))
     before = company.report()
-    gateway = Gateway(lambda path: route in path and count() > answered and 503, report=True)
+    gateway = Gateway(lambda path: route in path and count() > answered and 503)
     company.app = gateway.app
     same([company.run_timer(), count(), company.report()], [[], answered + 1, before])
 
@@ -199,7 +199,7 @@ def test_a_slow_list_is_confirmed_and_keeps_no_other_customers_leaver_waiting(ap
     slow.deactivate(*_begin(slow, "ann"))
     other.deactivate(*_begin(other, "bob"))
     seen: list[list[str]] = []
-    Gateway(delay, report=True).app.call("catch_up")
+    Gateway(delay).app.call("catch_up")
     same(seen, [[]])
     slow.assert_confirmed()
     other.assert_confirmed()
@@ -226,7 +226,7 @@ def test_the_end_of_provisioning_is_reported_and_awaits_no_confirmation(company,
 def _lose_disconnect(company: Company) -> Gateway:
     """Returns the gateway, which answers nothing but 503."""
     _begin(company, "ann")
-    down = Gateway(lambda path: 503, report=True)
+    down = Gateway(lambda path: 503)
     down.app.call("disconnect", company.name)
     company.reports(state="off")
     same(company.report()["connected"], True)
@@ -238,7 +238,7 @@ def test_the_job_repeats_a_lost_disconnect_until_it_is_acknowledged(company, job
     _lose_disconnect(company).app.call("catch_up")
     getattr(company, job)()
     same(company.report()["connected"], False)
-    later = Gateway(report=True)
+    later = Gateway()
     later.app.call("catch_up")
     same(later.paths, [])
 
@@ -246,7 +246,7 @@ def test_the_job_repeats_a_lost_disconnect_until_it_is_acknowledged(company, job
 def test_a_lost_disconnect_of_a_deleted_directory_is_given_up(company):
     _lose_disconnect(company)
     company.delete_directory()
-    gateway = Gateway(report=True)
+    gateway = Gateway()
     for _ in range(2):
         gateway.app.call("catch_up")
     same(gateway.paths, [f"{company.root}/report"])
@@ -275,7 +275,7 @@ def test_a_restore_that_undoes_connect_does_not_silence_the_alarm(company):
 
 def test_forget_passes_a_lost_disconnect_to_failed_and_stores_nothing(company):
     _lose_disconnect(company)
-    app = Gateway(lambda path: "/report" in path and 503, report=True).app
+    app = Gateway(lambda path: "/report" in path and 503).app
     same(app.call("forget", company.name), False)
     same([one["customer"] for one in app.call("failures")], [company.name])
     same(rows_with(company.name), [])
@@ -288,7 +288,7 @@ def test_a_running_job_does_not_undo_the_report_of_disconnect(company, route, nu
             company.call("disconnect")
 
     company.begin("ann")
-    gateway = Gateway(disconnect, report=True)
+    gateway = Gateway(disconnect)
     gateway.app.call("catch_up")
     same(company.report()["connected"], False)
 

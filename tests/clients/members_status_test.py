@@ -26,8 +26,8 @@ def test_a_warning_stands_after_the_last_owner_has_left(app, company):
     assert not _lacks_owner(company)
 
 
-def test_nobody_waits_for_an_invitation_until_create_has_declined(app, company):
-    """One webhook calls `create` for only 100 people."""
+def test_nobody_waits_for_an_invitation_until_the_library_has_declined(app, company):
+    """One webhook seeks a login for only 100 people."""
     company.connect()
     for person in "outsider", "ann", *(f"colleague{number}" for number in range(105)):
         company.assign(person)
@@ -55,7 +55,7 @@ def test_a_healthy_customer_is_checked_without_a_write(app, company):
     same([cost["writes"], list(company.members())], [0, ["ann", "bob"]])
 
 
-def test_a_leaver_whom_changed_does_not_remove_is_failing(app, company):
+def test_a_leaver_whom_the_store_does_not_remove_is_failing(app, company):
     company.invite("ann", "owner")
     users = company.begin("ann", "bob", "kim", "stays")
     sql("""CREATE FUNCTION skip() RETURNS TRIGGER LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';

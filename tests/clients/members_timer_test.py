@@ -3,7 +3,7 @@ import itertools
 
 import pytest
 
-from company import Company, Gateway, attempts, ctl, renaming, rows_with, sql
+from company import Company, Gateway, attempts, ctl, renaming, rows_with, slow_searches, sql
 from rig import Application, calls, failing, numbers
 from scim import same
 from staff import Staff
@@ -178,7 +178,7 @@ def test_a_rehearsal_that_the_timer_overtakes_admits_only_the_right_people(app, 
     company.delete(company.assign("tester"))
     company.go_live()
     same([company.run_timer(), company.deliver()], [[], ["ann"]])
-    same(calls("add_login", "user_key"), ["key-ann"])
+    same(calls("synced", "user_key"), ["key-ann"])
 
 
 def test_a_return_brings_no_former_team_back(app, company):
@@ -261,27 +261,29 @@ def test_declined_people_are_asked_again_only_by_a_timer_with_an_empty_queue(app
     """The webhook of going live leaves some of these people in the queue."""
     company.connect()
     for number in range(120):
-        company.assign(f"outsider{number}")
+        company.squat(number)
+        company.assign(number)
     company.deliver()
     company.go_live_with()
     queued = len(company.pending())
     assert 0 < queued < 120, queued
-    attempts("creations")
+    attempts("searches")
     asked = []
     for step in company.run_timer, company.catch_up, company.run_timer:
         step()
-        asked.append(attempts("creations"))
+        asked.append(attempts("searches"))
     same(asked, [queued, 0, 120])
 
 
 def test_a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately(app, company):
     def asked():
-        attempts("creations")
+        attempts("searches")
         other_process.call("catch_up", company.name)
-        return attempts("creations")
+        return attempts("searches")
 
     other_process = Application(members=True)
-    company.begin("outsider")
+    company.squat("ann")
+    company.begin("ann")
     same([asked(), asked()], [1, 1])
     for minutes in -6, 600:
         company.run_timer()
@@ -293,25 +295,26 @@ def test_a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately
 
 
 def test_overlapping_timers_reach_a_later_customers_leaver(app, company):
-    """Another timer starts whenever `create` has declined a quarter of the people."""
+    """Another timer starts whenever the library has declined a quarter of the people."""
     company.connect()
     staff = Staff(app, company, 800)
-    sql("""CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE sql
-           AS $$ SELECT nextval('creations'), pg_sleep(0.0001); SELECT NULL::INT $$""")
+    for person in staff.ids:
+        company.squat(person)
     staff.provision()
     later = Company(app)
     later.invite("ann")
     later.deactivate(*later.begin("ann"))
     _fail_to_remove(later)
-    attempts("creations")
+    attempts("searches")
     timers = []
-    while later.members():
-        assert len(timers) < 10, "no timer has reached the leaver"
-        timers.append(app.start("catch_up"))
-        wait_until(lambda: timers[-1].done() or not later.members()
-                   or sql("SELECT last_value FROM creations")[0][0] >= 200 * len(timers))
-    for timer in timers:
-        timer.result()
+    with slow_searches(0.0001):
+        while later.members():
+            assert len(timers) < 10, "no timer has reached the leaver"
+            timers.append(app.start("catch_up"))
+            wait_until(lambda: timers[-1].done() or not later.members()
+                       or sql("SELECT last_value FROM searches")[0][0] >= 200 * len(timers))
+        for timer in timers:
+            timer.result()
 
 
 def test_a_leaver_whose_callback_fails_holds_up_no_other(app, company):

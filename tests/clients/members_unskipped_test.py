@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from company import Gateway, attempts, sql
+from company import Gateway, attempts, slow_searches, sql
 from rig import OKTA, Application, Customer, calls, claims
 from scim import request, same
 from staff import Staff
@@ -20,13 +20,14 @@ NAMES = {"long": "x" * 1025, "wide": "\u00e9" * 513, "huge": "x" * 100_000, "emp
 
 
 def _give_names(names):
-    """Lets `list` return these names. The type JSON keeps the escapes that JSONB would refuse."""
+    """Lets `members` return these names. The type JSON keeps escapes that JSONB would refuse."""
     sql("""
         CREATE TABLE names (email TEXT, name JSON);
-        ALTER FUNCTION on_list RENAME TO unnamed;
-        CREATE FUNCTION on_list(asked JSONB) RETURNS JSON LANGUAGE sql AS $$
+        ALTER FUNCTION store_members RENAME TO unnamed;
+        CREATE FUNCTION store_members(customer TEXT, args JSONB) RETURNS JSON LANGUAGE sql AS $$
             SELECT coalesce(json_agg(named), '[]') FROM (
-                SELECT * FROM json_to_recordset(unnamed(asked)) one (id INT, email TEXT, keep BOOL)
+                SELECT * FROM json_to_recordset(unnamed(customer, args))
+                    one (id INT, email TEXT, verified BOOL, staff BOOL, roles JSON)
                 LEFT JOIN names USING (email)) named $$""")
     for person, name in names.items():
         sql("INSERT INTO names VALUES (%s, %s)", claims(person)["email"], json.dumps(name))
@@ -82,22 +83,17 @@ def test_the_class_rollcall_leaves_out_only_the_account_whose_email_is_refused(a
 @pytest.mark.parametrize("count, seconds", [(120, 0), (2, 3.1)])
 def test_one_run_gets_past_more_declined_people_than_a_transaction_asks_for(company, count,
                                                                             seconds):
-    def create(statement):
-        sql(f"""CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT
-                LANGUAGE plpgsql AS $$ BEGIN {statement}; RETURN NULL; END $$""")
-
     company.connect()
     staff = Staff(company.app, company, count + 1)
     first, *_, last = staff.ids
-    sql("ALTER FUNCTION on_create RENAME TO accept")
-    create("NULL")
+    for person in staff.ids:
+        company.squat(person)
     staff.provision()
     # On a busy machine, a webhook runs out of time and queues the remaining people. This run
     # empties that queue, because the timer retries declined people only if the queue is empty.
     same(company.run_timer(), [])
-    create(f"""
-        IF account ->> 'user_id' = '{last}' THEN RETURN accept(account); END IF;
-        IF account ->> 'user_id' = '{first}' THEN PERFORM pg_sleep({seconds}); END IF;
-        PERFORM nextval('creations')""")
-    same(company.run_timer(), [last])
-    same(attempts("creations"), count + 1)
+    sql("UPDATE logins SET verified = true WHERE email = %s", claims(last)["email"])
+    attempts("searches")
+    with slow_searches(seconds, claims(first)["email"]):
+        same(company.run_timer(), [last])
+    same(attempts("searches"), count + 1)

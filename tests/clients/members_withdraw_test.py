@@ -12,7 +12,7 @@ from waiting import wait_until
 pytestmark = [
     pytest.mark.group("database/members_withdraw_in_{language}"),
     pytest.mark.needs("clients"),
-    pytest.mark.application(members=True, report=True),
+    pytest.mark.application(members=True),
 ]
 
 
@@ -38,7 +38,7 @@ def _delete_after(company: Company, interfere: Callable[[], object]) -> None:
             except Exception as error:
                 errors.append(error)
 
-    gateway = Gateway(before, report=True)
+    gateway = Gateway(before)
     gateway.app.call("catch_up", company.name)
     same(errors + gateway.app.call("failures"), [])
     same(sum("/announcements/" in path for path in gateway.paths), 1)
@@ -133,7 +133,7 @@ def test_a_failed_deletion_is_repeated(company, job):
     company.set_role("ann", "owner")
     company.expel("bob")
     company.invite("cy")
-    broken = Gateway(lambda path: 502 if "/announcements/" in path else None, report=True).app
+    broken = Gateway(lambda path: 502 if "/announcements/" in path else None).app
     broken.call("catch_up")
     same([len(broken.call("failures")), company.listed()], [1, ["ann", "bob", "cy"]])
     company.invite("bob")
@@ -146,7 +146,7 @@ def test_a_refused_list_of_placeholders_is_reported(company, status):
     company.rehearse("ann")
     company.set_role("ann", "owner")
     company.invite("bob")
-    refused = Gateway(lambda path: status if "/announcements?" in path else None, report=True).app
+    refused = Gateway(lambda path: status if "/announcements?" in path else None).app
     refused.call("catch_up")
     same([len(refused.call("failures")), company.listed(), company.report()["unmanaged"]],
          [1, ["ann", "bob"], 2])
@@ -301,7 +301,7 @@ def test_the_list_is_corrected_without_any_webhook(company):
 
 def test_a_quiet_rehearsal_and_a_live_customer_ask_for_no_announcements(company):
     company.rehearse("ann")
-    timer = Gateway(report=True)
+    timer = Gateway()
     timer.app.call("catch_up")
     company.go_live()
     timer.app.call("catch_up")
@@ -309,7 +309,7 @@ def test_a_quiet_rehearsal_and_a_live_customer_ask_for_no_announcements(company)
 
 
 def test_without_report_a_placeholder_stays_for_other_applications(company):
-    gateway = Gateway()
+    gateway = Gateway(report=False)
     company.app = gateway.app
     company.rehearse("ann", "bob")
     company.set_role("ann", "owner")

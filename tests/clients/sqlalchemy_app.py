@@ -2,6 +2,7 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
+from types import SimpleNamespace
 from typing import Any
 
 from sqlalchemy import Column, Integer, Text, create_engine, insert, orm, text
@@ -10,6 +11,8 @@ from sqlalchemy.ext import asyncio as aio
 import rollcall_client as library
 from driver_kinds import transaction, wait
 from rig import FRONT, PATIENCE_S, SECRET, Customer, cleanup, tokens
+from rollcall_client.logins.store import REQUIRED_METHODS
+from small_store import ROLES, SmallStore
 
 Base = orm.declarative_base()
 
@@ -57,13 +60,13 @@ class Application:
         client = library.AsyncRollcall if self.is_async else library.Rollcall
         self.rollcall = client(**usual | options)
 
-    def members(self, list_members: Callable, url: str = f"http://127.0.0.1:{FRONT}",
-                **options: Any) -> Any:
+    def members(self, url: str = f"http://127.0.0.1:{FRONT}") -> Any:
+        """Whoever has a call of `add_member`, or an "own" one, is a member."""
+        store = SmallStore(_read_members, partial(self._add_call, "add_member"), _remove_member)
+        methods = {name: self.callback(getattr(store, name)) for name in REQUIRED_METHODS}
         client = library.AsyncMembers if self.is_async else library.Members
-        callbacks = {name: self.callback(partial(self._record, name))
-                     for name in ("create", "changed")}
         return client(url, tokens["admin"], secret=SECRET, timeout=PATIENCE_S,
-                      list=self.callback(list_members), **callbacks, **options,
+                      logins=SimpleNamespace(**methods), roles=ROLES,
                       failed=lambda error, _: self.failures.append(type(error).__name__))
 
     def callback(self, function: Callable) -> Callable:
@@ -88,18 +91,27 @@ class Application:
         with transaction(other):
             return wait(other.execute(query, {"name": callback})).scalars().all()
 
-    def _record(self, callback: str, db: Any, account: Any,
-                owns: library.Owns | None = None) -> str | None:
-        if owns and not owns(account.email):
-            return None
+    def _record(self, callback: str, db: Any, account: Any) -> str:
         person = account.id or account.email.split("@")[0]
+        self._add_call(callback, db, person)
+        return person
+
+    def _add_call(self, callback: str, db: Any, person: str) -> None:
         row = {"callback": None if (callback, person) in self.broken else callback,
                "person": person}
         if hasattr(db, "add"):
             db.add(Call(**row))  # The library must flush this.
         else:
             db.execute(insert(Call).values(row))
-        return person
+
+
+def _read_members(db: Any) -> list[str]:
+    query = text("SELECT DISTINCT person FROM calls WHERE callback IN ('add_member', 'own')")
+    return db.execute(query).scalars().all()
+
+
+def _remove_member(db: Any, person: str) -> None:
+    db.execute(text("DELETE FROM calls WHERE person = :person"), {"person": person})
 
 
 @contextmanager

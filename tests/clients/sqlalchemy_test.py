@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from driver_kinds import loop, transaction, wait
-from rig import FRONT, OKTA, PATIENCE_S, Customer, claims, cleanup, relay, tokens
+from rig import DOMAIN, FRONT, OKTA, PATIENCE_S, Customer, claims, cleanup, relay, tokens
 from rollcall_client import AsyncMembers, Rollcall, Unavailable
 from scim import request, same
+from small_store import ROLES, SmallStore, row_of
 
 if TYPE_CHECKING:
     from sqlalchemy_app import Application
@@ -72,6 +73,11 @@ def _text(sql: str) -> Any:
     return text(sql)
 
 
+def _verify_domain(customer: Customer) -> None:
+    request("POST", f"{customer.root}/domains", {"name": DOMAIN})
+    request("PATCH", f"{customer.root}/domains/{DOMAIN}", {"verified": True})
+
+
 def test_a_leaver_loses_the_ticket(app: Application, customer: Customer) -> None:
     user = customer.assign("ann")
     ticket = app.call("admit", customer.name, claims("ann")).ticket
@@ -119,21 +125,21 @@ def test_a_failure_to_end_sessions_fails_the_webhook(app: Application, customer:
 
 
 def test_members_commit_by_themselves(app: Application, customer: Customer) -> None:
-    query = _text("SELECT person AS id FROM calls WHERE callback IN ('changed', 'own')")
-    members = app.members(lambda db, *_: db.execute(query).all())
+    members = app.members()
+    _verify_domain(customer)
     wait(members.connect(app.db, customer.name, provider="okta"))
     assert customer.name in wait(members.customers(app.db))
     customer.go_live()
     for person in "ann", "bob":
         customer.assign(person)
-    app.broken = {("changed", "bob")}
+    app.broken = {("add_member", "bob")}
     body, headers = customer.webhook()
     same(wait(members.webhook(app.db, body.encode(), headers)), 204)
     same(wait(members.status(app.db, customer.name)).failing, ["bob"])
     app.broken.clear()
     wait(app.db.execute(_text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
     wait(members.catch_up(app.db, customer.name))
-    same([app.committed("changed"), app.committed("own")], [["ann", "bob"], ["kim"]])
+    same([app.committed("add_member"), app.committed("own")], [["ann", "bob"], ["kim"]])
     same(wait(members.rollcall.get(app.db, customer.name, "kim")).id, "kim")
     same(app.failures, ["IntegrityError"])
 
@@ -142,13 +148,14 @@ def test_members_commit_by_themselves(app: Application, customer: Customer) -> N
 @pytest.mark.parametrize("dialect", ["postgresql"])
 def test_async_members_take_a_generator_and_a_transaction(
         app: Application, customer: Customer) -> None:
-    async def list_members(db: Any, *_: object) -> AsyncIterator[Any]:
-        for row in await db.execute(_text("SELECT 'kim' AS id, 'kim@x.example' AS email")):
-            yield row
+    class Store(SmallStore):
+        async def members(self, db: Any, org: str, ids: object) -> AsyncIterator[Any]:
+            for [person] in await db.execute(_text("SELECT 'kim'")):
+                yield row_of(org, person)
 
     failures: list[Exception] = []
-    members = AsyncMembers(f"http://127.0.0.1:{FRONT}", tokens["admin"], list=list_members,
-                           create=lambda *_: None, changed=lambda *_: None,
+    members = AsyncMembers(f"http://127.0.0.1:{FRONT}", tokens["admin"], roles=ROLES,
+                           logins=Store(read=lambda db: ["kim"]),
                            failed=lambda error, _: failures.append(error))
     wait(members.connect(app.db, customer.name, provider="okta", transaction=app.db.begin))
     wait(members.catch_up(app.db, customer.name, transaction=app.db.begin))
@@ -161,7 +168,7 @@ def test_members_inside_begin_name_the_cause(app: Application, customer: Custome
         async with app.db.begin():
             await members.disconnect(app.db, customer.name)
 
-    members = app.members(lambda *_: [])
+    members = app.members()
     with pytest.raises(RuntimeError, match="commits by itself"):
         if app.is_async:
             wait(disconnect())
@@ -171,17 +178,15 @@ def test_members_inside_begin_name_the_cause(app: Application, customer: Custome
 
 
 def test_members_admit_a_joiner_of_a_new_domain(app: Application, customer: Customer) -> None:
-    query = _text("SELECT DISTINCT person AS id FROM calls WHERE callback = 'changed'")
-    members = app.members(lambda db, *_: db.execute(query).all(), domains=True)
+    members = app.members()
     customer.go_live()
     customer.assign("ann")
     body, headers = customer.webhook()
     wait(members.receive(app.db, body.encode(), headers))
-    same(app.committed("changed"), [])
-    request("POST", f"{customer.root}/domains", {"name": "x.example"})
-    request("PATCH", f"{customer.root}/domains/x.example", {"verified": True})
+    same(app.committed("add_member"), [])
+    _verify_domain(customer)
     wait(members.catch_up(app.db, customer.name))
-    same([app.committed("changed"), app.failures], [["ann"], []])
+    same([app.committed("add_member"), app.failures], [["ann"], []])
 
 
 def test_members_find_a_leaver_without_a_webhook(app: Application, customer: Customer) -> None:
@@ -190,8 +195,9 @@ def test_members_find_a_leaver_without_a_webhook(app: Application, customer: Cus
         if app.is_async:
             asyncio.run_coroutine_threadsafe(asyncio.sleep(0), loop()).result(PATIENCE_S)
 
-    query = _text("SELECT DISTINCT person AS id FROM calls WHERE callback = 'changed'")
-    members = app.members(lambda db, *_: db.execute(query).all(), relay(await_loop))
+    members = app.members(relay(await_loop))
+    _verify_domain(customer)
+    wait(members.catch_up(app.db, customer.name))
     customer.go_live()
     ann = customer.assign("ann")
     body, headers = customer.webhook()
