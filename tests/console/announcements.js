@@ -51,7 +51,7 @@ export async function corrections() {
   await isForCustomers(page, 'withdrawal-list');
 
   table.get('bob').email = emailOf('robert');
-  table.get('gus').keep = true;
+  table.get('gus').role = 'guest';
   table.delete('max');
   await runJobUntil(members, has(list, /^1 account$/));
   await askToGoLive(page);

@@ -1,5 +1,6 @@
 // A vendor's application in this process: the library on SQLite, with its webhook. `make example` compiles it.
 
+import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {createServer} from 'node:http';
 import {DatabaseSync} from 'node:sqlite';
@@ -9,14 +10,30 @@ import {fromSaml, Members, Rollcall, sqlite} from '../../deploy/examples/app/dis
 import {at, send} from './stack.js';
 
 /** Returns the library's object. New accounts get the ids `new-1`, `new-2` and so on. */
-export const startVendor = () => start(Rollcall, {tickets: true});
+export function startVendor() {
+  let created = 0;
+  return start(Rollcall, {tickets: true, create: () => `new-${++created}`});
+}
 
-/** Returns `Members` for one customer. @param {Map<string, object>} table has its members by id. */
-export const startMembers = table => start(Members, {
-  report: true,
-  list: () => [...table].map(([id, member]) => ({id, ...member})),
-  changed: (_database, {id, open, email}) => open ? table.set(id, {email, ...table.get(id)}) : table.delete(id),
-});
+/**
+ * Returns `Members` for the customer `acme`, whose domains are not verified, so nobody joins.
+ * @param {Map<string, {name: string | null, email: string, role?: string}>} table has its members by id.
+ */
+export function startMembers(table) {
+  function rowOf(id) {
+    const {name, email, role = 'member'} = table.get(id);
+    return {id, name, email, verified: true, staff: false, roles: {acme: [role]}};
+  }
+  const unexpected = () => assert.fail('No login is added or changed.');
+  const logins = {
+    members: () => [...table.keys()].map(rowOf),
+    login: (_database, _org, id) => table.has(id) ? rowOf(id) : null,
+    holders: (_database, _org, email) => [...table.keys()].filter(id => table.get(id).email === email),
+    removeMember: (_database, _org, id) => table.delete(id),
+    addLogin: unexpected, setEmail: unexpected, endCredentials: unexpected, addMember: unexpected, setRoles: unexpected,
+  };
+  return start(Members, {logins, roles: ['member']});
+}
 
 async function start(Library, settings) {
   const server = createServer().listen(0, '127.0.0.1').unref();
@@ -24,10 +41,8 @@ async function start(Library, settings) {
   const {token} = await send('POST', '/tokens', {name: 'app', role: 'support'});
   const hook = {url: `http://127.0.0.1:${server.address().port}`, sync: true, paused: true};
   const {id, secret} = await send('POST', '/webhooks', hook);
-  let created = 0;
   const rollcall = new Library({
     url: at, token, secret, timeoutMs: 60_000, database: sqlite(new DatabaseSync(':memory:')), ...settings,
-    create: () => `new-${++created}`,
     // The library soon gives a report up, which would lose it on a busy machine.
     fetch: (url, options) => fetch(url, {...options, signal: null}),
   });

@@ -10,27 +10,40 @@ from dataclasses import asdict
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from os import environ
 
-from rollcall_client import Members, Row
+from rollcall_client import LoginRow, Members
 
 
-def list_members(db, org, ids):
-    query, values = "SELECT login FROM memberships WHERE org = ?", [org]
-    if ids is not None:
-        query += " AND login IN (SELECT value FROM json_each(?))"
-        values.append(json.dumps(list(ids)))
-    return [Row(login, f"{login}@{org}.example", login) for login, in db.execute(query, values)]
+def row_of(org, login, is_member):
+    roles = {org: ["member"]} if is_member else {}
+    return LoginRow(login, f"{login}@{org}.example", login, True, False, roles)
 
 
-def create(db, person):
-    return person.email.partition("@")[0]
+class Logins:
+    """Stores only memberships. Every login exists, and has no credentials."""
 
+    def members(self, db, org, ids):
+        query, values = "SELECT login FROM memberships WHERE org = ?", [org]
+        if ids is not None:
+            query += " AND login IN (SELECT value FROM json_each(?))"
+            values.append(json.dumps(list(ids)))
+        return [row_of(org, login, True) for login, in db.execute(query, values)]
 
-def changed(db, person):
-    key = person.customer, person.id
-    if person.open:
-        db.execute("INSERT OR IGNORE INTO memberships VALUES (?, ?)", key)
-    else:
-        db.execute("DELETE FROM memberships WHERE org = ? AND login = ?", key)
+    def login(self, db, org, id):
+        return row_of(org, id, self.members(db, org, [id]))
+
+    def holders(self, db, org, email):
+        return [email.partition("@")[0]]
+
+    def add_member(self, db, org, id, roles):
+        db.execute("INSERT INTO memberships VALUES (?, ?)", [org, id])
+
+    def remove_member(self, db, org, id):
+        db.execute("DELETE FROM memberships WHERE org = ? AND login = ?", [org, id])
+
+    def ignore(self, *arguments):
+        pass
+
+    add_login = set_email = set_roles = end_credentials = ignore
 
 
 class Webhook(BaseHTTPRequestHandler):
@@ -42,8 +55,7 @@ class Webhook(BaseHTTPRequestHandler):
 
 database = sqlite3.connect(sys.argv[1], timeout=60)
 members = Members(environ["ROLLCALL_URL"], environ["ROLLCALL_TOKEN"],
-                  secret=environ["WEBHOOK_SECRET"],
-                  list=list_members, create=create, changed=changed)
+                  secret=environ["WEBHOOK_SECRET"], logins=Logins(), roles=["member"])
 match sys.argv[2:]:
     case "serve", address:
         database.execute("PRAGMA journal_mode = WAL")
@@ -51,9 +63,9 @@ match sys.argv[2:]:
         members.migrate(database)
         HTTPServer((address, 9100), Webhook).serve_forever()
     case "connect", customer:
-        members.connect(database, customer, provider="okta")
+        members.connect(database, customer)
     case "members", customer:
-        for row in list_members(database, customer, None):
+        for row in Logins().members(database, customer, None):
             print(row.id)
     case "status", customer:
         print(json.dumps(asdict(members.status(database, customer))))

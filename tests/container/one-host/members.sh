@@ -34,9 +34,15 @@ active_users() { # customer
     done
 }
 
+# No job runs, so a repeated `connect` fetches the domain.
+verify_domain() { # customer
+    call "/directories/$1/domains" -d "{\"name\":\"$1.example\"}" &&
+        call "/directories/$1/domains/$1.example" -X PATCH -d '{"verified":true}' && application connect "$1"
+}
+
 # Sets `provider` to the customer's token.
 provision() { # customer, count
-    application connect "$1" &&
+    application connect "$1" && verify_domain "$1" &&
         provider=$(call /tokens -d "{\"name\":\"idp\",\"role\":\"write\",\"directory\":\"$1\"}" | jq -er .token) &&
         under 'After a restore' typed go-live NAME "$1" &&
         joiners "$@" | curl --no-progress-meter --parallel --parallel-max 16 --config - >/dev/null &&
