@@ -189,6 +189,7 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
     if (spareIfKept(account, person)) return;
     attach(draft, account, user);
     update(draft, account, { ...person, user }, evidence);
+    takeKey(draft, account);
     if (isInvitedAgain(draft, account, user)) {
       update(draft, replaceRemoved(draft, account, user), person, evidence);
     }
@@ -289,7 +290,30 @@ export function findAccount(draft: Draft, user: User): Account | undefined {
     draft.boundTo(user) ??
     invitationFor(draft, user) ??
     announcedAs(draft, user);
-  return account?.removed ? (currentAccountOf(draft, user) ?? account) : account;
+  if (account?.removed) return currentAccountOf(draft, user) ?? account;
+  return account && (memberReplacing(draft, account, user) ?? account);
+}
+
+/**
+ * Returns the member whose email a deleted person has on being created again. If the person's old
+ * login came back instead, that member would outlast the person's leaving.
+ */
+function memberReplacing(draft: Draft, old: Account, user: User): Account | undefined {
+  const isRecreated = !old.open && old.user_id !== null && old.user_id !== user.id;
+  if (!draft.features.members || !isRecreated || old.entered_key || old.subject) return undefined;
+  const bound = draft.boundTo(user);
+  if (bound) return mayBeAnnounced(bound) && !bound.removed ? bound : undefined;
+  const member = invitationFor(draft, user) ?? announcedAs(draft, user);
+  return member?.removed ? undefined : member;
+}
+
+/** Clears this member's external ID from a login that the person had before being deleted. */
+function takeKey(draft: Draft, account: Account): void {
+  if (!draft.features.members || !account.user_key) return;
+  for (const old of draft.accounts) {
+    const isReplaced = !old.open && !old.removed && old.user_id !== account.user_id;
+    if (isReplaced && old.user_key === account.user_key) old.user_key = null;
+  }
 }
 
 /**
