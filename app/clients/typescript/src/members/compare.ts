@@ -18,7 +18,7 @@ import { changeOf, isMember, readPairs, type Pair } from '../storage/rows.js';
 import { matchesOf } from '../storage/scope.js';
 import { chunks } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
-import { tieBeforeEvents, Ties } from './ties.js';
+import { hasLapsedTie, tieBeforeEvents, Ties } from './ties.js';
 
 const COMPARED_PER_TRANSACTION = 100;
 /**
@@ -190,6 +190,7 @@ export class Comparison<C> {
       // Skip a member who changed again before the lock was taken, because the matching users may
       // not be loaded. The next comparison handles that member.
       if (change !== changeOf(this.customer, portion[index])) continue;
+      if (change !== 'edited' && (await hasLapsedTie(writer, pair))) continue;
       const listed = await this.#listed(copy, pair);
       if (change === 'removed') await remove(writer, listed);
       else if (change === 'spared') await spare(writer, pair, listed);

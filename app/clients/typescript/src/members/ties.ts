@@ -293,6 +293,18 @@ export async function tieBeforeEvents<C>(
 }
 
 /**
+ * Returns true if the member is tied to a person who is no longer active in the local copy. Such a
+ * member must not be matched, even with a newly verified email. The leaver's password would
+ * otherwise open a successor's membership.
+ */
+export async function hasLapsedTie<C>({ store }: Writer<C>, pair: Pair): Promise<boolean> {
+  if (!pair.account || !isMember(pair.account) || !isKeyless(pair)) return false;
+  const tie = await storedTies(store).get(pair.id);
+  if (!tie?.user_id || !tie.key_hash) return false;
+  return !(await copiedUsers(store).get(tie.user_id))?.user.active;
+}
+
+/**
  * Returns the unmatched members whose person is not among `people`, the active ones. That list may
  * lack those who have joined after the sequence number `newest`.
  */
