@@ -1,1 +1,1 @@
-"""The rules of the option `logins`, which make the three callbacks from a `LoginStore`."""
+"""The rules of the option `logins`, which make the engine's callbacks from a `LoginStore`."""

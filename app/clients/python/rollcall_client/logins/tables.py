@@ -61,6 +61,10 @@ class Tables:
     def holders(self, email: str) -> set[str]:
         return {_id_from("holders", id) for id in self.call("holders", email)}
 
+    def sole(self, holders: set[str]) -> Login | None:
+        """Returns the login if there is exactly one holder."""
+        return self.login(min(holders)) if len(holders) == 1 else None
+
     def add_login(self, email: str, name: str) -> str:
         return _id_from("add_login", self.call("add_login", email, name))
 

@@ -41,6 +41,7 @@ export type Directory = Status & {
   users: number;
   provider?: string;
   was_live?: boolean;
+  frozen?: boolean;
   checks_sign_ins?: boolean;
 };
 

@@ -1,4 +1,4 @@
-// The types of `accept`, the checks of an invitation itself, and who may get one.
+// The types of `accept`, and the checks of an invitation itself.
 import { isDate } from 'node:util/types';
 import { fold } from '../rules/identity.js';
 
@@ -41,11 +41,6 @@ export type AcceptOptions = {
   confirmed?: boolean | undefined;
 };
 
-type Outsider = { email: string | null; former: string | null; removed: boolean };
-
-/** The fields of `MembersStatus` that concern invitations. */
-type Status = { waiting: Outsider[] };
-
 export function refuse(refusal: Refusal): Acceptance {
   return { login: null, refusal };
 }
@@ -67,20 +62,4 @@ export function refusalOfInvitation(email: string, options: AcceptOptions): Refu
   // Lower-casing turns the Kelvin sign into a k, and so could name another person's mailbox.
   if (!email || email.toLowerCase() !== fold(email)) return 'spelling';
   return null;
-}
-
-/** Returns the lower-case emails that may be invited without asking an administrator. */
-export function dueEmails({ waiting }: Status): string[] {
-  const due = waiting.filter((person) => canBeMatched(person) && !isDoubtful(person));
-  return due.flatMap(({ email }) => (email ? [email.toLowerCase()] : []));
-}
-
-/** The library matches emails only within ASCII, so the login åsa@ would never follow Åsa@. */
-function canBeMatched({ email }: Outsider): boolean {
-  return email?.toLowerCase() === fold(email);
-}
-
-/** Returns true if the person may get a leaver's login, or was removed by the application. */
-export function isDoubtful({ former, removed }: Outsider): boolean {
-  return former !== null || removed;
 }

@@ -41,6 +41,11 @@ export class LoginReader<C> {
     return [...new Set(ids.map(String))];
   }
 
+  /** Returns the login if there is exactly one holder. */
+  async sole(holders: string[]): Promise<Login | null> {
+    return holders.length === 1 ? this.login(holders[0]) : null;
+  }
+
   async hasSeat(): Promise<boolean> {
     return this.store.hasSeat ? this.store.hasSeat(this.db, this.org) : true;
   }

@@ -1,5 +1,5 @@
-// The rules that keep a stranger or a former employee out of a login. They make the three callbacks
-// of `Members` from a `LoginStore`. See docs/reference/logins.md.
+// The rules that keep a stranger or a former employee out of a login. They make the engine's
+// callbacks from a `LoginStore`. See docs/reference/logins.md.
 import type { Account } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { hashEmail } from '../rules/logins.js';
@@ -10,28 +10,17 @@ import { OWNER, validateLoginsOptions, type LoginsOptions } from './options.js';
 import { LoginReader, parseNewId, type Login } from './reader.js';
 import type { LoginStore } from './store.js';
 
-/**
- * The names that the guides' callbacks give to the role of guests. These members stay too, so that
- * changing over to `logins` removes nobody.
- */
-const USUAL_GUEST_ROLES = ['guest', 'contractor'];
-
 export class LoginRules<C> {
   readonly store: LoginStore<C>;
   /** The roles that a provider may give, from the highest to the default. */
   readonly roles: string[];
   readonly guest: string;
-  /** The roles whose members stay although the provider has not assigned them. */
-  readonly guestRoles: string[];
-  readonly publicMembers: boolean;
 
   constructor(options: LoginsOptions<C>) {
     validateLoginsOptions(options);
     this.store = options.logins;
     this.roles = [...options.roles];
     this.guest = options.guest ?? 'guest';
-    this.guestRoles = [this.guest, ...USUAL_GUEST_ROLES];
-    this.publicMembers = options.publicMembers ?? false;
   }
 
   readerOf(db: C, org: string): LoginReader<C> {
@@ -40,7 +29,7 @@ export class LoginRules<C> {
 
   /** Lists the members. Anybody can sign up with any email, so only a verified one is matched. */
   readonly list = async (db: C, org: string, ids: string[] | null): Promise<Row[]> => {
-    const kept = [OWNER, ...this.guestRoles];
+    const kept = [OWNER, this.guest];
     const members = await this.readerOf(db, org).members(ids);
     return members.map(({ id, email, name, verified, held }) => ({
       id,
@@ -61,7 +50,7 @@ export class LoginRules<C> {
     const holders = await reader.holders(email);
     if (holders.length === 0) return addLogin(reader, email, person.name ?? '');
     // A stranger may have signed up with this email, so an unverified login is not taken.
-    const login = await findUsable(reader, holders, email);
+    const login = usableHolder(await reader.sole(holders), email);
     return login?.verified ? login.id : null;
   };
 
@@ -122,7 +111,7 @@ export class LoginRules<C> {
   ): Promise<Acceptance> {
     const reader = this.readerOf(db, org);
     const holders = await reader.holders(email);
-    const login = await findUsable(reader, holders, email);
+    const login = usableHolder(await reader.sole(holders), email);
     const refusal = await judge(login);
     if (refusal) return refuse(refusal);
     if (holders.length > 0 && !login) return refuse('conflict');
@@ -163,17 +152,12 @@ async function addLogin<C>(reader: LoginReader<C>, email: string, name: string):
   return parseNewId(await reader.store.addLogin(reader.db, reader.org, email, name));
 }
 
-/** Returns the only login that has this lower-case email, unless that login belongs to staff. */
-async function findUsable<C>(
-  reader: LoginReader<C>,
-  holders: string[],
-  email: string,
-): Promise<Login | null> {
-  if (holders.length !== 1) return null;
-  const login = await reader.login(holders[0]);
-  if (!login || login.staff) return null;
-  // A database may ignore accents, and `holders` also finds further addresses. So compare again.
-  return fold(login.email) === email ? login : null;
+/**
+ * Returns `sole`, the only login that holds this lower-case email, unless it belongs to staff. A
+ * database may ignore accents, and `holders` also finds further addresses, so this compares again.
+ */
+export function usableHolder(sole: Login | null, email: string): Login | null {
+  return sole && !sole.staff && fold(sole.email) === email ? sole : null;
 }
 
 /**

@@ -1,5 +1,5 @@
 // Judges an invitation by the customer's status, and by the login that holds the email.
-import { isDoubtful, type AcceptOptions, type Refusal } from '../logins/invitations.js';
+import type { AcceptOptions, Refusal } from '../logins/invitations.js';
 import { OWNER } from '../logins/options.js';
 import type { Login } from '../logins/reader.js';
 import type { CopiedUser } from '../provisioning/copy.js';
@@ -11,7 +11,17 @@ import type { User } from '../rules/messages.js';
 import { isManaged } from '../rules/roster.js';
 import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
-import type { Outsider, Reading } from './status.js';
+import type { Outsider, Reading, Waiting } from './status.js';
+
+/** A login that holds an email, and what the library knows of it. */
+export type Holder = {
+  login: Login;
+  /** The login's roles at this customer, if it is a member. */
+  held: string[] | undefined;
+  account: Account | null | undefined;
+  /** True if the provider decides whether this login is a member. */
+  wasAssigned: boolean;
+};
 
 export class Admission {
   /** The people who are waiting under the invited address. */
@@ -21,41 +31,49 @@ export class Admission {
   constructor(
     readonly reading: Reading,
     readonly email: string,
-    readonly options: AcceptOptions,
+    readonly options: Pick<AcceptOptions, 'guest' | 'confirmed'>,
   ) {
-    this.#waiting = withAddress(reading.waiting, email);
+    this.#waiting = reading.waitingAt.get(email) ?? [];
   }
 
   refusalByStatus(): Refusal | null {
     if (this.reading.status.state === 'off') return 'off';
+    // Only Rollcall knows who has just left, and whether a rehearsal has just ended.
+    if (!this.reading.status.checked && !this.reading.isRestored) return 'unavailable';
     // The library has not yet decided about a pending person, who may be a leaver's successor.
-    return withAddress(this.reading.pending, this.email).length > 0 ? 'unavailable' : null;
+    return this.reading.pendingAt.has(this.email) ? 'unavailable' : null;
   }
 
-  /** Takes the login that holds the email, if any. The caller must hold the customer's lock. */
-  async refusalByLogin<C>(store: Store<C>, login: Login | null): Promise<Refusal | null> {
-    const account = login && (await store.account(login.id));
-    const wasAssigned = account ? await isManagedIn(store, account) : false;
-    const held = login?.roles.get(store.name);
-    if (login && held) {
-      const isMatched = wasAssigned || Boolean(account?.user_key);
-      return this.#refusalOfMember(login, held, isMatched);
-    }
+  /** Takes the login that holds the email, if any. */
+  refusalByHolder(holder: Holder | null): Refusal | null {
+    if (holder?.held) return this.#refusalOfMember(holder, holder.held);
     // The directory may be live while its webhook is late. Going live has then already removed the
     // unassigned people, and so would miss this one.
     if (this.reading.status.state === 'rehearsal' && !this.reading.isDirectoryLive) return null;
-    const refusal = account ? this.#refusalOfFormerMember(account, wasAssigned) : null;
-    // After a restore, a leaver may seem to be waiting. The next run would remove them.
-    const isWaiting = this.#waiting.some(({ user }) => user.id === account?.user_id);
-    const isKnownLeaver = isWaiting && wasAssigned && !account?.open;
-    return refusal ?? this.#refusalOfPerson() ?? (isKnownLeaver ? 'unassigned' : null);
+    const refusal = (holder && this.#refusalOfFormerMember(holder)) ?? this.#refusalOfPerson();
+    return refusal ?? (this.isKnownLeaver(holder) ? 'unassigned' : null);
+  }
+
+  admits(holder: Holder | null): boolean {
+    return !this.refusalByStatus() && !this.refusalByHolder(holder);
+  }
+
+  /** Returns true if the login, which is no member, belonged to another person. */
+  wasAnothers(holder: Holder): boolean {
+    return this.#refusalOfFormerMember(holder) !== null;
+  }
+
+  /** After a restore, a leaver may seem to be waiting. The next run would remove them. */
+  isKnownLeaver(holder: Holder | null): boolean {
+    if (!holder?.wasAssigned || holder.account?.open) return false;
+    return this.#waiting.some(({ user }) => user.id === holder.account?.user_id);
   }
 
   /** An unverified member is matched to nobody, but the invitation proves the mailbox. */
-  #refusalOfMember(login: Login, held: string[], isMatched: boolean): Refusal | null {
+  #refusalOfMember(holder: Holder, held: string[]): Refusal | null {
     if (this.#waiting.length === 0) return 'member';
-    if (isMatched) return 'conflict';
-    if (login.verified || this.options.guest) return 'member';
+    if (isMatched(holder)) return 'conflict';
+    if (holder.login.verified || this.options.guest) return 'member';
     if (held.includes(OWNER) && !this.options.confirmed) return 'unconfirmed';
     return this.#refusalOfPerson();
   }
@@ -64,7 +82,8 @@ export class Admission {
    * The next run follows the login's account, whoever has read the mail. It would remove a leaver
    * again, or give the login a removed person's roles.
    */
-  #refusalOfFormerMember(account: Account, wasAssigned: boolean): Refusal | null {
+  #refusalOfFormerMember({ account, wasAssigned }: Holder): Refusal | null {
+    if (!account) return null;
     if (this.#waiting.length === 0) return wasAssigned && this.options.guest ? 'unassigned' : null;
     if (this.#waiting.every(({ user }) => belongsTo(account, user))) return null;
     if (wasAssigned && account.open) return 'conflict';
@@ -83,9 +102,20 @@ export class Admission {
   }
 }
 
-function withAddress(people: Outsider[], email: string): Outsider[] {
-  const isEmail = (address?: string | null): boolean => address?.toLowerCase() === email;
-  return people.filter(({ user }) => isEmail(user.email) || isEmail(user.userName));
+/** Returns true if the person may get a leaver's login, or was removed by the application. */
+function isDoubtful({ former, removed }: Waiting): boolean {
+  return former !== null || removed;
+}
+
+/** Reads what the library knows of a login. */
+export async function readHolder<C>(store: Store<C>, login: Login): Promise<Holder> {
+  const account = await store.account(login.id);
+  const wasAssigned = account ? await isManagedIn(store, account) : false;
+  return { login, held: login.roles.get(store.name), account, wasAssigned };
+}
+
+export function isMatched({ account, wasAssigned }: Holder): boolean {
+  return wasAssigned || Boolean(account?.user_key);
 }
 
 async function isManagedIn<C>(store: Store<C>, account: Account): Promise<boolean> {

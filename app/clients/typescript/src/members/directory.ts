@@ -8,6 +8,7 @@ import type { Answer, Found, UserEvent } from '../rules/messages.js';
 
 const WAIT_MS = 5000;
 const BACKOFF_MS = 30_000;
+const FROZEN = 'The directory is frozen, so your identity provider cannot remove leavers now.';
 
 export type EventPage = { events: UserEvent[]; next: string; more: boolean };
 type PeoplePage = { users: Found[]; next: string; more: boolean };
@@ -28,10 +29,10 @@ export class DirectoryReader {
   #backoffUntil = 0;
 
   /**
-   * Fetches the directory's state and its active people. Returns null if the directory was
-   * recreated, was restored from a backup, or cannot be read in time.
+   * Fetches the directory's state and its active people. Returns 'restored' if it was restored from
+   * a backup, and null if it was recreated or cannot be read in time.
    */
-  async read<C>(engine: Engine<C>, customer: string): Promise<Listing | null> {
+  async read<C>(engine: Engine<C>, customer: string): Promise<Listing | 'restored' | null> {
     if (performance.now() < this.#backoffUntil) return null;
     const deadline = performance.now() + WAIT_MS;
     const people = new Map<string, Found>();
@@ -40,9 +41,10 @@ export class DirectoryReader {
 
     try {
       const directory = await get<Directory>('');
-      if (isRestored(directory)) return null;
+      if (isRestored(directory)) return 'restored';
       const { live, created, warnings: standing = [] } = directory;
       const warnings = Object.fromEntries(standing.map((one) => [one.kind, one.message]));
+      if (directory.frozen) warnings.frozen = FROZEN;
       if (!(await engine.read(customer, (store) => isCopyOf(store, created)))) return null;
       await listPeople(get, people);
       return { live, warnings, people };

@@ -18,6 +18,19 @@ import { Ties } from './ties.js';
 
 const NO_OWNER = 'The last owner is gone. Ask support to name another.';
 
+/** Why a person is no member. docs/reference/logins.md explains each reason. */
+export type WaitingReason =
+  | 'email'
+  | 'staff'
+  | 'conflict'
+  | 'seat'
+  | 'restored'
+  | 'removed'
+  | 'former'
+  | 'owner'
+  | 'unverified'
+  | 'domain';
+
 /** A person whom the provider has assigned, but who is not a member. */
 export type Waiting = {
   name: string | null;
@@ -29,6 +42,11 @@ export type Waiting = {
   former: string | null;
   /** True if the application has removed this person. */
   removed: boolean;
+  /**
+   * Why the person waits. An ordinary invitation ends only `unverified` and `domain`. It is null for
+   * an entry of `pending`.
+   */
+  reason: WaitingReason | null;
 };
 
 /** The result of `Members.status`. It always has every field, even the two typed as optional. */
@@ -38,7 +56,7 @@ export type MembersStatus = {
   provider: Provider | null;
   /** Messages for the customer's administrators. */
   warnings: string[];
-  /** The assigned people who are not members, and need an invitation. */
+  /** The assigned people who are not members, each with the reason. */
   waiting: Waiting[];
   /**
    * The assigned people who are not members yet, because a webhook or callback is late or has
@@ -74,8 +92,14 @@ export type Reading = {
   status: MembersStatus;
   /** True if the directory is live. `status.state` follows only when the webhook has arrived. */
   isDirectoryLive: boolean;
+  /** True if `status.checked` is false only because the directory was restored from a backup. */
+  isRestored: boolean;
   waiting: Outsider[];
-  pending: Outsider[];
+  /** The waiting and the pending people, by each of their addresses in lower case. */
+  waitingAt: Map<string, Outsider[]>;
+  pendingAt: Map<string, Outsider[]>;
+  /** The ids of the customer's present and former members. */
+  logins: Set<string>;
 };
 
 type Tables = { copied: CopiedUser[]; pairs: Pair[]; queued: string[] };
@@ -97,14 +121,24 @@ export async function readStatus<C>(
     checked: false,
   };
   const customer = await engine.read(name, (store) => store.customer());
-  const reading: Reading = { status, isDirectoryLive: false, waiting: [], pending: [] };
+  const reading: Reading = {
+    status,
+    isDirectoryLive: false,
+    isRestored: false,
+    waiting: [],
+    waitingAt: new Map(),
+    pendingAt: new Map(),
+    logins: new Set(),
+  };
   if (!customer.connected) return reading;
   // Read the local tables before the directory. In the other order, a person who joins between the
   // two reads would seem to be missing from the directory.
   const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
   const ties = new Ties(engine, customer, tables.pairs);
   await engine.read(name, (store) => ties.read(store, tables.copied));
-  const listing = await reader.read(engine, name);
+  const answer = await reader.read(engine, name);
+  const listing = answer === 'restored' ? null : answer;
+  reading.isRestored = answer === 'restored';
   const told = tables.copied.filter(({ user }) => user.active);
   const directory = listing ?? {
     ...customer,
@@ -120,15 +154,28 @@ export async function readStatus<C>(
     if (leavers.has(pair.id)) status.failing.push(pair.id);
     else addMember(status, pair, directory);
   }
-  if (!directory.live) return reading;
+  if (directory.live) addOutsiders(reading, customer, directory, tables);
+  return reading;
+}
+
+function addOutsiders(
+  reading: Reading,
+  customer: Customer,
+  directory: Listing,
+  tables: Tables,
+): void {
+  reading.isDirectoryLive = true;
+  reading.logins = new Set(tables.pairs.map(({ id }) => id));
   const decided = findDecided(customer, tables);
-  for (const [user, person] of findOutside(customer, directory, tables)) {
-    const needsInvitation = person.removed || isDeepStrictEqual(decided.get(user.id), user);
-    const list = needsInvitation ? 'waiting' : 'pending';
-    status[list].push(person);
-    reading[list].push({ user, entry: person });
+  for (const [user, entry] of findOutside(customer, directory, tables)) {
+    const isWaiting = entry.removed || isDeepStrictEqual(decided.get(user.id), user);
+    reading.status[isWaiting ? 'waiting' : 'pending'].push(entry);
+    if (isWaiting) reading.waiting.push({ user, entry });
+    const index = isWaiting ? reading.waitingAt : reading.pendingAt;
+    for (const address of new Set([user.email?.toLowerCase(), user.userName?.toLowerCase()])) {
+      if (address) index.set(address, [...(index.get(address) ?? []), { user, entry }]);
+    }
   }
-  return { ...reading, isDirectoryLive: true };
 }
 
 async function readTables<C>(
@@ -243,7 +290,13 @@ function findOutside(customer: Customer, { people }: Listing, tables: Tables): [
   const describe = ({ id, name = null, email = null }: User): Waiting => {
     const found = (email && holders.get(hashEmail(customer.name, email))) || [];
     const formers = found.filter(({ own }) => own !== id).map((login) => login.id);
-    return { name, email, former: formers.sort()[0] ?? null, removed: withheld.has(id) };
+    return {
+      name,
+      email,
+      former: formers.sort()[0] ?? null,
+      removed: withheld.has(id),
+      reason: null,
+    };
   };
 
   return [...people.values()]
