@@ -33,11 +33,6 @@ final class WatchedShop implements Callbacks
         $this->watch('changed', $login, $person, func_get_args());
     }
 
-    public function emailOf(PDO $db, string $org, string $login): string
-    {
-        return $this->shop->emailOf($db, $org, $login);
-    }
-
     public function repeatRename(PDO $db, string $org, string $login, Person $person, Closure $owns): void
     {
         throw new Declined();

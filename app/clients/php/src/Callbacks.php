@@ -22,9 +22,6 @@ interface Callbacks
     /** Writes the membership, or deletes it if the person is null. The membership may already be gone. */
     public function changed(PDO $db, string $org, string $login, ?Person $person, Closure $owns): void;
 
-    /** Returns the member's verified email in lower case, or ''. */
-    public function emailOf(PDO $db, string $org, string $login): string;
-
     /**
      * Rule 19: writes only the email, so that roles which were set by hand stay.
      *
