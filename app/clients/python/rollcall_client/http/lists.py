@@ -28,16 +28,16 @@ def _is_valid(route: str, query: dict[str, str], answer: Any) -> bool:
             return _is_page(answer, query) and _are_all(answer.get("users"), _is_profile)
         case "/events":
             return _is_page(answer, query) and _are_all(answer.get("events"), _is_event)
+        case "/changes":
+            return _is_page(answer, query) and _are_all(answer.get("changes"), _is_change)
         case "/scim/v2/Users":
             return _is_search_result(answer, query)
-        case "/announcements":
+        case "/announcements" | "/users":
             return _are_all(answer, lambda one: _has(one, id=int))
         case "/domains":
             return _are_all(answer, lambda one: _has(one, name=str, verified=bool))
         case "/roles":
             return _are_all(answer, lambda one: _has(one, name=str))
-        case "/webhooks":
-            return _are_all(answer, lambda one: _has(one, sync=bool))
     return True
 
 
@@ -80,8 +80,16 @@ def _is_text_or_null(value: Any) -> bool:
     return value is None or isinstance(value, str)
 
 
+def _is_change(item: Any) -> bool:
+    if not _has(item, type=str, id=str):
+        return False
+    if item["type"] == "Member":
+        return _has(item, group=str)
+    return bool(item.get("deleted")) or _has(item.get("resource"), id=str)
+
+
 def _is_event(item: Any) -> bool:
-    if not _has(item, type=str, sequence=int):
+    if not _has(item, type=str, directory=str, sequence=int):
         return False
     return not item["type"].startswith("user.") or _has_user(item.get("data"))
 

@@ -59,8 +59,22 @@ def unacknowledged_customers(sql: Sql) -> list[str]:
 
 
 def send_disconnection(engine: Engine) -> None:
-    """Sends the message once. After a 404, Rollcall has no report that could cause a warning."""
-    engine.api.hasty().found("PUT", f"{path_of(engine.customer)}/report", {"connected": False})
+    """Sends the message once.
+
+    After a 404, or if another application reports, Rollcall awaits no report from this one.
+    """
+    try:
+        engine.api.hasty().found("PUT", f"{path_of(engine.customer)}/report", {"connected": False})
+    except ApiError as error:
+        if not is_other_application(error):
+            raise
+
+
+def is_other_application(error: Exception) -> bool:
+    """Returns True if Rollcall has refused a report, because it keeps another application's."""
+    if not isinstance(error, ApiError) or error.status != 409:
+        return False
+    return str(error.problem.get("type")).endswith("/other-application")
 
 
 def deliver_disconnection(engine: Engine, is_repeat: bool) -> bool:

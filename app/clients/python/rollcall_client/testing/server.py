@@ -128,9 +128,6 @@ class FakeServer:
                 event = directory.events[directory.delivered]
                 yield _sign(event)
                 directory.delivered = max(directory.delivered, event["sequence"])
-            if directory.needs_sync and not self.down:
-                yield from map(_sign, directory.sync_messages())
-                directory.needs_sync = False
 
 
 def _sign(event: Json) -> tuple[bytes, Headers]:
