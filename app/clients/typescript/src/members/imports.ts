@@ -37,8 +37,8 @@ export async function markImportedLeavers<C>(
   const unmarked = findUnmarked(members);
   if (unmarked.length === 0 || directory.live || directory.was_live) return;
   const path = `${pathOf(name)}/users?active=false`;
-  const { items } = await engine.api.request<{ items: { email?: string }[] }>('GET', path);
-  const inactive = new Set(items.map(({ email }) => fold(email)));
+  const users = await engine.api.request<{ email?: string }[]>('GET', path);
+  const inactive = new Set(users.map(({ email }) => fold(email)));
   const marks = unmarked.filter(({ email }) => inactive.has(fold(email)));
   await take(engine, name, marks);
 }
