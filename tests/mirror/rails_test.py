@@ -162,6 +162,16 @@ def test_the_guides_route_answers_a_refusal_with_its_message(c: Customer) -> Non
     same(ruby(c, post)[0], 302)
 
 
+def test_the_guides_route_needs_no_provider_and_hides_other_errors(c: Customer) -> None:
+    post = f"""
+        ProvisioningController.define_method(:administered_org) {{ '{c.org}' }}
+        Rack::MockRequest.new(ProvisioningController.action(:create)).post('/').status
+    """
+    with raises(Refused, "status 401"):
+        ruby(c, post, token="revoked")
+    same([ruby(c, post), api("GET", c.root)["default_role"]], [302, "member"])
+
+
 def test_an_acceptance_survives_a_hook_that_raises_after_the_commit(c: Customer) -> None:
     c.connect()
     invitation = {"org": c.org, "email": c.email("ann"), "expires": "2999-01-01T00:00:00Z"}

@@ -135,16 +135,14 @@ def test_https_obeys_https_proxy_and_no_proxy(c: Customer, gateway: Gateway) -> 
         assert (gateway.run(c, **variables), gateway.tunnels) == ("live", tunnels), variables
 
 
-def test_https_falls_back_to_http_proxy(c: Customer, gateway: Gateway) -> None:
+def test_https_never_takes_http_proxy(c: Customer, gateway: Gateway) -> None:
     c.begin()
     variables = {"http_proxy": f"http://{gateway.address}", "SSL_CERT_FILE": gateway.certificate}
     with socket.socket() as blocked:
         blocked.bind(("127.0.0.1", 0))
         url = f"https://127.0.0.1:{blocked.getsockname()[1]}"
-        assert _ruby(c, REMOTE_RUN, url, **variables) == "live"
-        assert "refused" in _ruby(c, REMOTE_RUN, url, **variables, no_proxy="127.0.0.1")
-        blocked.listen()  # The port now stays silent, like a firewall that drops packets.
-        assert _ruby(c, REMOTE_RUN, url, **variables) == "live"
+        assert "refused" in _ruby(c, REMOTE_RUN, url, **variables)
+    assert gateway.connections == 0
     assert gateway.run(c, http_proxy="not a URL") == "live"
 
 
@@ -162,23 +160,16 @@ def _refusing_proxy(status: int) -> Iterator[str]:
             proxy.shutdown()
 
 
-def test_a_failing_https_proxy_is_passed_over(c: Customer, gateway: Gateway) -> None:
-    c.begin("ann")
-    c.leave("ann")
+def test_a_failing_proxy_is_not_bypassed(c: Customer, gateway: Gateway) -> None:
+    c.begin()
     with _refusing_proxy(403) as refusing, _refusing_proxy(502) as lost, socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{closed.getsockname()[1]}"
-        for proxy in refusing, lost, address, f"socks5://{address}":
-            assert gateway.run(c, https_proxy=proxy).endswith("live"), proxy
-        assert (list(c.members()), gateway.tunnels) == (["owner"], [])
-
-        output = gateway.run(c, https_proxy=refusing, http_proxy=f"http://{gateway.address}")
-        assert output.endswith("live") and gateway.tunnels == [None]
-
-        closed.listen()  # The proxy now stays silent.
-        impatient = "mirror = Rollcall::LoginsMirror.new(**options, timeout: 8)"
-        assert _ruby(c, impatient + REMOTE_RUN, f"https://{gateway.address}", https_proxy=address,
-                     SSL_CERT_FILE=gateway.certificate).endswith("live")
+        for proxy, cause in [(refusing, "403"), (lost, "502"), (address, "refused"),
+                             (f"socks5://{address}", "https_proxy must have the form")]:
+            output = gateway.run(c, https_proxy=proxy, http_proxy=f"http://{gateway.address}")
+            assert cause in output and "Rollcall::Error" in output, output
+    assert gateway.connections == 0
 
 
 def test_a_malformed_proxy_is_named_without_its_password(c: Customer, gateway: Gateway) -> None:
@@ -197,19 +188,12 @@ def test_the_query_cache_misleads_neither_the_mirror_nor_its_caller(c: Customer)
     """) == "[2, [], 1]"
 
 
-def test_a_callback_without_owns_still_removes_leavers(c: Customer) -> None:
-    c.begin("ann")
-    c.leave("ann")
-    assert _ruby(c, """
-        class Callbacks
-          def list(org) = Shop.new.members(org).to_h { |login| [login.id, member(login.email)] }
-          def member(email) = Rollcall::Member.new(email:)
-          def changed(org, login_id, _person) = Membership.delete_by(org:, login_id:)
-        end
-        mirror = Rollcall::Mirror.new(url:, token:, app: Callbacks.new, domains: true)
-        p mirror.catch_up(org).failing
-    """) == "[]"
-    assert list(c.members()) == ["owner"]
+@pytest.mark.parametrize("call", ["Mirror.new(url:, token:, app: Object.new)",
+                                  "LoginsMirror.new(url:, token:, app: Object.new)",
+                                  "LoginsMirror.new(**options, domains: false)"])
+def test_a_program_with_callbacks_is_told_to_write_a_store(c: Customer, call: str) -> None:
+    output = _ruby(c, f"Rollcall::{call}")
+    assert '`logins`, and see "Write the store" in docs/guides/provisioning.md' in output
 
 
 def test_a_store_with_a_missing_or_wrong_method_is_refused(c: Customer) -> None:
@@ -254,11 +238,14 @@ def test_a_column_that_ignores_case_gives_no_link_to_another_login(c: Customer) 
             login text COLLATE NOCASE, user_id text, user_key text, state text,
             UNIQUE (customer, login))
         SQL
-        class Callbacks
-          def list(org) = { 'Ab' => member('ann', org), 'aB' => member('bob', org) }
-          def member(name, org) = Rollcall::Member.new(email: "#{name}@#{org}.example")
-          def changed(*) = nil
+        class Shop
+          def members(org) = %w[Ab aB].map { |id| login(org, id) }
+
+          def login(org, id)
+            email = "#{id == 'Ab' ? 'ann' : 'bob'}@#{org}.example"
+            Rollcall::LoginRow.new(id:, email:, name: '', verified: true, staff: false,
+                                   roles: { org => ['member'] })
+          end
         end
-        mirror = Rollcall::Mirror.new(url:, token:, app: Callbacks.new, domains: true)
         puts mirror.catch_up(org).failing, Rollcall::LinkRecord.pluck(:login, :user_key)
     """).splitlines()[-3:] == ["aB", "Ab", c.people["ann"].key]

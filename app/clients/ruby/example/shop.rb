@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-require 'rollcall_logins'
+require 'rollcall'
 
 # The store for Rails. Adapt it to your own models.
 class Shop
@@ -11,7 +11,7 @@ class Shop
 
   def members(org) = Membership.where(org:).includes(:login).map { |one| row(one.login, [one]) }
   def holders(_org, email) = Login.where(email:).ids
-  def add_login(_org, email, name) = Login.create!(email:, name:, verified: true).id
+  def add_login(_org, email, name) = Login.create!(email:, name:, verified: true, password_digest: unknown_digest).id
 
   # Hides a login with a retired email. If you anonymise logins, hide those too.
   def login(_org, id)
@@ -22,10 +22,8 @@ class Shop
   # `update!` would omit an email that looks unchanged, and could so verify one that its owner has just entered.
   def set_email(_org, id, email) = Login.where(id:).update_all(email:, verified: true, **cleared(*LINKS))
 
-  # Stores a bcrypt hash whose password nobody knows.
   def end_credentials(_org, id)
-    digest = "$2a$12$#{SecureRandom.hex(27)[1..]}"
-    Login.where(id:).update_all(password_digest: digest, **cleared(*LINKS, 'remember_token'))
+    Login.where(id:).update_all(password_digest: unknown_digest, **cleared(*LINKS, 'remember_token'))
   end
 
   def add_member(org, id, roles) = Membership.create!(org:, login_id: id, role: roles.first)
@@ -33,6 +31,9 @@ class Shop
   def remove_member(org, id) = Membership.where(org:, login_id: id).each(&:destroy!)
 
   private
+
+  # Returns a bcrypt hash whose password nobody knows.
+  def unknown_digest = "$2a$12$#{SecureRandom.hex(27)[1..]}"
 
   # Leaves out the columns that your table lacks.
   def cleared(*columns) = (columns & Login.column_names).to_h { |column| [column, nil] }

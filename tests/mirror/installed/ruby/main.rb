@@ -16,5 +16,5 @@ class Membership < ActiveRecord::Base
 end
 
 mirror = Rollcall::LoginsMirror.new(url: ENV.fetch('ROLLCALL_URL'), token: ENV.fetch('ROLLCALL_TOKEN'),
-                                    logins: Shop.new, roles: %w[admin member], report: true)
+                                    logins: Shop.new, roles: %w[admin member])
 mirror.catch_up(ENV.fetch('ORG'))
