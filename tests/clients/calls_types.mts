@@ -6,19 +6,23 @@ type Db = Parameters<typeof kysely>[0] & { own: true };
 declare const members: Members<Db>;
 declare const provider: string;
 declare const shards: Db[];
+declare const pool: Parameters<typeof kysely>[1]['pool'];
 declare const refusal: Refused;
 declare const request: Parameters<typeof members.nodeWebhook>[0];
 declare const options: ConstructorParameters<typeof Members<Db>>[0];
 
-// The provider may come from a form.
+// The provider is optional, and may come from a form.
+members.connect('maple');
 members.connect('maple', { provider });
 members.rollcall.connect('maple', { issuer: 'https://id.example', claim: 'key', provider: 'file' });
 export const file: Provider = 'file';
 
 // An adapter keeps the type of its connection.
-const database = kysely(shards[0]);
+const database = kysely(shards[0], { pool });
 database satisfies Database<Db>;
 database.transaction(async (db) => db.own);
+// @ts-expect-error The pool is missing.
+kysely(shards[0]);
 // @ts-expect-error The pool belongs in an object.
 kysely(shards[0], { on() {}, listeners: () => [] });
 

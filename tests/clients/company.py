@@ -126,8 +126,9 @@ class Company(Customer):
     def call(self, name, /, *arguments, **options):
         return self.app.call(name, self.name, *arguments, **options)
 
-    def connect(self, **options):
-        link = self.call("connect", **{"provider": "okta"} | options)
+    def connect(self, provider="okta", **options):
+        """With `provider=None`, the call names none."""
+        link = self.call("connect", **options | ({"provider": provider} if provider else {}))
         if not self.bearer:
             body = {"name": "idp", "role": "write", "directory": self.name}
             token = request("POST", "/tokens", body).json["token"]
@@ -135,6 +136,12 @@ class Company(Customer):
         if self.domain and not request("GET", f"{self.root}/domains").json:
             self._verify_at_once()
         return link
+
+    def refusal(self, **options):
+        """Returns the message with which `connect` refuses."""
+        error = self.app.fails("connect", self.name, **options)
+        same([error.kind, error.code], ["ConnectRefused", None])
+        return error.message
 
     def verify(self, domain=DOMAIN):
         """The application learns of the domain in its next run."""

@@ -62,7 +62,7 @@ class Application:
         self.run(self.guide["reconcile"]())
 
     def connect(self) -> None:
-        self.call("connect", "maple", provider="okta", settings={"default_role": "member"})
+        self.call("connect", "maple")
         self.maple = self.fake.customer("maple")
         self.maple.verify("maple.example")
         self.reconcile()
@@ -234,7 +234,10 @@ def test_a_waiting_person_and_a_guest_accept(app: Application) -> None:
 def test_a_refused_connection_is_answered_with_its_message(app: Application) -> None:
     from fastapi import HTTPException
 
-    assert "#" in app.run(app.guide["setup_link"]("maple", "okta"))
+    app.go_live()
+    assert "#" in app.run(app.guide["setup_link"]("maple"))
+    app.maple.join(email=ANN)
+    app.call("disconnect", "maple")
     with pytest.raises(HTTPException) as refusal:
-        app.run(app.guide["setup_link"]("oak", "octa"))
-    assert refusal.value.status_code == 400 and "must be one of" in refusal.value.detail
+        app.run(app.guide["setup_link"]("maple"))
+    assert refusal.value.status_code == 400 and "has been live" in refusal.value.detail

@@ -22,6 +22,7 @@ from waiting import wait_until
 
 PORT = FRONT + 50
 CSRF_SECRET = "x" * 32
+WEBHOOKS_SECTION = re.compile(r"^## Make changes immediate with webhooks\n.*?(?=^## )", re.M | re.S)
 SERVE = {
     "django": ["venv/bin/python", "manage.py", "runserver", "--noreload", str(PORT)],
     "express": ["node", "server.js"],
@@ -53,22 +54,31 @@ def _commands_of(page: str) -> list[str]:
 
 
 class Guide:
-    """The page of a framework, in a release or in the checkout."""
+    """The page of a framework, in a release or in the checkout.
 
-    def __init__(self, framework: str, release: str | None) -> None:
+    Without `has_webhooks`, the reader has skipped their section.
+    """
+
+    def __init__(self, framework: str, release: str | None, has_webhooks: bool = True) -> None:
         self.framework = framework
         self.release = release
+        self.has_webhooks = has_webhooks
         self.language = LANGUAGES[framework]
         self.hosts = tree_of(release) / "tests/clients/one_page"
         guides = tree_of(release) / "docs/guides"
         self.page = (guides / f"{framework}.md").read_text()
         self.install, *commands = _commands_of(self.page)
         shared = _commands_of((guides / "provisioning.md").read_text())
-        roles_and_token, self.assign, self.go_live, self.leave = shared
-        endpoint, *self.migrate = commands
-        self.prepare = roles_and_token + endpoint
-        fences = "python" if framework == "django" else "js|sql"
-        self.blocks = re.findall(rf"```(?:{fences})\n\S+ (\S+)\n(.*?)```", self.page, re.S)
+        self.prepare, self.assign, self.go_live, self.leave = shared
+        [self.endpoint] = [one for one in commands if "POST /webhooks" in one]
+        self.migrate = [one for one in commands if one != self.endpoint]
+        read = self.page if has_webhooks else WEBHOOKS_SECTION.sub("", self.page)
+        self.blocks = self.blocks_of(read)
+
+    def blocks_of(self, text: str) -> list[tuple[str, str]]:
+        """Returns the name of the file and the code of each block."""
+        fences = "python" if self.framework == "django" else "js|sql"
+        return re.findall(rf"```(?:{fences})\n\S+ (\S+)\n(.*?)```", text, re.S)
 
 
 def shell(commands: str) -> None:
@@ -80,7 +90,11 @@ def shell(commands: str) -> None:
 
 
 def _write(guide: Guide, before: dict[str, str], after: dict[str, str]) -> None:
-    for name, text in [*before.items(), *guide.blocks, *after.items()]:
+    _append([*before.items(), *guide.blocks, *after.items()])
+
+
+def _append(blocks: list[tuple[str, str]]) -> None:
+    for name, text in blocks:
         Path(name).parent.mkdir(exist_ok=True)
         with open(name, "a") as file:
             print(text, file=file)
@@ -153,7 +167,7 @@ def connect(guide: Guide, org: str) -> str:
     """Returns the setup link. Django's guide has a form, and only its fields are sent."""
     path = f"/orgs/{org}/provisioning"
     if guide.framework != "django":
-        return request("POST", path, "provider=okta")
+        return request("POST", path, "provider=okta" if guide.release else None)
     fields = re.findall(r'name="(.*?)" value="(.*?)"', request("GET", path)["form"])
     return request("POST", path, urlencode(fields), csrf_header=False)
 
@@ -172,9 +186,14 @@ def add_login(email: str | None, verified: bool = True, **roles: str) -> int:
 
 
 def members(org: str = "maple") -> dict[str, str]:
-    """Awaits the webhooks, and returns the roles by email. No callback may have failed."""
-    [endpoint] = ask(200, "GET", "/webhooks")
-    wait_until(lambda: ask(200, "GET", f"/webhooks/{endpoint['id']}")["waiting"] == 0)
+    """Returns the roles by email, after the webhooks, or else a run of the job.
+
+    No method of the store may have failed.
+    """
+    if endpoints := ask(200, "GET", "/webhooks"):
+        wait_until(lambda: ask(200, "GET", f"/webhooks/{endpoints[0]['id']}")["waiting"] == 0)
+    else:
+        request("POST", "/timer")
     # Only the customer of the guide's trial is sure to have an owner.
     no_owner = r'(?m)^Rollcall: (?!maple:)\S+: `members` returns nobody with the role "owner".*\n'
     same(re.sub(no_owner, "", Path("errors").read_text()), "")
@@ -194,14 +213,28 @@ def _deploy(guide: Guide, library: str, creates_tables: bool) -> None:
         write(guide, creates_tables)
 
 
+def _create_endpoint(guide: Guide) -> None:
+    with HTTPServer(("127.0.0.1", PORT), _NotYetRunning) as placeholder:
+        shell(guide.endpoint)
+        placeholder.handle_request()
+
+
+def add_webhooks(guide: Guide, library: str) -> None:
+    """Follows the section that the reader has skipped. The application must be stopped."""
+    shell(guide.endpoint)
+    with chdir(library):
+        _append(guide.blocks_of(WEBHOOKS_SECTION.search(guide.page)[0]))
+
+
 @contextmanager
 def deployed(guide: Guide, *libraries: str, **settings: str) -> Iterator[None]:
     """The first library creates the tables. The settings are PostgreSQL's."""
     with TemporaryDirectory() as folder, chdir(folder), postgres(**settings):
         os.environ["PYTHONPATH"] = ""
-        with HTTPServer(("127.0.0.1", PORT), _NotYetRunning) as placeholder:
-            shell(guide.prepare)
-            placeholder.handle_request()
+        os.environ.pop("WEBHOOK_SECRET", None)
+        shell(guide.prepare)
+        if guide.has_webhooks:
+            _create_endpoint(guide)
         for library in libraries:
             _deploy(guide, library, creates_tables=library == libraries[0])
         yield

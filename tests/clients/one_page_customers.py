@@ -37,7 +37,7 @@ class Customer:
         self.consultant = f"consultant@agency-of-{self.domain}"
 
     def connect(self) -> None:
-        post(f"/orgs/{self.org}/provisioning", provider="entra")
+        post(f"/orgs/{self.org}/provisioning")
         ask(201, "POST", f"{self.path}/domains", {"name": self.domain})
         ask(200, "PATCH", f"{self.path}/domains/{self.domain}", {"verified": True})
         self.provider = bearer(None, "write", directory=self.org)

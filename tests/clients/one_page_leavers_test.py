@@ -52,13 +52,17 @@ class _Cases:
         assert not leaver.gets_in()
 
     def test_an_external_id_that_is_reused_during_a_pause_does_not_readmit_the_leaver(self) -> None:
-        customer = live_customer()
+        """Only a rehearsal resumes after a pause."""
+        customer = Customer()
+        add_login(customer.ann, **{customer.org: "member"})
+        customer.connect()
         user = customer.assign(customer.ann, key="E-1042")
         leaver = Holder(customer.ann)
         customer.delete(user)
         post("/disconnect", org=customer.org)
         customer.assign(customer.ann, key="E-1042")
-        post(f"/orgs/{customer.org}/provisioning", provider="entra")
+        post(f"/orgs/{customer.org}/provisioning")
+        customer.go_live()
         customer.open_return_url()
         same(customer.members(), [customer.ann])
         assert not leaver.gets_in()
@@ -153,7 +157,7 @@ class _Cases:
         customer.delete(user)
         same(customer.members(), [])
 
-    def test_only_a_guest_joins_while_the_directory_cannot_be_read(self, guide: Guide) -> None:
+    def test_not_even_a_guest_joins_while_the_directory_cannot_be_read(self, guide: Guide) -> None:
         customer = live_customer()
         customer.assign(customer.consultant)
         [endpoint] = ask(200, "GET", "/webhooks")
@@ -163,8 +167,9 @@ class _Cases:
             shown = status(guide, customer.org)
             same([shown["checked"], len(shown["waiting"])], [False, 1])
             invitation = {"org": customer.org, "expires": "2999-01-01T00:00:00+00:00"}
-            assert not post("/accept", email=customer.consultant, **invitation)["accepted"]
-            assert post("/accept", email=customer.ann, guest=True, **invitation)["accepted"]
+            answers = [post("/accept", email=customer.consultant, **invitation),
+                       post("/accept", email=customer.ann, guest=True, **invitation)]
+            same([one["refusal"] for one in answers], ["unavailable"] * 2)
         finally:
             ask(200, "PATCH", f"/webhooks/{endpoint['id']}", {"paused": False})
 
@@ -197,11 +202,12 @@ class _Cases:
         assert members(customer.org) == {None: "contractor"}
 
     def test_the_route_answers_a_refusal_of_connect_with_its_message(self) -> None:
-        for org, provider, message in [("maple", "octa", b"The provider must be one of"),
-                                       ("Maple_Ltd", "okta", b"lower-case letters")]:
-            answer, body = send("POST", f"/orgs/{org}/provisioning", f"provider={provider}")
-            same([answer.status, answer.headers.get_content_type()], [400, "text/plain"])
-            assert message in body, body
+        customer = live_customer()
+        customer.assign(customer.ann)
+        post("/disconnect", org=customer.org)
+        answer, body = send("POST", f"/orgs/{customer.org}/provisioning")
+        same([answer.status, answer.headers.get_content_type()], [400, "text/plain"])
+        assert f"`rollcallctl directory remove {customer.org}`".encode() in body, body
 
 
 @pytest.mark.group("clients/the_django_guide_locks_former_employees_out")

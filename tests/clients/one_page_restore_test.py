@@ -40,7 +40,7 @@ def test_a_restore_revives_no_invitation_of_a_former_member(own_cluster: None,
         customer.delete(users["withdrawn"])
         customer.assign(emails["late"])
         _restore()
-        # Until the operator dismisses the warning, only a guest could get in.
+        # Until the operator dismisses the warning, nobody can get in.
         assert {customer.refusal(email) for email in emails.values()} == {"unavailable"}
         [endpoint] = request("GET", "/webhooks").json
         same(request("PATCH", f"/webhooks/{endpoint['id']}", {"paused": False}).status, 200)

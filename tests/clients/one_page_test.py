@@ -3,11 +3,15 @@ The steps follow one customer, so their order matters."""
 import pytest
 
 from needs import LAST_RELEASE
-from one_page_app import (Guide, add_login, connect, deployed, members, request, roles, serving,
-                          shell, status)
+from one_page_app import (Guide, add_login, add_webhooks, connect, deployed, members, request,
+                          roles, serving, shell, status)
 from postgres import query
 from scim import same
 from vendor import ask
+from waiting import wait_until
+
+pytestmark = [pytest.mark.needs("clients"),
+              pytest.mark.parametrize("framework", ["django", "express"])]
 
 
 def the_commands_take_a_customer_live(guide: Guide) -> None:
@@ -33,6 +37,10 @@ def the_commands_take_a_customer_live(guide: Guide) -> None:
     same(members(), staying | {"ann@maple.example": "admin"})
     shell(guide.leave)
     same(members(), staying)
+    if guide.has_webhooks:
+        request("POST", "/timer")
+    report = ask(200, "GET", "/directories/maple/report")
+    same([report["connected"], report["remaining"], report["unconfirmed_since"]], [True, 0, None])
 
 
 def only_verified_logins_in_verified_domains_are_joined() -> None:
@@ -107,24 +115,42 @@ def a_leaver_stays_a_member_of_another_customer() -> None:
     same(query("SELECT count(*) FROM memberships WHERE org = 'oak'"), [2])
 
 
-CURRENT = pytest.mark.group("clients/one_page_takes_{framework}_to_a_live_customer")
-RELEASED = pytest.mark.group("clients/members_in_{framework}_runs_the_guide_of_the_last_release")
+def _serve_a_customer(guide: Guide) -> None:
+    the_commands_take_a_customer_live(guide)
+    only_verified_logins_in_verified_domains_are_joined()
+    waiting_people_are_invited_once()
+    a_provider_renames_only_logins_that_are_its_own()
+    a_forgotten_member_returns_without_an_invitation(guide)
+    a_member_is_matched_after_verifying_the_email()
+    a_leaver_stays_a_member_of_another_customer()
 
 
-@pytest.mark.needs("clients")
-@pytest.mark.parametrize("release", [
-    pytest.param(None, marks=CURRENT, id="current"),
-    pytest.param(LAST_RELEASE, marks=[RELEASED, pytest.mark.needs("last_release")], id="last"),
-])
-@pytest.mark.parametrize("framework", ["django", "express"])
-def test_the_guide_serves_a_customer(own_cluster, framework: str, release: str | None) -> None:
-    guide = Guide(framework, release)
+def webhooks_need_no_run_of_the_job(before: dict[str, str]) -> None:
+    shell("okta join late late@maple.example")
+    wait_until(lambda: "late@maple.example" in roles())
+    shell("okta leave late")
+    wait_until(lambda: "late@maple.example" not in roles())
+    same(members(), before)
+
+
+@pytest.mark.group("clients/one_page_takes_{framework}_to_a_live_customer")
+def test_the_guide_serves_a_customer_with_the_job_and_then_with_webhooks(
+        own_cluster, framework: str) -> None:
+    guide = Guide(framework, None, has_webhooks=False)
     # The guide's commands for installing build the library, so tests/frameworks/package runs them.
+    with deployed(guide, "new"):
+        with serving(guide, "new"):
+            _serve_a_customer(guide)
+        same(ask(200, "GET", "/webhooks"), [])
+        before = roles()
+        add_webhooks(guide, "new")
+        with serving(guide, "new"):
+            webhooks_need_no_run_of_the_job(before)
+
+
+@pytest.mark.group("clients/members_in_{framework}_runs_the_guide_of_the_last_release")
+@pytest.mark.needs("last_release")
+def test_the_guide_of_the_last_release_serves_a_customer(own_cluster, framework: str) -> None:
+    guide = Guide(framework, LAST_RELEASE)
     with deployed(guide, "new"), serving(guide, "new"):
-        the_commands_take_a_customer_live(guide)
-        only_verified_logins_in_verified_domains_are_joined()
-        waiting_people_are_invited_once()
-        a_provider_renames_only_logins_that_are_its_own()
-        a_forgotten_member_returns_without_an_invitation(guide)
-        a_member_is_matched_after_verifying_the_email()
-        a_leaver_stays_a_member_of_another_customer()
+        _serve_a_customer(guide)

@@ -120,13 +120,13 @@ class Application(Caller):
     With `nests`, `changed` calls the library: it "reads" its account, or "writes" by removing it.
     With `members`, the calls are those of `Members`, whose store is in members.sql.
     Of `group` and `profile` it has those in `extras`. Its call `accept` needs no `expires`.
-    An option that is None, such as `secret`, is left out.
+    An option that is None, such as `secret`, is left out. `host` is another host's command.
     The call `failures` returns what `failed` has got since the last such call.
     """
 
     def __init__(self, driver="default", swallows=False, records=False, nests=None,
                  callbacks=("changed", "end_sessions"), members=False, extras=("group",),
-                 **options):
+                 host=None, **options):
         defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": tokens["admin"],
                     "timeout": PATIENCE_S, "secret": SECRET, "roles": ROLES if members else None}
         given = {name: value for name, value in (defaults | options).items() if value is not None}
@@ -134,7 +134,8 @@ class Application(Caller):
                     "callbacks": callbacks, "members": members, "extras": extras, "options": given}
         self.pending = {}
         self.process = subprocess.Popen(
-            [*host_command(), json.dumps(settings)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            [*(host or host_command()), json.dumps(settings)],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             env=os.environ | {"PGUSER": "application", "PGDATABASE": "postgres"})
         cleanup.callback(self.stop)
         threading.Thread(target=self._read, daemon=True).start()
