@@ -131,3 +131,20 @@ def test_a_new_directory_of_an_unnamed_provider_inherits_no_external_id(first):
     maple.go_live()
     maple.run()
     assert maple.logins() == {"dee": 4, "eve": 5}
+
+
+def test_a_release_by_staff_clears_the_external_ids_of_an_unnamed_provider(monkeypatch):
+    maple = Maple()
+    directory = maple.fake.customer("maple")._directory
+    directory.live = False
+    directory.release_keys()
+    send = maple.fake.send
+
+    def having_been_live(method, url, *arguments):
+        status, headers, body = send(method, url, *arguments)
+        return status, headers, body.replace(b'"was_live": false', b'"was_live": true')
+
+    monkeypatch.setattr(maple.fake, "send", having_been_live)
+    assert maple.members.rollcall.get(maple.db, "maple", 1).user_key == "key-ann"
+    maple.connect()
+    assert maple.members.rollcall.get(maple.db, "maple", 1).user_key is None

@@ -16,6 +16,7 @@ class Maple {
   db = openDatabase();
   members = new Members({
     ...this.fake.options,
+    fetch: (url, init) => this.fake.options.fetch(url, init),
     database: sqlite(this.db),
     logins: store,
     roles: ['member'],
@@ -135,4 +136,21 @@ test('a new directory of an unnamed provider inherits no external ID', async () 
     const logins = store.members(maple.db, 'maple').map(({ id, email }) => `${id} ${email}`);
     assert.deepEqual(logins, ['4 dee@maple.example', '5 eve@maple.example']);
   }
+});
+
+test('a release by staff clears the external IDs of an unnamed provider', async () => {
+  const maple = await Maple.start();
+  const { directory } = maple.fake.customer('maple');
+  directory.live = false;
+  directory.releaseKeys();
+  const { fetch } = maple.fake.options;
+  maple.fake.options.fetch = async (url, init) => {
+    const answer = await fetch(url, init);
+    const text = async () => (await answer.text()).replace('"was_live":false', '"was_live":true');
+    return { ...answer, text };
+  };
+  const storedKey = async () => (await maple.members.rollcall.get('maple', '1')).user_key;
+  assert.equal(await storedKey(), 'key-ann');
+  await maple.connect();
+  assert.equal(await storedKey(), null);
 });

@@ -47,9 +47,9 @@ export function validateLoginsOptions<C>(options: LoginsOptions<C>): void {
   }
   if (roles.at(-1) === guest && !publicMembers) {
     throw new TypeError(
-      `The default role "${guest}", the last of \`roles\`, is that of guests, who stay although the ` +
-        'provider has not assigned them. End `roles` with another role, or set `publicMembers` if ' +
-        'anybody may be a member.',
+      `The default role "${guest}", the last of \`roles\`, is that of guests, who stay although ` +
+        'the provider has not assigned them. End `roles` with another role, or set ' +
+        '`publicMembers` if anybody may be a member.',
     );
   }
 }

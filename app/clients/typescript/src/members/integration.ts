@@ -8,8 +8,8 @@ import { OWNER } from '../logins/options.js';
 import type { LoginRules } from '../logins/rules.js';
 
 /**
- * Returns the settings that `roles` implies for a new directory, or refuses a missing role. No group
- * needs to give the default role, and a name with `_` is a customer's custom role.
+ * Returns the settings that `roles` implies for a new directory, or refuses a missing role. No
+ * group needs to give the default role, and a name with `_` is a customer's custom role.
  */
 export async function settingsForRoles(api: Api, roles: string[]): Promise<object> {
   const wanted = roles.filter((role) => !role.startsWith('_'));
