@@ -1,4 +1,4 @@
-import type { MembersStatus } from 'rollcall-client';
+import type { MembersStatus, WaitingReason } from 'rollcall-client';
 import { disconnect, invite } from '@/app/actions';
 import { requireAdmin } from '@/lib/auth';
 import { db } from '@/lib/db';
@@ -13,6 +13,19 @@ const STATES = {
   rehearsal:
     'The set-up has begun. New members and roles apply once you go live on the set-up page.',
   live: 'Your identity provider adds and removes members.',
+};
+
+const REASONS: Record<WaitingReason, string> = {
+  email: 'Your identity provider has sent no usable email.',
+  staff: 'This email belongs to our staff.',
+  conflict: 'This email belongs to a login that cannot be given to this person. Ask our support.',
+  seat: 'There is no free seat.',
+  restored: 'Your identity provider must send this person again.',
+  removed: 'This person was removed here.',
+  former: 'Another member has had this email. Invite only if this is the same person.',
+  owner: 'An owner has this email, but has not verified it. Invite only if this is that owner.',
+  unverified: 'The login with this email is not verified.',
+  domain: 'The email is outside your verified domains.',
 };
 
 export default async function Settings({ params, searchParams }: SettingsProps) {
@@ -89,13 +102,13 @@ async function WaitingPeople({ customerId, people }: { customerId: string; peopl
           <li key={index}>
             <div>
               <b>{person.name}</b> {person.email}
-              <small>{reasonOf(person)}</small>
+              <small>{person.reason && REASONS[person.reason]}</small>
             </div>
             {person.email && (
               <form action={invite}>
                 <input type="hidden" name="customer" value={customerId} />
                 <input type="hidden" name="email" value={person.email} />
-                {(person.former || person.removed) && (
+                {(person.former || person.removed || person.reason === 'owner') && (
                   <label>
                     <input type="checkbox" name="confirmed" required /> Admit this person anyway
                   </label>
@@ -110,13 +123,6 @@ async function WaitingPeople({ customerId, people }: { customerId: string; peopl
       </ul>
     </section>
   );
-}
-
-function reasonOf({ email, former, removed }: Waiting[number]): string {
-  if (!email) return 'Your identity provider has sent no email.';
-  if (removed) return 'This person was removed here.';
-  if (former) return 'Another member has had this email. Invite only if this is the same person.';
-  return 'The email is outside your verified domains, or its login is not verified.';
 }
 
 type LoginsProps = { ids: string[]; providerEmails?: MembersStatus['differing'] };
