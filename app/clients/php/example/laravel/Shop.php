@@ -4,8 +4,10 @@ declare(strict_types=1);
 
 namespace App;
 
+use Illuminate\Foundation\Auth\User;
 use Illuminate\Support\Collection;
 use Illuminate\Support\Facades\DB;
+use Illuminate\Support\Facades\Password;
 use Illuminate\Support\Facades\Schema;
 use PDO;
 use Rollcall\LoginRow;
@@ -84,8 +86,9 @@ class Shop extends LoginStore
     private function endResetLinks(string $id): void
     {
         $table = config('auth.passwords.users.table', 'password_reset_tokens');
-        if (Schema::hasTable($table)) {
-            DB::table($table)->where('email', DB::table('logins')->where('id', $id)->value('email'))->delete();
+        if (config('auth.passwords.users.driver') === 'cache' || Schema::hasTable($table)) {
+            $email = DB::table('logins')->where('id', $id)->value('email');
+            Password::broker('users')->deleteToken((new User())->forceFill(['email' => $email ?? '']));
         }
     }
 

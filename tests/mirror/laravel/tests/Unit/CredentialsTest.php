@@ -4,6 +4,7 @@
 
 use App\Shop;
 use Illuminate\Auth;
+use Illuminate\Contracts\Auth\CanResetPassword;
 use Illuminate\Contracts\Console\Kernel;
 use Illuminate\Database\Eloquent\Relations\Relation;
 use Illuminate\Database\Schema\Blueprint;
@@ -20,6 +21,34 @@ class Login extends Illuminate\Foundation\Auth\User
     protected $guarded = [];
 
     // From the guide: In your model of a login
+}
+
+/** Stands in for the driver `cache` of Laravel 12, which is newer than Debian's Laravel. */
+class CachedTokens implements Auth\Passwords\TokenRepositoryInterface
+{
+    public function create(CanResetPassword $user): string
+    {
+        return Cache::rememberForever($user->getEmailForPasswordReset(), uniqid(...));
+    }
+
+    public function exists(CanResetPassword $user, $token): bool
+    {
+        return Cache::get($user->getEmailForPasswordReset()) === $token;
+    }
+
+    public function recentlyCreatedToken(CanResetPassword $user): bool
+    {
+        return false;
+    }
+
+    public function delete(CanResetPassword $user): void
+    {
+        Cache::forget($user->getEmailForPasswordReset());
+    }
+
+    public function deleteExpired(): void
+    {
+    }
 }
 
 class CredentialsTest extends TestCase
@@ -121,6 +150,26 @@ class CredentialsTest extends TestCase
     public function test_a_reset_link_ends_also_with_a_rename(): void
     {
         $this->addTable('password_resets', 'email', 'token', 'created_at');
+        $this->assertResetLinksEnd();
+    }
+
+    /** @group cache */
+    public function test_a_reset_link_in_the_cache_ends_too(): void
+    {
+        config(['auth.passwords.users' => ['driver' => 'cache', 'provider' => 'users', 'expire' => 60]]);
+        Password::swap(new class (app()) extends Auth\Passwords\PasswordBrokerManager {
+            protected function createTokenRepository(array $config): CachedTokens
+            {
+                return new CachedTokens();
+            }
+        });
+        $this->assertResetLinksEnd();
+    }
+
+    private function assertResetLinksEnd(): void
+    {
+        $colleague = Login::create(['email' => 'bob@maple.example']);
+        $colleaguesToken = Password::createToken($colleague);
         $rename = fn () => (new Shop())->setEmail(DB::getPdo(), 'maple', (string) $this->login->id, 'a@maple.example');
         foreach ([$this->endCredentials(...), $rename] as $change) {
             $token = Password::createToken($this->login);
@@ -128,6 +177,7 @@ class CredentialsTest extends TestCase
             $change();
             $this->assertFalse(Password::tokenExists($this->login, $token));
         }
+        $this->assertTrue(Password::tokenExists($colleague, $colleaguesToken));
     }
 
     /** Debian has no Sanctum, so these are the rows of its relation `tokens`. */
