@@ -127,6 +127,7 @@ def test_a_new_directory_of_an_unnamed_provider_inherits_no_external_id(first):
     maple.disconnect()
     maple.ask("DELETE")
     maple.connect()
+    assert maple.members.rollcall.get(maple.db, "maple", 1).user_key is None
     maple.join("eve", key="key-ann")
     maple.go_live()
     maple.run()

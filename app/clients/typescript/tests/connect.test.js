@@ -130,6 +130,7 @@ test('a new directory of an unnamed provider inherits no external ID', async () 
     await maple.disconnect();
     await maple.ask('DELETE');
     await maple.connect();
+    assert.equal((await maple.members.rollcall.get('maple', '1')).user_key, null);
     maple.join('eve', 'key-ann');
     maple.goLive();
     await maple.run();
