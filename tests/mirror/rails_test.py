@@ -167,8 +167,8 @@ def test_the_guides_route_needs_no_provider_and_hides_other_errors(c: Customer) 
         ProvisioningController.define_method(:administered_org) {{ '{c.org}' }}
         Rack::MockRequest.new(ProvisioningController.action(:create)).post('/').status
     """
-    with raises(Refused, "status 401"):
-        ruby(c, post, token="revoked")
+    with raises(Refused, "status 404"):
+        ruby(c, post, url=c.jobs[0].defaults["url"] + "/missing")
     same([ruby(c, post), api("GET", c.root)["default_role"]], [302, "member"])
 
 

@@ -63,7 +63,7 @@ def test_the_released_commands_replace_the_released_archive(c: Customer, languag
         app.run(f"rm -r third_party/rollcall\n{commands}" if language == "php"
                 else f"{commands}bundle install")
     file = app.run(FIND_THE_MIRROR[language])
-    assert file.endswith(("/src/Mirror.php", "/lib/rollcall/mirror.rb"))
+    assert file.endswith(("/src/Mirror.php", "/lib/rollcall/logins_mirror.rb"))
     removes_a_leaver(c, app, language)
 
 

@@ -1,5 +1,6 @@
 """What only the Ruby file must do, because of Net::HTTP and Active Record."""
 import base64
+import json
 import os
 import socket
 import ssl
@@ -99,12 +100,15 @@ def gateway(tmp_path: Path) -> Iterator[Gateway]:
             self.end_headers()
 
         def do_GET(self) -> None:
-            answer = request("GET", self.path,
+            body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+            answer = request(self.command, self.path, json.loads(body or "null"),
                              headers={"Authorization": self.headers["Authorization"]} | CLOSE)
             self.send_response(answer.status)
             self.send_header("Content-Length", str(len(answer.body)))
             self.end_headers()
             self.wfile.write(answer.body)
+
+        do_PUT = do_GET
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as listener:
         seen.address = f"127.0.0.1:{listener.server_port}"
