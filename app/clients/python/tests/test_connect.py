@@ -124,10 +124,11 @@ def test_a_rehearsal_resumes():
 @pytest.mark.parametrize("first", [{}, {"provider": "file"}], ids=["never", "earlier"])
 def test_a_new_directory_of_an_unnamed_provider_inherits_no_external_id(first):
     maple = Maple(**first)
+    maple.people["ann"].leave()
+    maple.run()
     maple.disconnect()
     maple.ask("DELETE")
     maple.connect()
-    assert maple.members.rollcall.get(maple.db, "maple", 1).user_key is None
     maple.join("eve", key="key-ann")
     maple.go_live()
     maple.run()

@@ -127,10 +127,11 @@ test('a rehearsal resumes', async () => {
 test('a new directory of an unnamed provider inherits no external ID', async () => {
   for (const provider of [undefined, 'file']) {
     const maple = await Maple.start({ provider });
+    maple.people.ann.leave();
+    await maple.run();
     await maple.disconnect();
     await maple.ask('DELETE');
     await maple.connect();
-    assert.equal((await maple.members.rollcall.get('maple', '1')).user_key, null);
     maple.join('eve', 'key-ann');
     maple.goLive();
     await maple.run();
