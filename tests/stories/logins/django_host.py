@@ -17,7 +17,7 @@ from rollcall_client import ApiError, HttpTransport, Members
 class SlowTimer(HttpTransport):
     """A timer that stops before each deletion and each answer, until the story advances it."""
 
-    def __init__(self, catch_up: Callable[[], None]) -> None:
+    def __init__(self, catch_up: Callable[..., None]) -> None:
         super().__init__()
         self.catch_up = catch_up
         self.thread: Thread | None = None
@@ -38,12 +38,12 @@ class SlowTimer(HttpTransport):
             self.stops.put(what)
             self.proceed.acquire()
 
-    def advance(self) -> str | None:
+    def advance(self, *org: str) -> str | None:
         """Starts or continues the timer. Returns its next stop, or None once it has ended."""
         if self.thread:
             self.proceed.release()
         else:
-            self.thread = Thread(target=self._run, daemon=True)
+            self.thread = Thread(target=self._run, args=org, daemon=True)
             self.thread.start()
         return self.stops.get()
 
@@ -51,9 +51,9 @@ class SlowTimer(HttpTransport):
         while self.thread:
             self.advance()
 
-    def _run(self) -> None:
+    def _run(self, *org: str) -> None:
         try:
-            self.catch_up()
+            self.catch_up(*org)
         except Exception:
             logging.getLogger("rollcall_client").exception("The timer has raised an error.")
         connection.close()
@@ -69,7 +69,7 @@ class DjangoHost(logging.Handler):
         django.setup()
         logging.getLogger("rollcall_client").addHandler(self)
         module = {"__package__": __package__}
-        self.timer = SlowTimer(lambda: self.members.catch_up(connection))
+        self.timer = SlowTimer(lambda *org: self.members.catch_up(connection, *org))
         with patch("rollcall_client.Members", partial(Members, transport=self.timer)):
             exec(source, module)
         self.members = module["members"]
@@ -89,8 +89,8 @@ class DjangoHost(logging.Handler):
             case "lose_disconnect", org:
                 with patch.object(self.timer, "is_cut_off", True):
                     value = self.members.disconnect(connection, org)
-            case ["advance_timer"]:
-                value = self.timer.advance()
+            case "advance_timer", *org:
+                value = self.timer.advance(*org)
             case ["finish_timer"]:
                 value = self.timer.finish()
             case "receive", body, headers:

@@ -31,18 +31,18 @@ globalThis.fetch = async (url, init) => {
     return response;
 };
 
-async function runTimer() {
-    await members.catchUp().catch(console.error);
+async function runTimer(org) {
+    await members.catchUp(org).catch(console.error);
     proceed = null;
     reportStop(null);
 }
 
 /** Starts or continues the slow timer. Resolves to its next stop, or to null once it has ended. */
-function advanceTimer() {
+function advanceTimer(org) {
     return new Promise(resolve => {
         reportStop = resolve;
         if (proceed) proceed();
-        else slowTimer.run(true, runTimer);
+        else slowTimer.run(true, runTimer, org);
     });
 }
 
@@ -76,6 +76,7 @@ const commands = {
     receive: members.receive,
     catch_up: members.catchUp,
     accept: (org, email, flags) => members.accept(org, email, { expires: new Date('2999'), ...flags }),
+    due: org => members.due(org),
     status: org => members.status(org),
     disconnect: org => members.disconnect(org),
     lose_disconnect: loseDisconnect,

@@ -19,27 +19,20 @@ class InvitationStory(Story):
 
 
 class _Invitees(Invitees):
-    """Calls the host directly, because the other stories' passwords never end by `accept`."""
-
     def __init__(self, customer: Customer) -> None:
         super().__init__(customer.rng, customer.provider, customer.story.log)
         self.customer, self.app, self.org = customer, customer.app, customer.org
 
     def sync(self) -> None:
-        self.app.receive(self.customer.new_events())
-        self.app("catch_up", self.org)
+        self.customer.way.tell(self.org, self.customer.new_events())
+        if not self.customer.way.is_by_job:
+            self.app("catch_up", self.org)
 
     def accept(self, email: str, guest: bool, confirmed: bool) -> dict:
-        flags = {"guest": guest, "confirmed": confirmed}
-        answer, errors = self.app.host("accept", self.org, email, flags)
-        assert not errors, errors
-        return answer
+        return self.app.accept(self.org, email, guest, confirmed)
 
     def add_unverified_member(self, email: str) -> None:
-        (login,), = self.app.query("INSERT INTO logins (email, name, verified) "
-                                   "VALUES (%s, 'Unverified', false) RETURNING id", email)
-        self.app.query("INSERT INTO memberships (org, login, role) VALUES (%s, %s, 'member')",
-                       self.org, login)
+        self.app.add_member(self.org, self.app.add_login(email, "Unverified", False), "member")
 
     def remove(self, login: str) -> None:
         self.app.query("DELETE FROM memberships WHERE org = %s AND login = %s", self.org, login)

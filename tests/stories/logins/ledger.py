@@ -7,6 +7,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 
 from provider import Person
+from ties import Ties
 
 from .application import Tables
 
@@ -53,6 +54,8 @@ class Ledger:
         self.has_roles = False  # Roles stay in force in a later rehearsal.
         self.inert = False  # `changed` does nothing.
         self.people: dict[str, Human] = {}  # by name, which a login keeps for life
+        self.strangers: dict[str, Human] = {}  # These have the unverified logins, by name.
+        self.ties = Ties()
         self.due: list[Webhook] = []
         self.told = Webhook([], set(), set())  # This one was delivered last.
         self.keyed: set[int] = set()  # The library must know the keys of these logins' people.
@@ -68,13 +71,22 @@ class Ledger:
 
     @property
     def members(self) -> dict[int, str]:
-        return self.tables.members(self.org)
+        """Leaves out the unverified members, whom `ties` has."""
+        return self._verified_members(self.tables)
+
+    def _verified_members(self, tables: Tables) -> dict[int, str]:
+        members = tables.members(self.org)
+        return {login: role for login, role in members.items() if login in tables.verified}
 
     def holder(self, login: int) -> Human:
-        return self.people[self.tables.names[login]]
+        name = self.tables.names[login]
+        return self.strangers.get(name) or self.people[name]
 
     def logins_of(self, human: Human) -> set[int]:
         return {login for login in self.tables.names if self.holder(login) is human}
+
+    def former_logins(self) -> set[int]:
+        return self.tables.emails.keys() - self.tables.members(self.org).keys()
 
     def active(self) -> list[Human]:
         return [one for one in self.people.values() if one.active]
@@ -87,12 +99,22 @@ class Ledger:
         return [one for one in self.active() if one not in inside]
 
     def remaining(self) -> set[int]:
-        """Returns the matched leavers who are still members, and whom a report could know."""
+        """Returns the leavers who are still members, and whom a report could know."""
         matched = self.keyed & self.members.keys() - self.late
-        return {login for login in matched if self.holder(login) in self.gone()}
+        return {login for login in matched if self.holder(login) in self.gone()} | self.tied_leavers
+
+    @property
+    def tied_leavers(self) -> set[int]:
+        gone = set(self.gone())
+        return {login for login in self.ties.overdue() if gone.issuperset(self.ties[login].people)}
+
+    def note_ties(self, is_seen: bool = False) -> None:
+        assigned = [one for one in self.people.values() if one.assigned]
+        for login, tie in self.ties.items():
+            tie.note(self.tables.emails[login], assigned, is_seen)
 
     def is_shared(self, email: str) -> bool:
-        return sum(email in one.emails for one in self.people.values()) > 1
+        return sum(email in one.emails for one in (self.people | self.strangers).values()) > 1
 
     def grant(self, excuse: str) -> None:
         self.counts[f"excused_{excuse}"] += 1
@@ -110,6 +132,11 @@ class Ledger:
             if self.tables.emails[login] not in unmatched:
                 self.listed.remove(login)
                 self.grant("unlisted_after_the_release")
+
+    def forget_ties(self) -> None:
+        """The library has lost them, and ties the members again by their present emails."""
+        for tie in self.ties.values():
+            tie.people, tie.is_certain = [], False
 
     def pause(self) -> None:
         """A deactivated user without a key is never taken again, so it removes nobody later."""
@@ -159,9 +186,10 @@ class Ledger:
 
     def observe(self, tables: Tables, delivered: list[Webhook]) -> None:
         before, self.tables = self.tables, tables
+        former = self._verified_members(before)
         if delivered and self.connected:  # A webhook may look ahead for departures.
             ahead = {human for webhook in self.due for human in webhook.gone}
-            self.overdue |= {one for one in before.members(self.org) if self.holder(one) in ahead}
+            self.overdue |= {one for one in former if self.holder(one) in ahead}
         assert self.connected or tables == before, "a paused customer has changed"
         known = [self.told, *delivered]
         self.told = known[-1]
@@ -169,7 +197,7 @@ class Ledger:
             assert email in self.holder(login).emails, f"{login} has another person's email"
         for login in tables.emails.keys() - before.emails.keys():
             self._check_creation(login)
-        former = before.members(self.org)
+        self._check_unverified(before)
         for login in former.keys() - self.members.keys():
             self._check_removal(login, known)
         for login in self.members.keys() - former.keys():
@@ -180,6 +208,17 @@ class Ledger:
             self._note_ignored()
         if self.connected and not self.due:
             self._note_keys()
+
+    def _check_unverified(self, before: Tables) -> None:
+        self.note_ties()
+        now = self.tables.members(self.org)
+        for login in self.ties.keys() - now.keys():
+            assert self.ties.pop(login).may_end, f"the unverified {login} has gone without a reason"
+            self.counts["ended_ties"] += 1
+        for login in now.keys() - self.tables.verified:
+            role = before.roles.get((self.org, login))
+            assert now[login] == role, f"the unverified {login} has got the role {now[login]}"
+        assert not self.tables.verified & before.emails.keys() - before.verified, "a new proof"
 
     def _check_creation(self, login: int) -> None:
         human = self.holder(login)
@@ -246,6 +285,9 @@ class Ledger:
         assert not status["failing"] and not status["pending"], f"work is left: {status}"
         for login in self.members:
             self._check_settled_member(login)
+        self.note_ties(is_seen=True)
+        for tie in self.ties.values():
+            tie.outlast_run()
         self.unassigned.clear()
         self.unkeyed.clear()
         self.listed.clear()
@@ -282,6 +324,8 @@ class Ledger:
         assert status["checked"], f"the status is not checked: {status}"
         for login in self.members:
             self._check_named(login, status)
+        for login in self.ties:
+            assert str(login) in status["failing"] + status["unmanaged"], f"{login}: {status}"
         shown = {one["name"] for one in status["waiting"] + status["pending"]}
         for human in self.outside() if self.live else []:
             assert human.person.name in shown, f"{human} is missing unnamed: {status}"

@@ -1,6 +1,7 @@
 """A rehearsal full of corrections.
 
-The provider deprovisions nobody before going live, so until then no member may be removed.
+The provider deprovisions nobody before going live, so until then no member may be removed. The only
+exception is a person who was deleted, and then accepts an old invitation.
 """
 from contextlib import nullcontext
 from typing import Any, Callable
@@ -20,6 +21,7 @@ class RehearsalStory(Plot):
         runs = {self.timer: 4, self.interrupt_timer: 2, self.overtake_deletion: 2, self.restore: .7}
         for _ in range(STEPS):
             self.take(self._steps() | runs)
+        self.accept_after_deletion()
         listed = self.go_live()
         self.invite_later(listed)
         self.deprovision()
@@ -35,9 +37,8 @@ class RehearsalStory(Plot):
         for role in "owner", "member", "member", "member", "member":
             self.add_member(self.new_email(), role)
         kind, variants = self.rng.choice(PROVIDERS)
-        options = {"provider": kind, "settings": {"default_role": "member"}}
         self.note("connect", kind, *variants)
-        self.app("connect", self.org, options)
+        self.app("connect", self.org, {"provider": kind})
         self.verify(self.org, DOMAIN)
         self.provider = self.world.provider(self.org, kind, variants)
 
@@ -80,17 +81,14 @@ class RehearsalStory(Plot):
         self.tables = self.app.tables()
         self.held |= self.tables.emails.items()
 
-    def add_member(self, email: str, role: str = "member") -> None:
-        (login,), = self.app.query(
-            "INSERT INTO logins (email, name, verified) VALUES (%s, 'Invited', true) "
-            "ON CONFLICT (email) DO UPDATE SET verified = true RETURNING id", email)
-        self.note("invite", login, email, role)
-        self.app.query("INSERT INTO memberships (org, login, role) VALUES (%s, %s, %s)",
-                       self.org, login, role)
+    def add_member(self, email: str, role: str = "member", verified: bool = True) -> None:
+        login = self.app.add_login(email, "Invited", verified)
+        self.note("invite" if verified else "invite_unverified", login, email, role)
+        self.app.add_member(self.org, login, role)
         self.read_tables()
 
     def invite(self) -> None:
-        self.add_member(self.any_email(self.emails_of_members()))
+        self.add_member(self.any_email(self.emails_of_members()), verified=self.rng.random() < .7)
 
     def correct(self, step: str, sql: str, *values: str) -> None:
         """The statement's last value is a member whose email no assigned person has."""
@@ -152,7 +150,7 @@ class RehearsalStory(Plot):
 
     def receive(self) -> None:
         self.note("webhook")
-        self.app.receive(self.new_events())
+        self.way.tell(self.org, self.new_events())
 
     def deliver(self) -> None:
         self.receive()
@@ -166,7 +164,7 @@ class RehearsalStory(Plot):
     def interrupt_timer(self) -> None:
         """While an answer of Rollcall is on its way to one job, life goes on."""
         self.note("slow_timer")
-        while self.app("advance_timer"):
+        while self.app.advance_timer():
             self.check_all_stay()
             # A step would wait for the timer's lock.
             if self.rng.random() < .3 and not self.app.has_open_transaction():
@@ -178,7 +176,7 @@ class RehearsalStory(Plot):
         """Just before an announcement is deleted, a member or a person gets its email again."""
         self.take({self.change_email: 1, self.remove: 1})
         self.note("overtaken_timer")
-        while stop := self.app("advance_timer"):
+        while stop := self.app.advance_timer():
             if stop != "deletion":
                 continue
             self.check_all_stay()
@@ -198,6 +196,18 @@ class RehearsalStory(Plot):
         if self.rng.random() < .5:
             self.timer()
         self.deliver()
+
+    def accept_after_deletion(self) -> None:
+        email = f"leaver@{DOMAIN}"
+        self.provider.join(person := self.provider.person("Leaver", email))
+        self.take({self.deliver: 1, self.timer: 1})
+        way = "delete" if hasattr(self.provider, "delete") else "leave"
+        getattr(self.provider, way)(person)
+        self.take({self.deliver: 1, self.timer: 1})
+        self.note(f"accept_after_{way}", answer := self.app.accept(self.org, email))
+        assert answer["refusal"] == "unassigned", "a leaver has accepted"
+        self.check_all_stay()
+        assert email not in self.emails_of_members(), "a leaver has stayed"
 
     # --- Going live, and afterwards ---
 
@@ -223,7 +233,7 @@ class RehearsalStory(Plot):
         maybe_matched = {login for login, email in self.held if email in self.provisioned}
         for login, role in self.members.items():
             email = self.tables.emails[login]
-            if role == "owner" or email in self.assigned:
+            if role == "owner" or email in self.assigned or login not in self.tables.verified:
                 assert email not in listed, f"{email} is listed, but should stay"
             elif login not in maybe_matched:
                 assert email in listed, f"{email} is not assigned, but is not listed"
@@ -237,8 +247,9 @@ class RehearsalStory(Plot):
         self.check_confirmed(self.org)
 
     def deprovision(self) -> None:
-        """A matched person leaves, while `changed` fails, does nothing, or works."""
-        self.add_member(email := self.new_email())
+        """A matched or tied person leaves, while the store fails, does nothing, or works."""
+        role = self.rng.choice(["member", "owner"])
+        self.add_member(email := self.new_email(), role, verified=self.rng.random() < .5)
         self.provider.join(person := self.provider.person("Leaver", email))
         self.deliver()
         self.timer()

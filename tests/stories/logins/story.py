@@ -3,18 +3,18 @@ from collections import Counter
 
 from world import World
 
-from .application import Application
 from .customer import Customer
 from .model import Employee
 from .plot import Plot
+from .ways import Way
 
 STEPS = 45
 STEPS_PER_TIMER = 15
 
 
 class Story(Plot):
-    def __init__(self, world: World, app: Application, seed: int, counts: Counter) -> None:
-        super().__init__(world, app, seed, counts)
+    def __init__(self, world: World, way: Way, seed: int, counts: Counter) -> None:
+        super().__init__(world, way, seed, counts)
         self.customers = [Customer(self, letter, self.rng.random() < .8) for letter in "ab"]
         self.orgs = [customer.org for customer in self.customers]
         self.read_tables()
@@ -38,6 +38,8 @@ class Story(Plot):
                     self.check_confirmed(customer.org)
                 self.audit(self.customers)
         for customer in self.customers:
+            customer.invite_waiting()
+        for customer in self.customers:
             customer.disconnect()
         self.app("catch_up")  # The job repeats a `disconnect` that Rollcall has not heard.
         assert self.app.tables() == self.tables, "a disconnected customer has changed"
@@ -48,7 +50,7 @@ class Story(Plot):
         """Shows the models a change by the application, which needs no reason."""
         self.tables = self.app.tables()
         for customer in self.customers:
-            customer.model.tables = self.tables
+            customer.model.read(self.tables)
 
     def observe(self, actors: list[Customer]) -> None:
         """Judges what the library has changed for these customers."""
@@ -64,7 +66,7 @@ class Story(Plot):
                 customer.model.observe(after)
             else:
                 assert customer.model.members == after.members(customer.org), "a bystander changed"
-                customer.model.tables = after
+                customer.model.read(after)
         self.tables = after
 
     def audit(self, compared: list[Customer]) -> None:
@@ -124,7 +126,7 @@ class SecondLoginStory(Story):
         customer.rename(renamed)
         customer.leave(renamed)
 
-        # A person without a member has no second login, so a late invitation stays unmanaged.
+        # A person who was deleted while waiting gets no membership from a late invitation.
         waiting = self._hire(customer)
         customer.delete(waiting)
         customer.add_member(waiting.email, "member")
