@@ -55,7 +55,7 @@ export class ApiError extends Error {
    */
   constructor(
     readonly status: number,
-    readonly problem: { detail?: string; reason?: string },
+    readonly problem: { type?: string; detail?: string; reason?: string },
   ) {
     super(`Rollcall answered ${status}: ${problem.detail}`);
   }

@@ -39,6 +39,7 @@ export type Directory = Status & {
   match: string;
   created: string;
   users: number;
+  groups: number;
   provider?: string;
   was_live?: boolean;
   frozen?: boolean;

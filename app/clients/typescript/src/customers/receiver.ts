@@ -1,4 +1,4 @@
-// Applies the messages of a verified webhook.
+// Applies the messages of a verified webhook, or those that the job of `Members` has read.
 import type { Engine } from '../engine/engine.js';
 import { closeLeavers, fetchLeavers, mayLeadQueue, putLeaversFirst } from '../engine/leavers.js';
 import { reconcile, refreshTeams, withoutAccount } from '../engine/reconcile.js';
@@ -11,10 +11,11 @@ import type { User } from '../rules/messages.js';
 import { noteGaps, type Gap } from '../storage/gaps.js';
 import { matchesOf } from '../storage/scope.js';
 import { customerNames } from '../storage/store.js';
+import { readWantedCopy, wantCopy } from '../storage/wanted-copy.js';
 import { isUnknown } from './forget.js';
 
 /** A message with the name of its directory. A `webhook.test` message has no directory. */
-type Addressed = Message & { directory?: string };
+export type Addressed = Message & { directory?: string };
 
 /**
  * One page of the directory names that Rollcall sends after it was restored from a backup. The page
@@ -71,7 +72,7 @@ async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
   const gaps: Gap[] = [];
   await preload(writer, messages);
   for (const message of messages) {
-    if (isOutdated(writer.customer, message)) continue;
+    if (await drop(writer, message)) continue;
     const first = writer.customer.sequence + 1;
     if (copy) await closeUnsynced(writer, copy, message);
     await copy?.apply(message);
@@ -82,6 +83,23 @@ async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
   }
   if (writer.app.listMembers) await noteGaps(writer.store, gaps);
   if (copy) await reconcile(writer, copy);
+}
+
+/**
+ * Returns true for an outdated message, and for the end of a sync that has lost a page.
+ *
+ * The job of `Members` reads events itself, and so can overtake the pages of a sync. The end of
+ * that sync would remove everybody on those pages. So the job copies the directory instead.
+ */
+async function drop<C>({ app, customer, store }: Writer<C>, message: Message): Promise<boolean> {
+  const isSync = app.listMembers && message.type.startsWith('sync.');
+  if (isOutdated(customer, message)) {
+    if (isSync) await wantCopy(store, message.sequence);
+    return true;
+  }
+  if (!isSync || message.type !== 'sync.finished') return false;
+  const wanted = await readWantedCopy(store);
+  return wanted !== null && wanted.dropped >= message.data.from;
 }
 
 /** Returns false for a message that has no sequence number of its own, such as a sync page. */

@@ -22,16 +22,17 @@ function isValid(route: string, query: URLSearchParams, answer: unknown): boolea
       return isPage(answer, query) && areAll(answer.users, isProfile);
     case '/events':
       return isPage(answer, query) && areAll(answer.events, isEvent);
+    case '/changes':
+      return isPage(answer, query) && areAll(answer.changes, isChange);
     case '/scim/v2/Users':
       return isSearchResult(answer, query);
     case '/announcements':
+    case '/users':
       return areAll(answer, (one) => has(one, { id: 'number' }));
     case '/domains':
       return areAll(answer, (one) => has(one, { name: 'string', verified: 'boolean' }));
     case '/roles':
       return areAll(answer, (one) => has(one, { name: 'string' }));
-    case '/webhooks':
-      return areAll(answer, (one) => has(one, { sync: 'boolean' }));
     default:
       return true;
   }
@@ -72,8 +73,14 @@ function isTextOrNull(value: unknown): boolean {
   return value === null || typeof value === 'string';
 }
 
+function isChange(item: unknown): boolean {
+  if (!has(item, { type: 'string', id: 'string' })) return false;
+  if (item.type === 'Member') return has(item, { group: 'string' });
+  return Boolean(item.deleted) || has(item.resource, { id: 'string' });
+}
+
 function isEvent(item: unknown): boolean {
-  if (!has(item, { type: 'string', sequence: 'number' })) return false;
+  if (!has(item, { type: 'string', directory: 'string', sequence: 'number' })) return false;
   return !String(item.type).startsWith('user.') || hasUser(item.data);
 }
 

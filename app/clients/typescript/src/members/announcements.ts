@@ -6,7 +6,7 @@
 // withdrawal.
 //
 // Another job may run just before a placeholder is deleted, and link a member to it. That member
-// would be missing from the page's list until the deletion's webhook arrives. So this module first
+// would be missing from the page's list until the deletion's event is applied. So this module first
 // links the placeholder to a dummy account. A user can have only one account, so no job can then
 // link a member.
 import { isUnknown } from '../customers/forget.js';
@@ -37,20 +37,15 @@ export type Outdated = { user: User; accountIds: string[]; holderIds: string[] }
 /**
  * Finds the placeholder users that are no longer needed, without locking the customer. To save
  * requests, the function first searches the local copy of the directory. It asks Rollcall only if
- * that search finds a candidate, or if the copy is out of date.
+ * that search finds a candidate.
  */
-export async function findOutdated<C>(
-  engine: Engine<C>,
-  name: string,
-  lacksEvents: boolean,
-): Promise<Outdated[]> {
+export async function findOutdated<C>(engine: Engine<C>, name: string): Promise<Outdated[]> {
   const people = await engine.read(name, (store) => new Items<C, Found>(store, 'user').all());
-  const unassigned = people.map(({ user }) => user).filter((one) => one.active && !one.externalId);
-  const users = lacksEvents ? await listAnnouncements(engine.api, name) : unassigned;
+  const users = people.map(({ user }) => user).filter((one) => one.active && !one.externalId);
   if (users.length === 0) return [];
   const pairs = await engine.read(name, (store) => readPairs(engine.options, store, null));
   const outdated = selectOutdated(users, pairs, people);
-  if (lacksEvents || outdated.length === 0) return outdated;
+  if (outdated.length === 0) return outdated;
   const own = new Set((await listAnnouncements(engine.api, name)).map(({ id }) => id));
   return outdated.filter(({ user }) => own.has(user.id));
 }

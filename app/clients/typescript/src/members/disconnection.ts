@@ -40,10 +40,23 @@ export async function unacknowledgedCustomers<C>(sql: Sql<C>): Promise<string[]>
   return (await callsOf(sql).all()).map(({ customer }) => customer);
 }
 
-/** Sends the message once. After a 404, Rollcall has no report that could cause a warning. */
+/**
+ * Sends the message once. After a 404, or if another application reports, Rollcall awaits no report
+ * from this one.
+ */
 export async function sendDisconnection(api: Api, customer: string): Promise<void> {
   const path = `${pathOf(customer)}/report`;
-  await api.hasty().request('PUT', path, { connected: false }).catch(unlessMissing);
+  try {
+    await api.hasty().request('PUT', path, { connected: false }).catch(unlessMissing);
+  } catch (error) {
+    if (!isOtherApplication(error)) throw error;
+  }
+}
+
+/** Returns true if Rollcall has refused a report, because it keeps another application's. */
+export function isOtherApplication(error: unknown): boolean {
+  if (!(error instanceof ApiError) || error.status !== 409) return false;
+  return String(error.problem.type).endsWith('/other-application');
 }
 
 /** Sends the customer's stored call, if any. Returns false if it must be repeated later. */

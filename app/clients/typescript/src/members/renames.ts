@@ -1,4 +1,4 @@
-// Repeats the renames that `changed` has skipped, for the option `logins`.
+// Repeats the renames that `changed` has skipped.
 import { findDirectory } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { hasSkippedRename, type LoginRules } from '../logins/rules.js';

@@ -3,7 +3,8 @@
 // The reconciliation job first reads the directory's latest sequence number, and then removes the
 // leavers. Its report therefore covers all events up to that number. Reports are sent at the end of
 // the run, so that listing one customer's directory does not delay another customer's removals. A
-// failed request is ignored, because Rollcall itself warns when a report is missing.
+// failed request is ignored, because Rollcall itself warns when a report is missing. Only the
+// refusal of a second application's report is an error, because the vendor must then switch one off.
 import type { Directory } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
@@ -13,9 +14,12 @@ import type { Account } from '../records.js';
 import type { Found } from '../rules/messages.js';
 import { Items } from '../storage/items.js';
 import { isMember, type Pair } from '../storage/rows.js';
+import { readWantedCopy } from '../storage/wanted-copy.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
-import { deliverDisconnection, noteDisconnection } from './disconnection.js';
+import { deliverDisconnection, isOtherApplication, noteDisconnection } from './disconnection.js';
+import { findTiedLeavers } from './ties.js';
+import { shuffled } from './turn.js';
 
 /** Limits a run's time for preparing and sending reports, so that the next run is not delayed. */
 const REPORTING_MS_PER_CALL = 60_000;
@@ -57,7 +61,7 @@ type Turn = { name: string; stored: StoredReport; hasChanged: boolean };
 
 /** Collects and sends the reports of removed leavers during one run of `catchUp`. */
 export class Reports<C> {
-  readonly #turns: Turn[] = [];
+  readonly #turns = new Map<string, Turn>();
   readonly #tallies = new Map<string, Tally>();
   #recounted = 0;
   #deadline = 0;
@@ -74,19 +78,19 @@ export class Reports<C> {
     return [...this.#tallies].filter(([, tally]) => tally.remaining > 0).map(([name]) => name);
   }
 
-  /** Queues a report at a random position, so that a slow customer cannot starve the others. */
   noteTurn(turn: Turn): void {
-    this.#turns.splice(Math.floor(Math.random() * (this.#turns.length + 1)), 0, turn);
+    this.#turns.set(turn.name, turn);
   }
 
   /**
-   * Yields the queued customers until the time limit is reached. Reports that require listing the
-   * whole directory are slow, so they come last.
+   * Yields the queued customers until the time limit is reached. The order is random, so that a
+   * slow one cannot starve the others. Reports that require listing the whole directory come last.
    */
   *due(): Generator<Turn> {
     this.#deadline = performance.now() + REPORTING_MS_PER_CALL;
-    const quick = this.#turns.filter(({ stored }) => !needsList(stored));
-    const slow = this.#turns.filter(({ stored }) => needsList(stored));
+    const turns = shuffled(this.#turns.values());
+    const quick = turns.filter(({ stored }) => !needsList(stored));
+    const slow = turns.filter(({ stored }) => needsList(stored));
     for (const turn of [...quick, ...slow]) {
       if (performance.now() < this.#deadline) yield turn;
     }
@@ -105,15 +109,19 @@ export class Reports<C> {
     // Check the application's members only after the slow listing of the directory, because the
     // application may have invited a leaver again in the meantime.
     const comparison = await Comparison.begin(engine, name);
-    const members = await comparison.compareAll();
+    const members = await comparison.compareWithDirectory();
     this.#recounted += members.length;
-    const others = people ? withoutMissed(members, people, stored.newest) : members;
+    let others = members;
+    if (people) {
+      const tied = await findTiedLeavers(engine, name, members, people, stored.newest);
+      others = withoutMissed(members, people, stored.newest).filter(({ id }) => !tied.has(id));
+    }
     const counts = await this.#count(name, tallyOf(others));
     counts.remaining += members.length - others.length;
     if (isStored(counts, stored) || !comparison.customer.connected) return;
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
     const report = { connected: true, sequence: stored.newest, ...counts };
-    await engine.api.tryRequest('PUT', `${pathOf(name)}/report`, report);
+    await putReport(engine.api, name, report);
     // A concurrent `disconnect` may have told Rollcall that the customer is disconnected. The
     // request above may have overwritten that message, so send it again.
     if (await this.#isConnected(name)) return;
@@ -163,11 +171,15 @@ export class Reports<C> {
   /**
    * Returns true if Rollcall's list of this customer's users is reliable enough for a report.
    * Returns false if the directory is unreachable, was recreated, or was restored from a backup.
+   * The same holds while the job has yet to copy it.
    */
   async #isFollowed(name: string): Promise<boolean> {
     const directory = await this.engine.api.tryRequest<Directory>('GET', pathOf(name));
     if (!directory || isRestored(directory)) return false;
-    return this.engine.read(name, (store) => isCopyOf(store, directory.created));
+    return this.engine.read(
+      name,
+      async (store) => (await isCopyOf(store, directory.created)) && !(await readWantedCopy(store)),
+    );
   }
 }
 
@@ -175,6 +187,14 @@ export class Reports<C> {
 export async function readReport(api: Api, name: string): Promise<StoredReport | null> {
   const stored = await api.tryRequest<StoredReport>('GET', `${pathOf(name)}/report`);
   return Number.isInteger(stored?.newest) ? stored : null;
+}
+
+async function putReport(api: Api, name: string, report: object): Promise<void> {
+  try {
+    await api.hasty().request('PUT', `${pathOf(name)}/report`, report);
+  } catch (error) {
+    if (isOtherApplication(error)) throw error;
+  }
 }
 
 function needsList({ sequence, newest, remaining }: StoredReport): boolean {

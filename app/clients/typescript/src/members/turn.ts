@@ -36,6 +36,13 @@ export async function serveInTurn<C>(
   }
 }
 
+/** Returns the items in a random order, for work that has no stored position. */
+export function shuffled<T>(items: Iterable<T>): T[] {
+  const result: T[] = [];
+  for (const item of items) result.splice(Math.floor(Math.random() * (result.length + 1)), 0, item);
+  return result;
+}
+
 function saveTurn<C>(engine: Engine<C>, task: string, turn: Turn): Promise<void> {
   return engine.transaction((sql) => {
     const items = new Items<C, Turn>(new Store(sql, NO_CUSTOMER), 'turn');

@@ -77,4 +77,4 @@ export type Message =
   | { type: 'directory.live'; sequence: number; data: Status }
   | { type: 'directory.warning'; sequence: number; data: { warning: Warning } }
   | { type: 'directory.warning_ended'; sequence: number; data: { warning: Warning } }
-  | { type: 'directory.deleted' | 'directory.lost'; sequence: number };
+  | { type: 'directory.deleted' | 'directory.lost' | 'events.lost'; sequence: number };

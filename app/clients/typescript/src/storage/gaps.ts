@@ -6,24 +6,25 @@ import type { Store } from './store.js';
 export type Gap = { first: number; last: number };
 
 /**
- * The id of a special row that records progress: the library has caught up on all missed events up
- * to the sequence number in that row.
+ * The id of a special row, whose presence says that all gaps have been noted. It has the sequence
+ * number up to which they are repaired.
  */
 const MENDED = 'mended';
 
 export type Gaps = {
   noted: Gap[];
-  /**
-   * The library has caught up on all missed events up to this sequence number. The field is null if
-   * the customer was set up with an older release of the library.
-   */
-  mended: number | null;
+  /** False if the customer was set up with a release of the library that did not note gaps. */
+  isComplete: boolean;
 };
 
 export async function readGaps<C>(store: Store<C>): Promise<Gaps> {
   const all = await new Items<C, Gap>(store, 'gap').all();
-  const mended = all.find(({ first }) => first === 0)?.last ?? null;
-  return { noted: all.filter(({ first }) => first > 0), mended };
+  const noted = all.filter(({ first }) => first > 0);
+  return { noted, isComplete: all.some(({ first }) => first === 0) };
+}
+
+export function needMending({ noted, isComplete }: Gaps): boolean {
+  return noted.length > 0 || !isComplete;
 }
 
 export function noteGaps<C>(store: Store<C>, gaps: Gap[]): Promise<void> {

@@ -89,22 +89,6 @@ export class Directory {
     return users.filter((user) => user[by].toLowerCase() === value.toLowerCase());
   }
 
-  sync(): void {
-    const users = [...this.users.values()].map((user) => ({
-      user: summaryOf(user),
-      resource: resourceOf(user),
-      roles: this.roles.get(user.id) ?? null,
-      confirmed: true,
-    }));
-    const groups = [...this.#groups.values()].map(({ summary }) => ({ group: summary }));
-    const members = [...this.#groups].flatMap(([group, stored]) =>
-      [...stored.members].map((member) => ({ group, member })),
-    );
-    const sequence = this.events.length;
-    this.#queue('sync.page', sequence, { users, groups, members });
-    this.#queue('sync.finished', sequence, { from: sequence, live: this.live });
-  }
-
   goLive(): void {
     if (this.live) return;
     this.live = true;
@@ -290,19 +274,15 @@ export class Directory {
   }
 
   #emit(type: string, data: Event['data']): void {
-    this.events.push(this.#queue(type, this.events.length + 1, data));
-  }
-
-  #queue(type: string, sequence: number, data: Event['data']): Event {
     const event = {
       id: `evt_${randomUUID()}`,
       type,
       directory: this.settings.name,
-      sequence,
+      sequence: this.events.length + 1,
       index: ++lastIndex,
       data: JSON.parse(JSON.stringify(data)),
     };
+    this.events.push(event);
     this.undelivered.add(event);
-    return event;
   }
 }

@@ -61,18 +61,14 @@ export function respond(directories: Map<string, Directory>, request: Request): 
     return [201, { url: `${url.origin}/setup#${body.directory}` }];
   }
   if (method === 'GET' && url.pathname === '/domains') return [200, []];
-  if (method === 'GET' && url.pathname === '/webhooks') {
-    return [200, [{ id: '1', sync: true, directory: null }]];
-  }
-  if (method === 'POST' && url.pathname === '/webhooks/1/sync') {
-    directories.get(String(body.directory))?.sync();
-    return [200, {}];
-  }
 
   const [, root, name, ...rest] = url.pathname.split('/');
   if (method === 'GET' && root === 'roles') {
     if (name) return findSharedRole(request, decodeURIComponent(name));
-    return [200, [...(request.sharedRoles ?? [])].sort().map((role) => ({ name: role }))];
+    return [
+      200,
+      [...(request.sharedRoles ?? [])].sort().map((one) => findSharedRole(request, one)[1]),
+    ];
   }
   if (method === 'GET' && url.pathname === '/directories/-/events') {
     return [200, listEvents(directories.values(), url.searchParams)];
@@ -114,8 +110,10 @@ function changeSetting(directory: Directory, request: Request): Reply {
   return [200, describe(directory)];
 }
 
-function describe({ settings, live, created, users }: Directory): object {
-  const state = { live, was_live: live, created, users: users.size, warnings: [] };
+function describe(directory: Directory): object {
+  const { settings, live, created } = directory;
+  const counts = { users: directory.users.size, groups: directory.groups().length };
+  const state = { live, was_live: live, created, ...counts, warnings: [] };
   return { match: 'externalId', ...settings, ...state };
 }
 
@@ -181,7 +179,7 @@ function releaseKeys(directory: Directory): Reply {
 }
 
 function findSharedRole({ sharedRoles }: Request, name: string): Reply {
-  if (!sharedRoles || sharedRoles.includes(name)) return [200, { name }];
+  if (!sharedRoles || sharedRoles.includes(name)) return [200, { name, description: null }];
   return [404, { detail: 'No role has this name.' }];
 }
 
