@@ -8,6 +8,8 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.JsonSerializer;
 import com.zaxxer.hikari.HikariDataSource;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -39,6 +41,10 @@ final class Protocol {
   static final Gson GSON =
       new GsonBuilder()
           .serializeNulls()
+          .registerTypeHierarchyAdapter(
+              Enum.class,
+              (JsonSerializer<Enum<?>>)
+                  (value, _, _) -> new JsonPrimitive(value.name().toLowerCase(Locale.ROOT)))
           .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
           .create();
 
@@ -101,9 +107,8 @@ final class Protocol {
       }
       case "customers" -> mirror.customers();
       case "profiles" -> mirror.profiles(org);
-      case "accept" ->
-          withLowerCase("refusal", mirror.accept(org, invitation(request.get("invitation"))));
-      case "catch_up" -> withLowerCase("state", mirror.catchUp(org));
+      case "accept" -> mirror.accept(org, invitation(request.get("invitation")));
+      case "catch_up" -> mirror.catchUp(org);
       default -> throw new IllegalArgumentException("unknown call");
     };
   }
@@ -148,12 +153,6 @@ final class Protocol {
         Instant.parse(fields.get("expires").text()),
         fields.get("guest").flagOrFalse(),
         fields.get("confirmed").flagOrFalse());
-  }
-
-  private static JsonObject withLowerCase(String field, Object result) {
-    JsonObject fields = GSON.toJsonTree(result).getAsJsonObject();
-    fields.addProperty(field, new Json(fields).get(field).textOrEmpty().toLowerCase(Locale.ROOT));
-    return fields;
   }
 
   private static Duration seconds(Json value) {

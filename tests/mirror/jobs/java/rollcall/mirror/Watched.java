@@ -35,6 +35,11 @@ record Watched(Callbacks inner) implements Callbacks {
   }
 
   @Override
+  public boolean isRetired(Scope scope, String id) throws Exception {
+    return inner.isRetired(scope, id);
+  }
+
+  @Override
   public String emailOf(Scope scope, String id) throws Exception {
     return inner.emailOf(scope, id);
   }

@@ -15,6 +15,9 @@ interface Callbacks {
   /** Writes the membership, or ends it if the person is null. */
   void changed(Scope scope, Domains domains, String id, @Nullable Person person) throws Exception;
 
+  /** Rule 7: returns true if the store no longer returns the login. */
+  boolean isRetired(Scope scope, String id) throws Exception;
+
   /** Rule 19: returns the member's verified email in lower case, or "". */
   String emailOf(Scope scope, String id) throws Exception;
 

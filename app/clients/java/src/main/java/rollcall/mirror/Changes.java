@@ -56,7 +56,7 @@ final class Changes {
       if (person == null || !link.isContested() || budget.isSpent()) {
         continue;
       }
-      var step = new Step(Step.Action.RENAME, login, link, person);
+      var step = Step.rename(login, link, person);
       if (facts.domains().doubts(facts.member(login).email(), person.email()) == 0
           && writer.attempt(step, facts.domains()) == Writer.Outcome.COMMITTED) {
         remaining.remove(login);
@@ -102,12 +102,29 @@ final class Changes {
     boolean mustWait = isJoining(step) && facts.domains().areUnknown();
     Writer.Outcome outcome =
         mustWait ? Writer.Outcome.UNFINISHED : writer.attempt(step, facts.domains());
+    if (outcome == Writer.Outcome.RETIRED) {
+      return replaceLogin(step);
+    }
     if (outcome == Writer.Outcome.DECLINED) {
       declined.add(requireNonNull(step.person()));
     } else if (outcome == Writer.Outcome.UNFINISHED) {
       noteUnfinished(step);
     }
     return outcome == Writer.Outcome.COMMITTED;
+  }
+
+  /**
+   * Rule 7: the application has deleted or anonymised a returning person's login, or has replaced
+   * its email. So the person starts again, as a new one does.
+   */
+  private boolean replaceLogin(Step step) {
+    if (!apply(Step.link(step.login(), Link.EMPTY))) {
+      noteUnfinished(step);
+      return false;
+    }
+    Person person = requireNonNull(step.person());
+    boolean getsLogin = facts.live() && person.isAssigned();
+    return !getsLogin || apply(Step.create(person));
   }
 
   private void noteUnfinished(Step step) {

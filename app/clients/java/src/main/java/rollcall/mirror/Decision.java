@@ -21,8 +21,9 @@ final class Decision {
   private Decision(Facts facts) {
     this.facts = facts;
     logins = facts.logins();
-    matching = new Matching(facts, logins);
-    departures = new Departures(facts, matching);
+    var ties = new Ties(facts);
+    matching = new Matching(facts, ties, logins);
+    departures = new Departures(facts, matching, ties);
     assignedAddresses = facts.assignedAddresses();
   }
 

@@ -8,17 +8,19 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Rules 5 and 6: decides on the logins that have no person. */
+/** Rules 5, 6 and 20: decides on the logins that have no person. */
 final class Departures {
   private final Facts facts;
   private final Matching matching;
+  private final Ties ties;
   private final Set<String> activeEmails;
   private final Set<String> linkedIds;
   private final Map<String, List<Leaver>> leaversByEmail;
 
-  Departures(Facts facts, Matching matching) {
+  Departures(Facts facts, Matching matching, Ties ties) {
     this.facts = facts;
     this.matching = matching;
+    this.ties = ties;
     activeEmails = facts.people().stream().map(Person::email).collect(toSet());
     linkedIds = facts.links().values().stream().map(Link::id).collect(toSet());
     leaversByEmail = facts.leavers().stream().collect(groupingBy(Leaver::email));
@@ -33,9 +35,26 @@ final class Departures {
       return Step.removeIf(member != null || link.isOpen(), login, link.closed());
     }
     if (member == null) {
-      return Step.link(login, link.closed());
+      boolean endsTie = !link.isOpen() && Tie.storedIn(link) != null;
+      return Step.link(login, endsTie ? Link.EMPTY : link.closed());
     }
-    return link.isOpen() ? stepWithoutKey(login, link, member) : stepByEmail(login, link, member);
+    if (link.isOpen()) {
+      return stepWithoutKey(login, link, member);
+    }
+    Tie tie = ties.of(link, member);
+    return tie == null ? stepByEmail(login, link, member) : stepByTie(login, link, member, tie);
+  }
+
+  private Step stepByTie(String login, Link link, Member member, Tie tie) {
+    if (ties.removes(tie, member)) {
+      return Step.removeTied(login, tie);
+    }
+    // A tie gives nothing, so it does not protect a member who has since verified a leaver's email.
+    Step byEmail = stepByEmail(login, link, member);
+    if (member.isVerified() && byEmail.action() == Step.Action.REMOVE) {
+      return byEmail;
+    }
+    return Step.link(login, ties.isActive(tie) ? tie.link() : link);
   }
 
   /** A removal is unfinished, or a new provider has not assigned the person. */
@@ -51,21 +70,34 @@ final class Departures {
    * once.
    */
   private Step stepByEmail(String login, Link link, Member member) {
-    String email = member.email();
-    List<Leaver> leavers = leaversByEmail.get(email);
-    if (leavers == null || email.isEmpty() || activeEmails.contains(email)) {
+    List<Leaver> leavers = leaversWithEmailOf(member);
+    if (leavers.isEmpty()) {
       return Step.link(login, link);
     }
     // The login could belong to any of several leavers, so the link names none.
     if (leavers.size() > 1) {
-      return Step.removeIf(!member.keep(), login, new Link("-", "", ""));
+      return Step.removeIf(!member.keep(), login, Link.NOBODYS);
     }
     String id = leavers.get(0).id();
     if (link.id().equals(id) || link.id().equals("-" + id)) {
       return Step.link(login, link);
     }
     // The hyphen keeps a returning leaver out of a login that may be somebody else's.
-    boolean isDoubtful = linkedIds.contains(id) || !link.id().isEmpty();
+    boolean isDoubtful = !member.isVerified() || linkedIds.contains(id) || !link.id().isEmpty();
     return Step.removeIf(!member.keep(), login, new Link(isDoubtful ? "-" + id : id, "", ""));
+  }
+
+  /**
+   * An import's leavers have no external ID, and so get no tie. They are deactivated, and so only
+   * deactivated users count for an unverified email.
+   */
+  private List<Leaver> leaversWithEmailOf(Member member) {
+    String email = member.address();
+    if (email.isEmpty() || activeEmails.contains(email)) {
+      return List.of();
+    }
+    return leaversByEmail.getOrDefault(email, List.of()).stream()
+        .filter(leaver -> member.isVerified() || leaver.inactive())
+        .toList();
   }
 }

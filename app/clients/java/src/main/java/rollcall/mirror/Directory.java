@@ -74,8 +74,20 @@ record Directory(Http http, String org) {
     return found;
   }
 
-  /** Returns each spelling of the verified domains. */
+  /**
+   * Rule 14: returns each spelling of the verified domains. A failure is only logged, because most
+   * steps need no domains.
+   */
   Domains domains() {
+    try {
+      return readDomains();
+    } catch (RollcallException failure) {
+      Log.error(failure);
+      return Domains.UNKNOWN;
+    }
+  }
+
+  private Domains readDomains() {
     var names = new ArrayList<String>();
     for (Json claim : get("/domains").body().items()) {
       String name = claim.get("name").text();

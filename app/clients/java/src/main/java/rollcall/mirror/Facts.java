@@ -27,6 +27,33 @@ record Facts(
     return new Facts(live, wasLive, restored, links, members, people, leavers, withoutEmail, other);
   }
 
+  Facts withLeavers(List<Leaver> other) {
+    return new Facts(live, wasLive, restored, links, members, people, other, withoutEmail, domains);
+  }
+
+  Facts asRestored() {
+    return new Facts(live, wasLive, true, links, members, people, leavers, withoutEmail, domains);
+  }
+
+  /** Rule 2: returns the ids of the leavers whose missing external ID can change the plan. */
+  List<String> idsLackingKeys() {
+    var ids = new HashSet<String>();
+    for (Link link : links.values()) {
+      Tie tie = Tie.storedIn(link);
+      if (link.awaitsKey()) {
+        ids.add(link.id());
+      } else if (tie != null) {
+        ids.add(tie.id());
+      }
+    }
+    Set<String> emails = emailsAwaitingTies();
+    return leavers.stream()
+        .filter(Leaver::lacksKey)
+        .filter(leaver -> ids.contains(leaver.id()) || emails.contains(leaver.email()))
+        .map(Leaver::id)
+        .toList();
+  }
+
   /** Returns the logins that have a link or are members, in ascending order. */
   List<String> logins() {
     var logins = new HashSet<>(links.keySet());
@@ -54,6 +81,20 @@ record Facts(
       addresses.add(person.userName());
     }
     return addresses;
+  }
+
+  /** Returns the unverified emails by which only a leaver could get a new tie. */
+  private Set<String> emailsAwaitingTies() {
+    var emails = new HashSet<String>();
+    members.forEach((login, member) -> {
+      Link link = linkOf(login);
+      if (!link.isClaimed() && Tie.storedIn(link) == null) {
+        emails.add(member.unverifiedEmail());
+      }
+    });
+    emails.remove("");
+    emails.removeAll(assignedAddresses());
+    return emails;
   }
 
   /** The other mirrors sort UTF-8, whose order differs from that of {@link String#compareTo}. */

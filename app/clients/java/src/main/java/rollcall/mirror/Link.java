@@ -3,7 +3,7 @@ package rollcall.mirror;
 /**
  * Records which user a login belongs to, or last belonged to. It is kept after the membership ends.
  *
- * @param id the user's id
+ * @param id the user's id, or a stored {@link Tie}
  * @param key the user's external ID
  * @param state the version of the person that was last applied; or {@link #OUT}, or {@link
  *     #LEAVING}. A version may have suffixes: up to three {@link #DOUBT}, and then one {@link
@@ -11,6 +11,9 @@ package rollcall.mirror;
  */
 record Link(String id, String key, String state) {
   static final Link EMPTY = new Link("", "", "");
+
+  /** The link of a login that was removed because of a leaver, but may be somebody else's. */
+  static final Link NOBODYS = new Link("-", "", "");
 
   /** The state of an active person who must not become a member without an invitation. */
   static final String OUT = "out";

@@ -39,6 +39,15 @@ public record LoginRow(
     return email == null ? "" : email;
   }
 
+  /**
+   * Returns true if a customer may have this holder of the email. The email is compared again,
+   * because the database may ignore accents, and {@code holders} also finds a login's further
+   * addresses.
+   */
+  boolean isUsableFor(String wanted) {
+    return !staff && Emails.lowerAscii(emailOrEmpty()).equals(wanted);
+  }
+
   List<String> rolesAt(String org) {
     return roles.getOrDefault(org, List.of());
   }

@@ -68,6 +68,11 @@ record LoginRules(Database database, LoginStore store, Roles roles) implements C
   }
 
   @Override
+  public boolean isRetired(Scope scope, String id) throws Exception {
+    return store.login(scope, id).isEmpty();
+  }
+
+  @Override
   public String emailOf(Scope scope, String id) throws Exception {
     return verifiedMember(scope, id).map(login -> Emails.lower(login.emailOrEmpty())).orElse("");
   }
@@ -94,20 +99,14 @@ record LoginRules(Database database, LoginStore store, Roles roles) implements C
     return id;
   }
 
-  /**
-   * Returns the only login with this email, if a customer may have it. The email is compared again,
-   * because the database may ignore accents, and {@code holders} also finds a login's further
-   * addresses.
-   */
+  /** Returns the only login with this email, if a customer may have it. */
   Optional<LoginRow> usableHolder(Scope scope, List<String> holders, String email)
       throws Exception {
-    if (Set.copyOf(holders).size() != 1) {
-      return Optional.empty();
-    }
-    return store
-        .login(scope, holders.get(0))
-        .filter(login -> !login.staff())
-        .filter(login -> Emails.lowerAscii(login.emailOrEmpty()).equals(email));
+    return onlyLogin(scope, holders).filter(login -> login.isUsableFor(email));
+  }
+
+  Optional<LoginRow> onlyLogin(Scope scope, List<String> ids) throws Exception {
+    return Set.copyOf(ids).size() == 1 ? store.login(scope, ids.getFirst()) : Optional.empty();
   }
 
   private Member asMember(String org, LoginRow login) {
@@ -118,9 +117,11 @@ record LoginRules(Database database, LoginStore store, Roles roles) implements C
               .formatted(login.id(), org));
     }
     // Anybody can sign up with a colleague's email, and must not be matched by it.
-    String email = login.verified() ? Emails.lower(login.emailOrEmpty()) : "";
+    String address = Emails.lower(login.emailOrEmpty());
+    String email = login.verified() ? address : "";
+    String unverifiedEmail = login.verified() ? "" : address;
     boolean keep = login.isOwnerOf(org) || login.rolesAt(org).contains(roles.guest());
-    return new Member(email, requireNonNullElse(login.name(), ""), keep);
+    return new Member(email, unverifiedEmail, requireNonNullElse(login.name(), ""), keep);
   }
 
   /**

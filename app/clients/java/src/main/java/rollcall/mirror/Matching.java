@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
 /** Rules 3 and 4: finds the person to whom each login belongs. */
 final class Matching {
   private final Facts facts;
+  private final Ties ties;
   private final Map<String, Leaver> leaverById = new HashMap<>();
   private final Map<String, Person> personByLogin = new HashMap<>();
   private final Set<String> memberKeys = new HashSet<>();
 
-  Matching(Facts facts, List<String> logins) {
+  Matching(Facts facts, Ties ties, List<String> logins) {
     this.facts = facts;
+    this.ties = ties;
     facts.leavers().forEach(leaver -> leaverById.put(leaver.id(), leaver));
     matchByLink();
     matchByAddress(logins, Person::email);
@@ -91,12 +93,14 @@ final class Matching {
   }
 
   /**
-   * A login with an open link is normally not free, or a new person could get a leaver's account.
+   * A login with an open link, or with a tie to a leaver, is normally not free. A new person could
+   * otherwise get a leaver's account.
    */
   private boolean isFree(String login, String email) {
     Link link = linkOf(login);
     return !email.isEmpty()
         && personOf(login) == null
+        && !ties.isDeprovisioned(link)
         && (!link.isOpen() || isSuperseded(link, email));
   }
 

@@ -102,13 +102,13 @@ public final class Mirror {
    */
   public Status catchUp(String org) {
     requireNoTransaction("catchUp");
-    Customer customer = Customer.read(database, org);
-    if (!customer.isConnected()) {
-      reportFor(org).repeatDisconnection(customer);
-      return Status.OFF;
+    Run.Result result = run(org);
+    Status status = result.status();
+    if (status.waiting().isEmpty()) {
+      return status;
     }
-    return new Run(database, new Directory(http, org), callbacks, reportFor(org), customer)
-        .call(budget);
+    var reasons = new Reasons(rules, new Directory(http, org), result.links(), result.domains());
+    return status.withWaiting(reasons.addTo(status.waiting()));
   }
 
   /**
@@ -121,7 +121,7 @@ public final class Mirror {
   public Acceptance accept(String org, Invitation invitation) {
     requireNoTransaction("accept");
     var users = new Users(new Directory(http, org));
-    return new Admission(rules, org, invitation, () -> catchUp(org), users).call();
+    return new Admission(rules, org, invitation, () -> run(org).status(), users).call();
   }
 
   /**
@@ -179,6 +179,16 @@ public final class Mirror {
     new StoreCheck(store, store.at(otherOrg), options).run();
   }
 
+  private Run.Result run(String org) {
+    Customer customer = Customer.read(database, org);
+    if (!customer.isConnected()) {
+      reportFor(org).repeatDisconnection(customer);
+      return Run.Result.OFF;
+    }
+    return new Run(database, new Directory(http, org), callbacks, reportFor(org), customer)
+        .call(budget);
+  }
+
   /**
    * Rule 1: refuses a used directory, because the next run could remove members who merely share an
    * email with its leavers.
@@ -207,11 +217,12 @@ public final class Mirror {
    */
   private void refuseMassRemoval(Directory directory, List<Leaver> leavers) {
     Map<String, Member> members = callbacks.list(directory.org());
-    List<Person> people = new Users(directory).people();
+    var users = new Users(directory);
+    List<Person> people = users.people();
     var facts =
         new Facts(
             false, false, false, Map.of(), members, people, leavers, Set.of(), Domains.UNREAD);
-    int removals = Decision.decide(facts).removals().size();
+    int removals = Decision.decide(users.withKeys(facts)).removals().size();
     if (2 * removals > members.size()) {
       throw new ConnectRefusedException(
           "connecting %s would remove %s of its %s members, who have a leaver's email; "

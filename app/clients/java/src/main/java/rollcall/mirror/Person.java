@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param roles null before going live, which means that the member keeps their roles
  * @param confirmed false after a restore of Rollcall, until the provider sends the user again
  * @param version a hash of the name, email, userName and roles
+ * @param reason why the person is in {@link Status#waiting}, and null everywhere else
  */
 public record Person(
     String id,
@@ -24,7 +25,21 @@ public record Person(
     String userName,
     @Nullable List<String> roles,
     boolean confirmed,
-    String version) {
+    String version,
+    @Nullable Reason reason) {
+
+  /** Makes a person who does not wait. */
+  public Person(
+      String id,
+      String key,
+      String name,
+      String email,
+      String userName,
+      @Nullable List<String> roles,
+      boolean confirmed,
+      String version) {
+    this(id, key, name, email, userName, roles, confirmed, version, null);
+  }
 
   Identity identity() {
     return new Identity(id, key);
@@ -43,6 +58,10 @@ public record Person(
   }
 
   Person withEmail(String other) {
-    return new Person(id, key, name, other, userName, roles, confirmed, version);
+    return new Person(id, key, name, other, userName, roles, confirmed, version, reason);
+  }
+
+  Person withReason(Reason other) {
+    return new Person(id, key, name, email, userName, roles, confirmed, version, other);
   }
 }

@@ -51,10 +51,11 @@ record Removals(Facts facts, Users users, Callbacks callbacks, Writer writer) {
   /** Asks Rollcall for the leaver, because the list of people may be incomplete. */
   private void lookUp(Step removal) {
     Link link = removal.link();
-    requireListedIfActive("id", link.id());
-    requireListedIfActive("externalId", link.key());
+    Tie tie = removal.tie();
+    requireListedIfActive("id", tie == null ? link.id() : tie.id());
+    requireListedIfActive("externalId", tie == null ? link.key() : tie.key());
     if (link.key().isEmpty()) {
-      String email = facts.member(removal.login()).email();
+      String email = facts.member(removal.login()).address();
       requireListedIfActive("email", email);
       requireListedIfActive("userName", email);
     }

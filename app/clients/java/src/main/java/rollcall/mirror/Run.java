@@ -13,7 +13,12 @@ import java.util.stream.Stream;
  */
 record Run(
     Database database, Directory directory, Callbacks callbacks, Report report, Customer customer) {
-  Status call(Duration timeForChanges) {
+  /** The status, whose waiting people have no reason yet, and what the run knows at its end. */
+  record Result(Status status, Map<String, Link> links, Domains domains) {
+    static final Result OFF = new Result(Status.OFF, Map.of(), Domains.UNREAD);
+  }
+
+  Result call(Duration timeForChanges) {
     Directory.State state = directory.requireConnectedTo(customer);
     // Rule 16: a report that was read later could cover a leaver whom this run has not seen.
     Json lastReport = report.read();
@@ -28,7 +33,7 @@ record Run(
 
     // Rule 14: neither removals nor idle runs wait for the domains.
     if (plan.needsDomains()) {
-      facts = facts.with(readDomains());
+      facts = facts.with(directory.domains());
       plan = Decision.decide(facts);
     }
     var changes = new Changes(facts, writer, budget);
@@ -36,15 +41,17 @@ record Run(
     Map<String, String> differing = changes.repeatRenames(plan.differing());
     updatePlaceholders(facts, plan, () -> writer.isOvertaken() || budget.isSpent());
 
-    return new Status(
-        state.live() ? Status.State.LIVE : Status.State.REHEARSAL,
-        state.warnings(),
-        concat(plan.waiting(), changes.declined()),
-        changes.pending(),
-        List.copyOf(plan.unmanaged()),
-        concat(remaining, changes.failing()),
-        differing,
-        writer.isOvertaken());
+    var status =
+        new Status(
+            state.live() ? Status.State.LIVE : Status.State.REHEARSAL,
+            state.warnings(),
+            concat(plan.waiting(), changes.declined()),
+            changes.pending(),
+            List.copyOf(plan.unmanaged()),
+            concat(remaining, changes.failing()),
+            differing,
+            writer.isOvertaken());
+    return new Result(status, writer.links(), facts.domains());
   }
 
   /**
@@ -56,29 +63,22 @@ record Run(
     Map<String, Member> members = callbacks.list(customer.org());
     var users = new Users(directory);
     List<Person> people = users.people();
-    List<Leaver> leavers = users.leaversWithKeysFor(links.values());
+    List<Leaver> leavers = users.leavers();
     Set<String> withoutEmail = before.wasLive() ? Set.of() : users.idsWithoutEmail(people);
+    Facts facts =
+        users.withKeys(
+            new Facts(
+                before.live(),
+                before.wasLive(),
+                before.restored(),
+                links,
+                members,
+                people,
+                leavers,
+                withoutEmail,
+                Domains.UNREAD));
     // The directory may have been replaced or restored while the lists were read.
-    Directory.State after = directory.requireConnectedTo(customer);
-    return new Facts(
-        before.live(),
-        before.wasLive(),
-        before.restored() || after.restored(),
-        links,
-        members,
-        people,
-        leavers,
-        withoutEmail,
-        Domains.UNREAD);
-  }
-
-  private Domains readDomains() {
-    try {
-      return directory.domains();
-    } catch (RollcallException failure) {
-      Log.error(failure);
-      return Domains.UNKNOWN;
-    }
+    return directory.requireConnectedTo(customer).restored() ? facts.asRestored() : facts;
   }
 
   /** Another application may rely on a placeholder, so only the one that reports withdraws any. */

@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * @param state how far the customer has come
  * @param warnings messages for the customer's administrator
- * @param waiting people who join only if the application invites them
+ * @param waiting people whom the mirror does not add, each with a {@link Person#reason}
  * @param pending people whom the next run tries to add
  * @param unmanaged the logins of members whom the provider has not assigned
  * @param failing the logins of members whose removal or update is unfinished
@@ -40,4 +40,8 @@ public record Status(
 
   static final Status OFF =
       new Status(State.OFF, List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), false);
+
+  Status withWaiting(List<Person> other) {
+    return new Status(state, warnings, other, pending, unmanaged, failing, differing, overtaken);
+  }
 }

@@ -3,8 +3,13 @@ package rollcall.mirror;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** An action on one login, and the link to save with it. REMOVE and LINK have no person. */
-record Step(Action action, String login, Link link, @Nullable Person person) {
+/**
+ * An action on one login, and the link to save with it.
+ *
+ * @param person null for REMOVE and LINK
+ * @param tie the leaver, if a tie causes the removal
+ */
+record Step(Action action, String login, Link link, @Nullable Person person, @Nullable Tie tie) {
   enum Action {
     /** Ends the membership. */
     REMOVE,
@@ -19,11 +24,18 @@ record Step(Action action, String login, Link link, @Nullable Person person) {
   }
 
   static Step link(String login, Link link) {
-    return new Step(Action.LINK, login, link, null);
+    return new Step(Action.LINK, login, link, null, null);
   }
 
   static Step remove(String login, Link link) {
-    return new Step(Action.REMOVE, login, link, null);
+    return new Step(Action.REMOVE, login, link, null, null);
+  }
+
+  /**
+   * The login may be a stranger's, who must not return with the leaver, so the link names nobody.
+   */
+  static Step removeTied(String login, Tie tie) {
+    return new Step(Action.REMOVE, login, Link.NOBODYS, null, tie);
   }
 
   static Step removeIf(boolean leaves, String login, Link link) {
@@ -31,11 +43,15 @@ record Step(Action action, String login, Link link, @Nullable Person person) {
   }
 
   static Step change(String login, Link link, Person person) {
-    return new Step(Action.CHANGE, login, link, person);
+    return new Step(Action.CHANGE, login, link, person, null);
   }
 
   static Step create(Person person) {
-    return new Step(Action.CREATE, "", person.link(person.version()), person);
+    return new Step(Action.CREATE, "", person.link(person.version()), person, null);
+  }
+
+  static Step rename(String login, Link link, Person person) {
+    return new Step(Action.RENAME, login, link, person, null);
   }
 
   String describe() {

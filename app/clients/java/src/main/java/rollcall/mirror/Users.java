@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -43,16 +42,13 @@ record Users(Directory directory) {
     return leavers;
   }
 
-  /**
-   * Rule 2: also fetches the external IDs that links lack, because the list of inactive users has
-   * none.
-   */
-  List<Leaver> leaversWithKeysFor(Collection<Link> links) {
-    Set<String> ids =
-        links.stream().filter(Link::awaitsKey).map(Link::id).collect(Collectors.toSet());
-    return leavers().stream()
-        .map(one -> one.key().isEmpty() && ids.contains(one.id()) ? withKey(one) : one)
-        .toList();
+  /** Rule 2: fetches the external IDs that the plan needs, at the cost of a request for each. */
+  Facts withKeys(Facts facts) {
+    Set<String> ids = Set.copyOf(facts.idsLackingKeys());
+    return facts.withLeavers(
+        facts.leavers().stream()
+            .map(one -> one.lacksKey() && ids.contains(one.id()) ? withKey(one) : one)
+            .toList());
   }
 
   /**

@@ -4,7 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import java.sql.Connection;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -16,14 +17,20 @@ final class Writer {
     COMMITTED,
     /** The person gets no login or seat, or a rule forbids a rename. */
     DECLINED,
+    /** The store no longer returns the login of a returning person. */
+    RETIRED,
     /** The step is left to the next run. */
     UNFINISHED
+  }
+
+  private static final class Retired extends Database.Rollback {
+    private static final long serialVersionUID = 1;
   }
 
   private final Database database;
   private final Callbacks callbacks;
   private final Set<String> members;
-  private final Set<String> linkedLogins;
+  private final Map<String, Link> links;
   private Customer customer;
   private Duration patience = LockLimit.PATIENCE;
   private boolean isOvertaken;
@@ -33,12 +40,17 @@ final class Writer {
     this.callbacks = callbacks;
     this.customer = customer;
     this.members = facts.members().keySet();
-    this.linkedLogins = new HashSet<>(facts.links().keySet());
+    this.links = new HashMap<>(facts.links());
   }
 
   /** Returns the customer's row as this run has left it. */
   Customer customer() {
     return customer;
+  }
+
+  /** Returns the links as this run has left them, by login. */
+  Map<String, Link> links() {
+    return links;
   }
 
   boolean isOvertaken() {
@@ -52,9 +64,13 @@ final class Writer {
     String task = customer.org() + ": " + step.describe();
     long startNanos = System.nanoTime();
     try {
-      linkedLogins.add(database.limited(task, patience, db -> write(db, step, domains)));
+      Map.Entry<String, Link> saved =
+          database.limited(task, patience, db -> write(db, step, domains));
+      links.put(saved.getKey(), saved.getValue());
       customer = customer.withNextRevision();
       return Outcome.COMMITTED;
+    } catch (Retired intended) {
+      return Outcome.RETIRED;
     } catch (Database.Rollback intended) {
       return isOvertaken ? Outcome.UNFINISHED : Outcome.DECLINED;
     } catch (RollcallException failure) {
@@ -66,14 +82,18 @@ final class Writer {
     }
   }
 
-  /** Returns the login whose link it has saved. */
-  private String write(Connection db, Step step, Domains domains) throws Exception {
+  /** Returns the login and the link that it has saved. */
+  private Map.Entry<String, Link> write(Connection db, Step step, Domains domains)
+      throws Exception {
     if (!customer.lockIfUnchanged(db)) {
       isOvertaken = true;
       throw new Database.Rollback();
     }
     var scope = new Scope(customer.org(), db);
     String login = step.login();
+    if (isReturn(step) && callbacks.isRetired(scope, login)) {
+      throw new Retired();
+    }
     if (step.action() == Step.Action.CREATE) {
       login =
           callbacks
@@ -89,12 +109,16 @@ final class Writer {
       callbacks.changed(scope, domains, login, step.person());
     }
     Link link = mayRename(step) ? linkAfterRename(scope, step, domains) : step.link();
-    if (linkedLogins.contains(login)) {
+    if (links.containsKey(login)) {
       Links.update(scope, login, link);
     } else {
       Links.insert(scope, login, link);
     }
-    return login;
+    return Map.entry(login, link);
+  }
+
+  private boolean isReturn(Step step) {
+    return step.action() == Step.Action.CHANGE && !members.contains(step.login());
   }
 
   private boolean mayRename(Step step) {
@@ -116,6 +140,6 @@ final class Writer {
 
   /** Rule 8: the login of a current or former member belongs to another person. */
   private boolean isUnused(String login) {
-    return !linkedLogins.contains(login) && !members.contains(login);
+    return !links.containsKey(login) && !members.contains(login);
   }
 }

@@ -7,10 +7,13 @@ import com.google.gson.FieldNamingPolicy;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -51,12 +54,16 @@ class CasesTest {
     Facts facts = facts(one.get("facts"));
     Plan plan = Decision.decide(facts);
     List<String> outdated = Placeholders.outdated(facts, plan.unmanaged());
+    List<String> lackingKeys = facts.idsLackingKeys();
     boolean agrees =
         one.get("expect").is(shorten(plan))
-            && (one.get("outdated").isNull() || one.get("outdated").is(outdated));
+            && (one.get("outdated").isNull() || one.get("outdated").is(outdated))
+            && (one.get("lacking_keys").isNull() || one.get("lacking_keys").is(lackingKeys));
     if (!agrees) {
       System.out.println(
-          one.get("name").text() + ": got " + GSON.toJson(List.of(shorten(plan), outdated)));
+          one.get("name").text()
+              + ": got "
+              + GSON.toJson(List.of(shorten(plan), outdated, lackingKeys)));
     }
     return agrees;
   }
@@ -66,6 +73,9 @@ class CasesTest {
     others.remove("domains");
     if (!others.has("without_email")) {
       others.add("without_email", new JsonArray());
+    }
+    for (JsonElement member : others.getAsJsonObject("members").asMap().values()) {
+      member.getAsJsonObject().asMap().putIfAbsent("unverified_email", new JsonPrimitive(""));
     }
     Facts facts = GSON.fromJson(others, Facts.class);
     if (fields.get("domains_unknown").flagOrFalse()) {
@@ -86,10 +96,14 @@ class CasesTest {
   }
 
   private static Map<String, Object> shortenStep(Step step) {
-    return Map.of(
-        "action", step.action().name().toLowerCase(Locale.ROOT),
-        "login", step.login(),
-        "link", step.link(),
-        "email", step.person() == null ? "" : step.person().email());
+    var fields = new HashMap<String, Object>();
+    fields.put("action", step.action().name().toLowerCase(Locale.ROOT));
+    fields.put("login", step.login());
+    fields.put("link", step.link());
+    fields.put("email", step.person() == null ? "" : step.person().email());
+    if (step.tie() != null) {
+      fields.put("tie", step.tie());
+    }
+    return fields;
   }
 }
