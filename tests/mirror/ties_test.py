@@ -143,9 +143,9 @@ def test_a_removal_that_a_crash_has_interrupted_is_finished(c: Customer) -> None
 def test_a_list_that_omits_the_person_removes_no_member(c: Customer) -> None:
     """Neither email leads to the person any longer, so only the tie does."""
     c.begin()
-    c.shop.set_email(_tie(c, "ann"), c.email("outown"))
+    c.shop.set_email(_tie(c, "outann"), c.email("outown"))
     page = api("GET", f"{c.root}/access-list")
-    page["users"] = [one for one in page["users"] if one["user"]["id"] != c.people["ann"].id]
+    page["users"] = [one for one in page["users"] if one["user"]["id"] != c.people["outann"].id]
     with before("/access-list", lambda: response(page)) as url, raises(Refused, "incomplete"):
         c.run(url=url)
     c.ends_with("owner", "outown")
