@@ -55,8 +55,10 @@ class Mailbox(ThreadingHTTPServer):
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
         self.messages: dict[str, list[dict]] = defaultdict(list)  # by directory
-        self.is_holding, self.may_answer = Event(), Event()
+        self.sequences: Counter = Counter()  # of each directory's last message
+        self.is_holding, self.may_answer, self.is_synced = Event(), Event(), Event()
         self.may_answer.set()
+        self.is_synced.set()
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -65,7 +67,11 @@ class _Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         for message in body["data"] if body["type"] == "batch" else [body]:
-            self.server.messages[message.get("directory")].append(message)
+            if org := message.get("directory"):
+                self.server.messages[org].append(message)
+                self.server.sequences[org] = message["sequence"]
+        if body["type"] == "sync.finished":
+            self.server.is_synced.set()
         if body["type"] == "sync.page" and not self.server.may_answer.is_set():
             self.server.is_holding.set()
             self.server.may_answer.wait(HOLD_S)
@@ -90,7 +96,9 @@ class LateEndpoint(Way):
         self.path = f"/webhooks/{world.api('POST', '/webhooks', endpoint)['id']}"
 
     def tell(self, org: str, events: list[dict]) -> None:
-        self._collect()
+        self._finish_sync()
+        newest = max((event["sequence"] for event in events), default=0)
+        wait_until(lambda: self.mailbox.sequences[org] >= newest, "the sender")
         if self.rng.random() < .2:
             self._deliver_some(org)
         if self.rng.random() < .25 and not self.app.is_timer_running:
@@ -103,19 +111,19 @@ class LateEndpoint(Way):
             self._begin_sync(org)
 
     def end(self) -> None:
-        self._collect()
+        self._finish_sync()
         self.mailbox.messages.clear()
 
-    def _collect(self) -> None:
+    def _finish_sync(self) -> None:
         self.mailbox.may_answer.set()
-        wait_until(lambda: not any(map(self.world.api("GET", self.path).get,
-                                       ("syncing", "waiting"))), "an idle endpoint")
+        wait_until(self.mailbox.is_synced.is_set, "the sync's end")
 
     def _begin_sync(self, org: str) -> None:
         self.log.append("  a sync begins")
         self.counts["syncs"] += 1
         self.mailbox.is_holding.clear()
         self.mailbox.may_answer.clear()
+        self.mailbox.is_synced.clear()
         self.world.api("POST", f"{self.path}/sync", {"directory": org})
         wait_until(self.mailbox.is_holding.is_set, "the sync's page")
 
