@@ -167,6 +167,15 @@ class Company(Customer):
         self.deliver()
         same(self.listed(), sorted(people))
 
+    def match(self, *people):
+        """Begins a rehearsal with these assigned members, and returns their users."""
+        for person in [one for one in people if one not in self.members()]:
+            self.invite(person)
+        self.connect()
+        users = [self.assign(person) for person in people]
+        self.deliver()
+        return users
+
     def listed(self):
         """Returns the people whom the set-up page lists as losing access."""
         users = [one["user"] for one in request("GET", f"{self.root}/access-list").json["users"]]

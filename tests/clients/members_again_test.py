@@ -26,7 +26,7 @@ def _give_up(company: Company) -> None:
 
 def _follow_advice(company: Company, provider: str) -> tuple[str, dict]:
     """Types the refusal's command, and returns the webhook of the deletion."""
-    message = company.app.fails("connect", company.name, provider=provider).message
+    message = company.refusal(provider=provider)
     program, *words = re.search("`(rollcallctl .*?)`", message)[1].split()
     same([program, *words], ["rollcallctl", "directory", "remove", company.name])
     ctl(*words, input=b"")
@@ -100,7 +100,7 @@ def test_the_timer_repeats_no_forbidden_enrolment(app: Application, company: Com
 def _pause_with_leaver(
         company: Company, leave: Callable = Company.deactivate, role: str = "member") -> str:
     """Kim is assigned and invited in a pause, and leaves. Returns her user."""
-    company.begin("ann", "bob")
+    company.match("ann", "bob")
     company.call("disconnect")
     kim = company.assign("kim")
     company.invite("kim", role)
@@ -109,8 +109,9 @@ def _pause_with_leaver(
 
 
 def _resume(company: Company) -> None:
+    """Only a rehearsal resumes. It then goes live, so that the status lists who is waiting."""
     company.deliver()
-    company.connect()
+    company.begin()
 
 
 def _assert_kim_is_unmanaged(company: Company) -> None:
@@ -172,7 +173,7 @@ def test_a_leaver_who_is_erased_in_the_pause_still_counts(app: Application) -> N
 
 def test_a_leavers_former_email_counts_without_the_user_name(
         app: Application, company: Company) -> None:
-    company.begin("ann", "bob")
+    company.match("ann", "bob")
     company.call("disconnect")
     kim = company.user(userName="k17", externalId="kim", emails=[{"value": "kim@x.example"}])
     company.invite("kim")

@@ -21,7 +21,7 @@ YEAR_S = 365 * 24 * 3600
 
 @pytest.fixture
 def ann(company):
-    [user] = company.begin("ann")
+    [user] = company.match("ann")
     company.run_timer()
     company.assert_confirmed()
     return user

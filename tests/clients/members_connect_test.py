@@ -6,7 +6,6 @@ import pytest
 
 from company import Company, sql
 from rig import OKTA, Application, calls, claims, serve
-from rig_sender import Endpoint
 from scim import request, same
 from web import CLOSE
 
@@ -18,7 +17,7 @@ pytestmark = [
 
 
 def test_connecting_again_removes_a_member_who_was_deleted_meanwhile(app, company):
-    ann, bob, kim, _ = company.begin("ann", "bob", "kim", "lee")
+    ann, bob, kim, _ = company.match("ann", "bob", "kim", "lee")
     company.call("disconnect")
     company.delete(kim)
     company.assign("kim")
@@ -46,8 +45,8 @@ def test_disconnecting_changes_nobody_and_connecting_again_finds_leavers(app, co
     company.catch_up()
     same([company.members(), company.call("status")["state"]], [before, "off"])
     same(calls("group", "open"), [True])
-    company.connect()
-    same(list(company.members()), ["kim", "lee", "max"])
+    company.refusal()
+    same(list(company.members()), ["lee", "max"])
 
 
 def test_a_forgotten_customer_keeps_its_members_and_is_ignored(app, company):
@@ -127,7 +126,7 @@ def test_connecting_fails_if_a_setting_is_refused(app, company, setting):
 
 def _assert_refused(company, provider="okta"):
     before = company.snapshot()
-    message = company.app.fails("connect", company.name, provider=provider).message
+    message = company.refusal(provider=provider)
     is_off = company.call("status")["state"] == "off"
     command = f"remove {company.name}" if is_off else f"release-keys {company.name} --revoke-tokens"
     assert f"`rollcallctl directory {command}`" in message, message
@@ -173,13 +172,17 @@ def test_a_customer_that_gave_up_is_refused_until_staff_releases_the_keys(app):
         _assert_starts_anew(company)
 
 
-def test_a_pause_may_cost_half_of_the_members_with_a_key_but_no_more(app):
+@pytest.mark.parametrize("is_live", [False, True])
+def test_a_pause_may_cost_half_of_the_members_with_a_key_but_no_more(app, is_live):
     """The owner counts. Unmanaged members, earlier leavers and people who wait do not."""
     for keyed, leavers in (1, 1), (2, 1), (2, 2), (3, 2), (4, 2):
         company = Company(app)
         people = ["ann", "bob", "eve", "kim"][:keyed]
         company.invite("ann", "owner")
-        *users, former, _ = company.begin(*people, "former", "outsider")
+        *users, former = company.match(*people, "former")
+        company.assign("outsider")
+        if is_live:
+            company.go_live()
         company.deactivate(former)
         company.deliver()
         for person in "visitor1", "visitor2":
@@ -191,9 +194,12 @@ def test_a_pause_may_cost_half_of_the_members_with_a_key_but_no_more(app):
         company.deliver()
         if 2 * leavers > keyed:
             _assert_refused(company)
+            continue
+        if is_live:
+            company.refusal()
         else:
             company.connect()
-            same(list(company.members()), [*people[leavers:], "visitor1", "visitor2"])
+        same(list(company.members()), [*people[leavers:], "visitor1", "visitor2"])
 
 
 def test_members_whom_the_application_removed_in_the_pause_do_not_count(app, company):
@@ -206,7 +212,7 @@ def test_members_whom_the_application_removed_in_the_pause_do_not_count(app, com
 
 
 def test_a_refusal_ends_when_the_provider_assigns_the_people_again(app, company):
-    ann, bob, kim = company.begin("ann", "bob", "kim")
+    ann, bob, kim = company.match("ann", "bob", "kim")
     company.call("disconnect")
     company.deactivate(ann)
     company.delete(bob)
@@ -230,20 +236,20 @@ def test_the_login_of_an_owner_who_left_in_a_pause_does_not_pass_on(app):
     for leave in Company.deactivate, Company.delete:
         company = Company(app)
         login = company.invite("ann", "owner")
-        ann, *_ = company.begin("ann", "bob", "kim")
+        ann, *_ = company.match("ann", "bob", "kim")
         company.call("disconnect")
         leave(company, ann)
         company.assign("ann", externalId="another")
         company.deliver()
-        company.connect()
+        company.begin()
         same([company.run_timer(), company.waiting()], [["bob", "kim"], [["ann", login, False]]])
 
 
 def test_whoever_the_application_removed_in_a_pause_stays_out(app, company):
-    company.begin("ann", "bob")
+    company.match("ann", "bob")
     company.call("disconnect")
     company.expel("ann")
-    company.connect()
+    company.begin()
     same([company.deliver(), company.run_timer()], [["bob"], ["bob"]])
     [[_, former, removed]] = company.waiting()
     assert former or removed, "the guides would invite her"
@@ -293,21 +299,18 @@ def test_a_rehearsal_changes_its_provider_without_staff(app, company):
     same(company.deliver(), ["ann"])
 
 
-def test_a_rehearsal_without_rows_is_taken_over_with_a_sync(app, company):
-    """Only the sync can tell the application of Kim and her group."""
+def test_a_rehearsal_without_rows_is_taken_over_with_a_copy(app, company):
+    """Only the job's copy of the directory can tell the application of Kim and her group."""
     company.invite("ann")
     company.connect()
     ann, kim = map(company.assign, ["ann", "kim"])
     group = company.group(kim)
-    endpoint = Endpoint(company, members=True)
+    company.deliver()
     _lose_rows(company)
-    endpoint.deliveries.clear()
     company.connect()
-    endpoint.wait_for("sync.finished")
-    same(list(company.members()), ["ann"])
+    same(company.run_timer(), ["ann"])
     company.go_live()
     company.deactivate(ann)
-    endpoint.wait_for("user.deactivated", ann)
     same([company.run_timer(), company.members()["kim"]["groups"]], [["kim"], [group]])
 
 
@@ -320,10 +323,7 @@ def test_taking_over_a_rehearsal_empties_no_customer(app, company):
     _forget(company)
     for user in users:
         company.deactivate(user)
-    endpoint = Endpoint(company, members=True)
-    endpoint.deliveries.clear()
     company.connect()
-    endpoint.wait_for("sync.finished")
     same(company.run_timer(), ["ann", "bob"])
     company.connect()
     same(company.run_timer(), ["ann", "bob"])

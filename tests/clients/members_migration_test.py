@@ -4,7 +4,6 @@ import pytest
 from company import Company, sql
 from migration import FORMS, migrate, old_user, users_of_the_guide
 from rig import claims
-from rig_sender import Endpoint
 from scim import request, same
 
 pytestmark = [
@@ -38,15 +37,10 @@ def test_the_guide_leads_to_a_confirmed_removal(company, form):
         company.invite(person)
     login = company.login("ann")
     migrate(company.name, [*users_of_the_guide(form, email), old_user(form, email("cy"))])
-    endpoint = Endpoint(company, members=True)
-    endpoint.deliveries.clear()
     company.connect()
-    endpoint.wait_for("sync.finished")
     ann = company.assign("ann")
     same(company.run_timer(), ["ann", "bob", "cy"])
     company.go_live()
-    endpoint.wait_for("directory.live")
-    company.deliver()
     same([company.catch_up(), company.login("ann")], [["ann"], login])
     company.reports(warnings=[], unmanaged=[], waiting=[], failing=[])
     company.deactivate(ann)

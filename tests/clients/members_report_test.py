@@ -224,8 +224,9 @@ def test_the_end_of_provisioning_is_reported_and_awaits_no_confirmation(company,
 
 
 def _lose_disconnect(company: Company) -> Gateway:
-    """Returns the gateway, which answers nothing but 503."""
-    _begin(company, "ann")
+    """Returns the gateway, which answers nothing but 503. The rehearsal may resume."""
+    company.match("ann")
+    company.catch_up()
     down = Gateway(lambda path: 503)
     down.app.call("disconnect", company.name)
     company.reports(state="off")
@@ -263,7 +264,8 @@ def test_a_restored_lost_disconnect_does_not_silence_a_later_connection(company)
 
 
 def test_a_restore_that_undoes_connect_does_not_silence_the_alarm(company):
-    [ann] = _begin(company, "ann")
+    [ann] = company.match("ann")
+    company.catch_up()
     company.call("disconnect")
     with undone():
         company.connect()

@@ -51,7 +51,7 @@ def test_members_who_were_invited_in_the_pause_count_for_the_refusal(app, compan
 
 
 def test_a_person_who_was_deleted_in_the_pause_stays_out_although_the_webhook_is_late(app, company):
-    ann, *_ = company.begin("ann", "bob", "kim")
+    ann, *_ = company.match("ann", "bob", "kim")
     company.call("disconnect")
     company.delete(ann)
     company.connect()
@@ -142,14 +142,14 @@ def test_a_new_link_does_not_go_live_ahead_of_the_webhooks(app, company):
 
 
 def test_a_pause_loses_nothing_if_the_keys_are_names(app, company):
-    company.connect()
+    company.rehearse("bob", "ann", "kim", "lee")
     bob, *_ = [company.assign(one, externalId=one) for one in ("bob", "ann", "kim", "lee")]
-    company.go_live_with()
+    company.deliver()
     company.call("disconnect")
     company.delete(bob)
     company.expel("ann")
     company.deliver()
-    company.connect()
+    company.begin()
     same([company.run_timer(), company.waiting()], [["kim", "lee"], [["ann", None, True]]])
 
 
