@@ -16,6 +16,8 @@ whose a login is from invitations and from `changed`.
    A leaver who is invited later counts from the next complete run, because no other reports.
 6. Once a run has added a member in a verified domain, the login's earlier password does not sign
    in. No run ends any other member's password.
+7. An unverified member is given nothing. It is removed if, and only if, the person to whom it is
+   tied has left, and no confirmation comes before. tests/stories/ties.py says who that can be.
 
 Each story ends with the lives of invited people, which tests/stories/invitees.py describes.
 """
@@ -34,6 +36,7 @@ from server import failing_requests
 
 sys.path.append(str(ROOT / "tests/stories"))
 from invitees import Invitees  # noqa: E402
+from ties import Ties  # noqa: E402
 
 RUNS = 10
 FAULTS = [None] * 5 + ["fail", "skip", "late", "request", "list", "overlap"]
@@ -53,6 +56,8 @@ class Story:
         self.linked = set()
         self.protected = set()
         self.stuck = set()  # logins whose removal was tried in vain
+        self.unverified = set()  # logins, whether they are members or not
+        self.ties = Ties()
         self.unsent = []  # active people whom a new provider has not assigned yet
         self.forgotten = []  # leavers of an earlier provider
         self.emails = {}  # of the members, at the start of the last run
@@ -75,11 +80,40 @@ class Story:
         return person
 
     def members(self):
-        return {str(login): email for email, login, _ in self.c.shop.members(self.c.org)}
+        """Returns the emails of the verified members."""
+        return {str(login): email for email, login, _ in self.c.shop.members(self.c.org)
+                if str(login) not in self.unverified}
+
+    def unverified_members(self) -> dict[str, tuple[str, str]]:
+        return {str(login): (email, role) for email, login, role in self.c.shop.members(self.c.org)
+                if str(login) in self.unverified}
+
+    def invite_unverified(self, email: str) -> None:
+        login = self.c.shop.sign_up(email, verified=False)
+        self.unverified.add(login)
+        if login not in self.unverified_members():
+            self.c.shop.invite(self.c.org, login, self.random.choice(["member", "owner", "guest"]))
+            self.ties[login].is_certain = False  # A run may have seen that the member was gone.
+            if self.random.random() < 0.3:
+                self.protected.add(login)
+
+    def follow_an_unverified_member(self) -> None:
+        self.invite_unverified(email := self.new_email())
+        self.join(email)
+
+    def note_ties(self, is_seen: bool = False) -> None:
+        """A user whom only an earlier provider has assigned may count, but need not."""
+        people = list(self.people.values())
+        assigned = [one for one in people if one not in self.unsent + self.forgotten]
+        for login, (email, _) in self.unverified_members().items():
+            self.ties[login].note(email, people)
+            self.ties[login].note(email, assigned, is_seen)
 
     def invite(self, person):
         login = self.c.shop.sign_up(person.email)
-        if login not in self.members():
+        if login in self.unverified:
+            self.invite_unverified(person.email)
+        elif login not in self.members():
             self.c.shop.invite(self.c.org, login, self.random.choice(["member", "owner", "guest"]))
             self.owners.setdefault(login, person)
             self.invited.add(login)
@@ -118,7 +152,12 @@ class Story:
         idp, shop = self.c.idp, self.c.shop
         login = shop.login(person.email)
         acts = {"join": lambda: self.join(self.new_email()), "invite": lambda: self.invite(person),
-                "succeed a stranger": self.succeed_a_stranger}
+                "succeed a stranger": self.succeed_a_stranger,
+                "follow an unverified member": self.follow_an_unverified_member}
+        if not login:
+            acts["invite unverified"] = lambda: self.invite_unverified(person.email)
+        if login in self.unverified:
+            acts["type another email"] = lambda: shop.set_email(login, self.new_email())
         if person.active:
             acts["leave"] = lambda: idp.leave(person)
             acts["delete"] = lambda: getattr(idp, "delete", idp.leave)(person)
@@ -138,7 +177,8 @@ class Story:
 
     def act(self):
         stuck = [owner for login, owner in self.owners.items() if login in self.stuck]
-        person = self.random.choice([*self.people.values(), *stuck * 2])
+        tied = [person for tie in self.ties.values() for person in tie.people]
+        person = self.random.choice([*self.people.values(), *stuck * 2, *tied * 2])
         name, act = self.random.choice(list(self.acts_for(person).items()))
         act()
         if not person.active:
@@ -152,6 +192,8 @@ class Story:
         self.c.change_provider(self.random.choice(["okta", "entra"]))
         self.log.append(f"NEW PROVIDER {type(self.c.idp).__name__}")
         self.unsent = [person for person in self.people.values() if person.active]
+        for login, (email, _) in self.unverified_members().items():  # Their ties may move.
+            self.ties[login].people += [one for one in self.unsent if one.email == email]
         for person in self.random.sample(self.unsent, len(self.unsent)):
             if self.random.random() < 0.8:
                 self.send_again(person)
@@ -162,7 +204,12 @@ class Story:
         self.c.go_live()
         self.log.append("LIVE")
         for _, login, role in self.c.shop.members(self.c.org):
-            if role in ("owner", "guest") and self.owners[str(login)] in self.unsent:
+            if role not in ("owner", "guest"):
+                continue
+            if str(login) in self.unverified:
+                tie = self.ties[str(login)]
+                tie.is_certain &= not any(one in self.unsent for one in tie.people)
+            elif self.owners[str(login)] in self.unsent:
                 self.invited.add(str(login))  # With `keep`, the member stays as `unmanaged`.
         while self.unsent:
             self.unsent.pop().active = False
@@ -191,6 +238,8 @@ class Story:
 
         self.log.append(f"RUN {fault or ''}")
         before = self.emails = self.members()
+        unverified = self.unverified_members()
+        self.note_ties()
         self.joined |= self.passwords.keys() - before.keys()
         staying = {login for login in before if self.owners[login].active} - self.invited
         proxy = failing_requests(lambda: next(requests) == failing_request)
@@ -204,7 +253,10 @@ class Story:
                 self.seen["interrupted runs"] += 1
             else:
                 self.unreported.clear()
-                self.check_result({field: one or [] for field, one in status.items()}, fault)
+                status = {field: one or [] for field, one in status.items()}
+                self.check_result(status, fault)
+                self.check_ties(status, fault)
+        assert self.unverified_members().items() <= unverified.items(), "rule 7"
         assert staying <= self.members().keys(), f"rule 3: {staying - self.members().keys()}"
         self.check_report()
         if job == 0:  # The passwords of an overlapping run are tried when the first run ends.
@@ -217,6 +269,23 @@ class Story:
         if leavers := [login for login in matched if not self.owners[login].active]:
             assert not self.c.is_confirmed(), f"rule 5: {leavers}"
             self.seen["unconfirmed leavers"] += 1
+        if leavers := self.ties.overdue() & self.unverified_members().keys():
+            assert not self.c.is_confirmed(), f"rule 7: {leavers}"
+            self.seen["unconfirmed tied leavers"] += 1
+
+    def check_ties(self, status: dict, fault: str | None) -> None:
+        """The other faults can keep a run from storing its ties."""
+        if fault not in (None, "fail", "skip"):
+            return
+        self.note_ties(is_seen=True)
+        members = self.unverified_members()
+        self.ties.keep_only(members)
+        for login, tie in self.ties.items():
+            if login in status["failing"]:
+                assert tie.may_end, f"rule 7: {login}"
+            else:
+                assert login in status["unmanaged"], f"rule 7: {login}"
+                tie.outlast_run()
 
     def changed(self, login, key, fault):
         """Returns the verdict for a call of `changed`."""
@@ -224,7 +293,10 @@ class Story:
         if fault in ("fail", "skip") and self.random.random() < 0.5:
             verdict = fault
         self.log.append(f"({verdict} {login} {key})")
-        if key and verdict != "fail":
+        if login in self.unverified:
+            assert not key and self.ties[login].may_end, f"rule 7: {login}"
+            self.seen["removals of unverified members"] += 1
+        elif key and verdict != "fail":
             self.check_match(login, self.people[key])
         elif not key and self.owners[login] not in self.unsent:  # Those have no key either.
             self.check_removal(login, verdict)
@@ -270,7 +342,8 @@ class Story:
         assert set(status["failing"]) <= self.protected and not status["pending"], "rule 1"
         if status["state"] == "live":
             # A protected login stays out although `changed` has been told to add it.
-            known = {self.owners[login].key for login in members.keys() | self.protected}
+            known = {self.owners[login].key
+                     for login in members.keys() | self.protected - self.unverified}
             known |= {person["key"] for person in status["waiting"]}
             for key, person in self.people.items():
                 assert key in known or not person.active, f"rule 4: {key}"
