@@ -184,6 +184,56 @@ def test_the_deleted_users_are_read_once_for_each_email(company, settle):
     same([reads(), reads()], [1, 0])
 
 
+def test_a_member_with_a_placeholder_goes_with_a_capital_outside_ascii(company, settle):
+    company.rehearse("åsa")
+    user = company.assign("Åsa")
+    same(settle(), ["åsa"])
+    company.deactivate(user)
+    same(settle(), [])
+    company.assign("åsa", externalId="successor")
+    same(settle(), [])
+
+
+def test_a_missing_copy_does_not_make_a_successors_member_a_leaver(company):
+    """The webhook of the successor is late, so the copy has only the leaver."""
+    [leaver] = company.begin("outsider")
+    delete(company, leaver)
+    company.deliver()
+    successor = company.assign("outsider", externalId="successor")
+    [login] = unverified(company, "outsider")
+    same([company.catch_up(), ties(company)], [["outsider"], {login: successor}])
+
+
+def test_a_lack_of_seats_does_not_betray_a_strangers_login(company, settle):
+    sql("UPDATE logins SET staff = true WHERE id = %s", company.squat("outsider"))
+    company.set_seats(0)
+    begin(company, settle, "outsider", "outsider2")
+    same(company.reasons(), {"outsider": "seat", "outsider2": "seat"})
+
+
+def test_a_leavers_login_is_not_due_under_a_new_email(company, settle):
+    login = company.invite("ann")
+    users = begin(company, settle, "ann")
+    company.deactivate(users["ann"])
+    settle()
+    company.set_email(login, "outsider")
+    company.assign("outsider")
+    settle()
+    same([company.reasons(), company.call("due")], [{"outsider": "former"}, []])
+    same(company.call("accept", claims("outsider")["email"])["refusal"], "unconfirmed")
+
+
+def test_nobody_is_due_or_admitted_during_an_outage(app, company, settle):
+    rehearsing = Company(app)
+    rehearsing.connect()
+    begin(company, settle, "outsider")
+    email = claims("outsider")["email"]
+    same(company.call("due"), [email])
+    cut_off = Gateway(before=lambda path: 400).app
+    same(cut_off.call("due", company.name), [])
+    same(cut_off.call("accept", rehearsing.name, email)["refusal"], "unavailable")
+
+
 def test_a_tie_moves_to_the_new_providers_user(company, settle):
     """The new provider gives the key of a person whom it skips to somebody else."""
     unverified(company, "moved", "skipped", "taken")
