@@ -113,18 +113,43 @@ test('a password finds its user before the webhook', async () => {
   assert.equal((await rollcall.check('acme', 'invited')).user_id, bob.id);
 });
 
+/** A store whose logins are emails. It has only what these tests need. */
+function storeOf(emails) {
+  const logins = new Map([...emails].map((email) => [email, email]));
+  const row = (id) => ({
+    id,
+    email: logins.get(id),
+    name: null,
+    verified: true,
+    staff: false,
+    roles: emails.has(id) ? { acme: ['member'] } : {},
+  });
+  return {
+    members: () => [...emails].map(row),
+    login: (db, org, id) => (logins.has(id) ? row(id) : null),
+    holders: (db, org, email) => [...logins.keys()].filter((id) => logins.get(id) === email),
+    addLogin: (db, org, email) => logins.set(email, email) && email,
+    setEmail: (db, org, id, email) => logins.set(id, email),
+    endCredentials() {},
+    addMember: (db, org, id) => emails.add(id),
+    setRoles() {},
+    removeMember: (db, org, id) => emails.delete(id),
+  };
+}
+
 async function startMembers() {
   const fake = new FakeServer();
   const emails = new Set(['forgotten@acme.example']);
   const members = new Members({
     ...fake.options,
     database: sqlite(new DatabaseSync(':memory:')),
-    list: () => [...emails].map((email) => ({ id: email, email })),
-    create: (db, { email }) => email,
-    changed: (db, { id, open }) => (open ? emails.add(id) : emails.delete(id)),
+    logins: storeOf(emails),
+    roles: ['member'],
   });
   await members.migrate();
-  await members.connect('acme', { provider: 'okta' });
+  await members.connect('acme');
+  fake.customer('acme').verify('acme.example');
+  await members.catchUp();
   const ann = fake.customer('acme').join({ email: 'ann@acme.example' });
   fake.customer('acme').goLive();
   await fake.deliver(members.receive);
@@ -140,7 +165,7 @@ test('members come and go', async () => {
   assert.ok(await members.forget('acme'));
 });
 
-test('status and the timer need no webhook', async () => {
+test('status and the job need no webhook', async () => {
   const { fake, members, emails, ann } = await startMembers();
   ann.change({ email: 'anna@acme.example' });
   fake.customer('acme').join({ email: 'bob@acme.example' });
@@ -154,7 +179,7 @@ test('status and the timer need no webhook', async () => {
   ann.leave();
   assert.deepEqual([...(await members.status('acme')).failing], ['ann@acme.example']);
   await members.catchUp();
-  assert.equal(emails.size, 0);
+  assert.deepEqual([...emails], ['bob@acme.example']);
   fake.down = true;
   assert.equal((await members.status('acme')).checked, false);
 });
@@ -171,6 +196,7 @@ test('the fake explains what it cannot do', async () => {
   const { fake, rollcall } = await start();
   assert.match(await rollcall.link('acme'), /^https:\/\/rollcall.invalid\//);
   assert.throws(() => fake.customer('other'), /`connect` first/);
-  const release = rollcall.connect('acme', { ...fake.signIn, release: true });
-  await assert.rejects(release, /does not support POST .*release-keys/);
+  const response = await fake.options.fetch(`${fake.options.url}/audit`, { method: 'GET' });
+  assert.equal(response.status, 400);
+  assert.match(await response.text(), /does not support GET \/audit/);
 });

@@ -1,40 +1,26 @@
 // Tests the option `report` of `Members` against the fake server.
 import assert from 'node:assert/strict';
-import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import { Members, sqlite } from 'rollcall-client';
-import { FakeServer } from 'rollcall-client/testing';
+import { ApiError } from 'rollcall-client';
+import { Shop } from './shop.js';
+
+const OTHER_APPLICATION = {
+  type: 'https://rollcall.invalid/other-application',
+  detail: 'Switch off.',
+};
 
 /** Each report takes so many seconds. Returns the number of reports that the first run sends. */
 async function reportSlowly(t, seconds) {
-  const fake = new FakeServer();
+  const shop = await Shop.open();
+  for (const name of ['acme', 'birch', 'cedar']) (await shop.connect(name)).goLive();
   const reported = [];
-  const now = performance.now.bind(performance);
-  const clock = t.mock.method(performance, 'now', () => now() + 1000 * seconds * reported.length);
-  const members = new Members({
-    ...fake.options,
-    database: sqlite(new DatabaseSync(':memory:')),
-    report: true,
-    fetch(url, init) {
-      if (init.method === 'PUT' && url.endsWith('/report')) reported.push(url);
-      return fake.options.fetch(url, init);
-    },
-    list: () => [],
-    create: () => null,
-    changed() {},
-  });
-  await members.migrate();
-  for (const name of ['acme', 'birch', 'cedar']) {
-    await members.connect(name, { provider: 'okta' });
-    fake.customer(name).goLive();
-  }
-  await fake.deliver(members.receive);
-  reported.length = 0;
+  shop.edit = (method, path) => void (method === 'PUT' && reported.push(path));
+  const clock = t.mock.method(performance, 'now', () => 1000 * seconds * reported.length);
 
-  await members.catchUp();
+  await shop.run();
   const sent = reported.length;
-  await members.catchUp();
-  await members.catchUp();
+  await shop.run();
+  await shop.run();
   assert.deepEqual([reported.length, new Set(reported).size], [3, 3]);
   clock.mock.restore();
   return sent;
@@ -43,4 +29,40 @@ async function reportSlowly(t, seconds) {
 test('a run reports for a minute, and leaves the rest to the next', async (t) => {
   assert.equal(await reportSlowly(t, 55), 2);
   assert.equal(await reportSlowly(t, 61), 1);
+});
+
+test('the job reports its counts, and `disconnect` ends them', async () => {
+  const shop = await Shop.open();
+  for (const name of ['ann', 'bob']) shop.invite('acme', name);
+  (await shop.connect('acme')).join({ email: 'ann@acme.example' }).leave();
+  await shop.run();
+  const { newest, received, ...report } = await shop.ask('GET', '/directories/acme/report');
+  assert.ok(Date.parse(received) <= Date.now());
+  assert.deepEqual(report, { connected: true, sequence: newest, remaining: 0, unmanaged: 1 });
+  await shop.members.disconnect('acme');
+  assert.equal((await shop.ask('GET', '/directories/acme/report')).connected, false);
+});
+
+test("another application's report is an error, but no other conflict", async () => {
+  const shop = await Shop.open();
+  const acme = await shop.connect('acme');
+  acme.goLive();
+  shop.edit = (method) => method === 'PUT' && [409, { type: '/conflict' }];
+  await shop.run();
+  acme.addGroup('Bakers');
+  shop.edit = (method) => method === 'PUT' && [409, OTHER_APPLICATION];
+  await shop.members.catchUp();
+  assert.equal(shop.failures.length, 1);
+  assert.ok(shop.failures[0] instanceof ApiError);
+  assert.match(shop.failures[0].message, /Switch off/);
+});
+
+test('a disconnection is not repeated if another application reports', async () => {
+  const shop = await Shop.open();
+  await shop.connect('acme');
+  shop.edit = (method) => method === 'PUT' && [409, OTHER_APPLICATION];
+  await shop.members.disconnect('acme');
+  assert.equal(shop.requests.at(-1), 'PUT /directories/acme/report');
+  await shop.run();
+  assert.deepEqual(shop.requests, []);
 });

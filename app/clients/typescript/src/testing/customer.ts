@@ -22,8 +22,8 @@ export type PersonDetails = {
 };
 
 /**
- * A connected customer of the fake server. The fake's API shows each change immediately, but
- * webhooks are sent only when you call `deliver`.
+ * A connected customer of the fake server. The fake's API shows each change immediately, so
+ * `Members.catchUp` applies it. Webhooks are sent only when you call `deliver`.
  */
 export class FakeCustomer {
   /** @internal */
