@@ -323,10 +323,9 @@ def test_taking_over_a_rehearsal_empties_no_customer(app, company):
     _forget(company)
     for user in users:
         company.deactivate(user)
-    company.connect()
+    assert "would remove" in company.refusal()
     same(company.run_timer(), ["ann", "bob"])
-    company.connect()
-    same(company.run_timer(), ["ann", "bob"])
+    _assert_starts_anew(company)
 
 
 def test_going_live_in_a_pause_with_nobody_assigned_empties_no_customer(app):
@@ -339,7 +338,7 @@ def test_going_live_in_a_pause_with_nobody_assigned_empties_no_customer(app):
         company.go_live()
         if is_delivered:
             company.deliver()
-        company.connect()
+        company.refusal()
         same([company.deliver(), company.run_timer()], [["ann"], ["ann"]])
 
 

@@ -5,7 +5,7 @@ from threading import Event
 import pytest
 
 from company import Gateway, sql, undone
-from rig import cleanup, tokens
+from rig import tokens
 from rig_sender import Endpoint
 from scim import events, request, same
 from waiting import wait_until
@@ -28,20 +28,13 @@ def _settle(endpoint):
     wait_until(is_idle)
 
 
-def _add_bystander(company, **settings):
-    """Adds another application's endpoint. It is paused, so nothing is sent to its address."""
-    body = {"url": "http://127.0.0.1:9/", "directory": company.name, "paused": True} | settings
-    path = f"/webhooks/{request('POST', '/webhooks', body).json['id']}"
-    cleanup.callback(request, "DELETE", path, headers=CLOSE)
-
-
-def _requests(timer, part):
-    """Runs the timer twice, and counts its requests that have this part."""
+def _copies(timer):
+    """Runs the timer twice, and counts how often it copies a directory."""
     timer.paths.clear()
     for _ in range(2):
         timer.app.call("catch_up")
-    same(timer.app.call("failures"), [])
-    return sum(part in path for path in timer.paths)
+    same([timer.app.call("failures"), [path for path in timer.paths if "/sync" in path]], [[], []])
+    return sum("/changes" in path for path in timer.paths)
 
 
 def test_a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
@@ -60,13 +53,13 @@ def test_a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
         for person in later:
             company.assign(person)
         _settle(endpoint)
-        same(_requests(timer, "/sync"), 1)
-        _settle(endpoint)
-        same([_requests(timer, "/sync"), list(company.members())], [0, members])
+        # Only a later webhook makes a gap. Without one, the job reads the lost events again.
+        same([_copies(timer), list(company.members())], [len(later), members])
+        same(_copies(timer), 0)
         company.assert_clean()
 
 
-def test_a_sync_that_arrives_during_a_run_is_not_requested_again(company):
+def test_a_gap_that_a_sync_has_mended_during_a_run_is_not_kept(company):
     """The run has read the customer's sequence number before that sync, and its gap after it."""
     company.begin("ann")
     company.catch_up()
@@ -81,7 +74,7 @@ def test_a_sync_that_arrives_during_a_run_is_not_requested_again(company):
     same(sql(f"SELECT id, data::json -> 'last' FROM {gaps}", company.name), [["mended", newest]])
 
 
-def test_without_a_sync_lost_leavers_go_and_can_return(app, company):
+def test_lost_leavers_go_and_can_return(app, company):
     _, *leavers, again = company.begin("ann", "deactivated", "deleted", "erased", "again")
     login = company.login("deleted")
     with undone():
@@ -123,7 +116,7 @@ def _lose_departure(company, user):
 
 
 def test_a_lost_leaver_who_was_declined_gets_no_account_later(app, company):
-    sql("INSERT INTO logins (email, verified) VALUES ('ann@x.example', false)")
+    company.squat("ann")
     _lose_departure(company, *company.begin("ann"))
     company.run_timer()
     sql("UPDATE logins SET verified = true")
@@ -131,14 +124,13 @@ def test_a_lost_leaver_who_was_declined_gets_no_account_later(app, company):
 
 
 def test_a_leaver_whom_an_older_release_has_missed_goes(app, company):
-    """Such a release stores nothing about gaps. If it has missed nobody, no sync follows."""
+    """Such a release stores nothing about gaps."""
     _lose_departure(company, *company.begin("ann"))
-    _add_bystander(company, sync=True)
+    sql("DELETE FROM rollcall_items WHERE kind = 'gap'")
     timer = Gateway()
-    for syncs in 1, 0:
-        sql("DELETE FROM rollcall_items WHERE kind = 'gap'")
-        same([_requests(timer, "/sync"), list(company.members())], [syncs, ["bob"]])
-    same(_requests(timer, "/access-list"), 0)
+    same([_copies(timer), list(company.members())], [1, ["bob"]])
+    same(_copies(timer), 0)
+    assert not any("/access-list" in path for path in timer.paths), timer.paths
 
 
 def test_a_leaver_whose_event_has_expired_goes(app, company):
@@ -153,66 +145,56 @@ def test_a_leaver_whose_event_has_expired_goes(app, company):
 
 def test_a_failed_request_is_repeated_by_the_next_timer(app, company):
     _lose_departure(company, *company.begin("ann"))
-    _add_bystander(company, sync=True)
-    for part, members in ("/access-list", ["ann", "bob"]), ("/sync", ["bob"]):
+    for part, members in ("/access-list", ["ann", "bob"]), ("/changes", ["bob"]):
         broken = Gateway(lambda path: 502 if part in path else None).app
         broken.call("catch_up")
         same([len(broken.call("failures")), list(company.members())], [1, members])
-    same(_requests(Gateway(), "/sync"), 1)
+    same(_copies(Gateway()), 1)
 
 
 def test_people_who_join_or_return_after_the_listing_stay(app, company):
     def interfere(path):
-        if "/access-list" in path:
+        if "/access-list" in path and "cy" not in company.members():
             company.reactivate(ann)
             company.assign("cy")
             company.deliver()
 
     [ann] = company.begin("ann")
     _lose_departure(company, ann)
-    _requests(Gateway(after=interfere), "")
+    _copies(Gateway(after=interfere))
     same(list(company.members()), ["ann", "bob", "cy"])
 
 
-def test_a_selection_of_types_causes_no_sync_and_hides_no_leaver(app, company):
+def test_a_selection_of_types_hides_neither_a_group_nor_a_leaver(app, company):
     ann, bob = company.begin("ann", "bob")
     endpoint = Endpoint(company, members=True, token=tokens["support"])
     same(request("PATCH", endpoint.path, {"sync": False, "types": USER_TYPES}).status, 200)
-    _add_bystander(company, sync=True)
-    timer = Gateway()
-    company.group(ann)
-    company.assign("cy")
-    company.group(ann, name="cooks")
-    _settle(endpoint)
-    same(_requests(timer, "/sync"), 0)
-    assert not any("/access-list" in path for path in timer.paths), timer.paths
-
+    group = company.group(ann)
     company.delete(bob)
-    company.assign("di")
+    company.assign("cy")
     _settle(endpoint)
-    same([_requests(timer, "/sync"), list(company.members())], [0, ["ann", "cy", "di"]])
+    same([_copies(Gateway()), list(company.members())], [1, ["ann", "cy"]])
+    same(company.members()["ann"]["groups"], [group])
 
 
-def test_another_applications_selection_explains_no_loss(app, company):
+def test_a_lost_role_is_made_up_for(app, company):
     [ann] = company.begin("ann")
-    for settings in {"sync": True}, {"types": ["user.created"]}, {"types": ["user.updated"]}:
-        _add_bystander(company, **settings)
     with undone():
         company.map_bakers(ann)
         company.deliver()
-    company.rename(ann, "anna")
+    company.assign("bob")
     company.deliver()
-    same(_requests(Gateway(), "/sync"), 1)
+    same([_copies(Gateway()), company.members()["ann"]["role"]], [1, "baker"])
 
 
-def test_late_webhooks_cause_no_sync(app, company):
+def test_late_webhooks_cause_no_copy(app, company):
     [ann] = company.begin("ann")
     endpoint = Endpoint(company, members=True, token=tokens["support"])
     timer = Gateway()
     is_released = Event()
     endpoint.before = lambda messages: is_released.wait(PATIENCE_S)
     company.deactivate(ann)
-    same([_requests(timer, "/sync"), company.members()], [0, {}])
+    same([_copies(timer), company.members()], [0, {}])
     is_released.set()
     _settle(endpoint)
-    same(_requests(timer, "/sync"), 0)
+    same(_copies(timer), 0)

@@ -70,9 +70,13 @@ def test_malformed_events_confirm_nothing_and_hold_up_no_other_customer(app, com
     company.assert_confirmed()
 
 
-def test_malformed_oldest_events_do_not_count_as_expired(company, ann):
+def test_malformed_events_of_a_joiner_do_not_count_as_lost(company, ann):
     company.assign("cy")
-    _assert_nothing_changes(company, "/events?limit=1", _pages("events")[:-1])
+    _assert_nothing_changes(company, "/events?order", _pages("events"))
+    gateway = Gateway()
+    gateway.app.call("catch_up")
+    same([path for path in gateway.paths if "/changes" in path], [])
+    same(list(company.members()), ["ann", "bob", "cy"])
 
 
 def test_malformed_people_give_no_report_and_no_false_status(company, ann):
@@ -85,15 +89,30 @@ def test_malformed_people_give_no_report_and_no_false_status(company, ann):
     same(list(company.members()), ["bob"])
 
 
-@pytest.mark.parametrize("part, bodies", [("/access-list", _pages("users")), ("/webhooks", ARRAYS)])
-def test_a_lost_event_is_still_mended_after_malformed_lists(company, ann, part, bodies):
+def _lose_departure(company, user):
     with undone():
-        company.deactivate(ann)
+        company.deactivate(user)
         company.deliver()
     company.assign("cy")
     company.deliver()
-    _assert_nothing_changes(company, part, bodies)
+
+
+def test_a_lost_event_is_still_mended_after_malformed_lists(company, ann):
+    _lose_departure(company, ann)
+    _assert_nothing_changes(company, "/access-list", _pages("users"))
     same(company.run_timer(), ["bob", "cy"])
+
+
+@pytest.mark.parametrize("part, bodies", [("/changes", _pages("changes")),
+                                          ("/users?active=false", ARRAYS)])
+def test_a_malformed_copy_removes_only_the_leaver_and_confirms_nothing(company, ann, part, bodies):
+    _lose_departure(company, ann)
+    before = company.report()["received"]
+    for app in _forging(part, bodies):
+        _assert_job_fails(app, company)
+        same([list(company.members()), company.report()["received"]], [["bob", "cy"], before])
+    same(company.run_timer(), ["bob", "cy"])
+    company.assert_confirmed()
 
 
 def test_a_malformed_search_does_not_remove_a_recreated_person(company, ann):

@@ -68,19 +68,19 @@ def test_an_invitation_that_nobody_has_noticed_keeps_no_leaver(app, company):
     same(company.catch_up(), [])
 
 
-def test_whoever_accepts_after_being_deleted_stays_unmanaged(app, company):
+def test_whoever_accepts_after_being_deleted_leaves_unless_the_user_was_erased(app, company):
     deleted, erased, unseen = company.begin("outsider1", "outsider2", "outsider3")
     company.delete(deleted)
     company.erase(erased)
     company.deliver()
-    people = ["outsider1", "outsider2", "outsider3"]
-    logins = [company.invite(person) for person in people]
+    for person in "outsider1", "outsider2", "outsider3":
+        company.invite(person)
     company.delete(unseen)
     with failing("members"):
         app.receive(company)
     assert app.call("failures")
-    same(company.catch_up(), people)
-    same(sorted(company.call("status")["unmanaged"]), logins)
+    same(company.catch_up(), ["outsider2"])
+    company.reports(unmanaged=[company.login("outsider2")])
 
 
 def test_a_login_stays_out_after_an_erasure_until_somebody_is_assigned(app, company):
@@ -131,8 +131,10 @@ def test_a_second_login_leaves_with_its_person(app, company):
         same(company.deliver(), [] if is_compared else sorted([second, third]))
         if leave == company.erase:
             same(rows_with(f"{first}|{second}|{third}"), [])
-        # Nothing ties a login that no comparison has seen to a person who is deleted.
-        unseen = [] if is_compared or leave == company.deactivate else sorted([second, third])
+        # If no comparison has seen a login, it is tied to a deleted person only by the email, and
+        # to an erased one not at all.
+        untied = {company.deactivate: [], company.delete: [third], company.erase: [second, third]}
+        unseen = [] if is_compared else sorted(untied[leave])
         same([company.catch_up(), len(company.call("status")["unmanaged"])], [unseen, len(unseen)])
         sql("DELETE FROM members")
 
@@ -184,21 +186,23 @@ def test_a_second_login_of_the_rehearsal_leaves_even_if_members_fails(app, compa
     same([list(company.members()), company.catch_up()], [[], []])
 
 
-def test_a_second_login_stays_if_it_is_kept_or_may_be_anothers(app, company):
-    *leavers, heir = company.begin("ann", "bob", "kim", "heir")
-    for user, person in zip(leavers, ["owner", "shared", "passed"]):
+def test_only_the_job_removes_a_second_login_that_was_promoted_or_may_be_anothers(app, company):
+    """The job follows the ties. The founder has been an owner from the start, and so has none."""
+    *leavers, heir = company.begin("ann", "bob", "kim", "lee", "heir")
+    people = ["promoted", "shared", "passed", "founder"]
+    for user, person in zip(leavers, people):
         company.patch(user, ("replace", "emails", [{"value": claims(person)["email"]}]))
-        company.invite(person)
+        company.invite(person, "owner" if person == "founder" else "member")
     company.patch(heir, ("replace", "userName", "shared@x.example"))
     company.deliver()
     company.catch_up()
     company.rename(leavers[2], "kim")
     company.patch(heir, ("replace", "emails", [{"value": "passed@x.example"}]))
     company.deliver()
-    sql("UPDATE members SET role = 'owner' WHERE login = %s", company.login("owner"))
+    company.set_role("promoted", "owner")
     for user in leavers:
         company.erase(user)
-    same([company.deliver(), company.catch_up()], [["heir", "owner", "passed", "shared"]] * 2)
+    same([company.deliver(), company.catch_up()], [sorted([*people, "heir"]), ["founder", "heir"]])
 
 
 def test_a_leaver_with_a_second_login_reads_few_rows(app, company):
@@ -244,7 +248,7 @@ def test_a_removed_leaver_cannot_enter_with_another_login_ahead_of_the_webhook(a
     company.invite("anna")
     same([company.run_timer(), company.deliver()], [[], []])
     company.assign("ann")
-    same(company.deliver(), ["anna"])
+    same(company.deliver(), ["ann"])
 
 
 def test_a_new_login_leaves_if_a_look_ahead_hides_the_old_ones_removal(app, company):

@@ -50,11 +50,11 @@ def test_nothing_is_reported_if_the_option_is_off(company):
     assert not [path for path in gateway.paths if "/report" in path]
 
 
-def test_a_quiet_turn_only_reads_the_report(company):
+def test_a_quiet_turn_only_reads_the_report_and_the_domains(company):
     _begin(company, "ann")
     gateway = Gateway()
     gateway.app.call("catch_up")
-    same(gateway.paths, [f"{company.root}/report"])
+    same(gateway.paths, [f"{company.root}/report", f"{company.root}/domains"])
 
 
 def test_owners_and_unverified_members_are_counted_and_do_not_prevent_a_confirmation(company):

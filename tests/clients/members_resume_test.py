@@ -153,19 +153,18 @@ def test_a_pause_loses_nothing_if_the_keys_are_names(app, company):
     same([company.run_timer(), company.waiting()], [["kim", "lee"], [["ann", None, True]]])
 
 
-def test_a_repeated_takeover_still_requests_its_sync(app, company):
+def test_a_repeated_takeover_still_gets_its_copy(app, company):
     company.connect()
     company.assign("ann")
     company.deliver()
     company.call("forget")
-    broken = Gateway(before=lambda path: path == "/webhooks" and 500)
+    broken = Gateway(before=lambda path: path.endswith("/domains") and 500)
     broken.app.fails("connect", company.name, provider="okta")
     company.assign("bob")
     company.deliver()
-    same(len(sql("SELECT id FROM rollcall_items WHERE kind = 'user'")), 1)
-    gateway = Gateway()
-    gateway.app.call("connect", company.name, provider="okta")
-    assert "/webhooks" in gateway.paths
+    company.connect()
+    company.go_live_with()
+    same(company.run_timer(), ["ann", "bob"])
 
 
 def test_a_late_return_does_not_readmit_a_person_who_has_left_again(app, company):

@@ -112,8 +112,9 @@ def test_a_member_whose_roles_are_behind_is_failing(app, company):
     company.deliver()
     company.assert_clean()
     company.delete(group)
-    company.run_timer()
     same(_people(company, "failing"), ["ann"])
+    company.run_timer()
+    company.assert_clean()
 
 
 def test_a_rehearsal_has_unmanaged_members_but_nobody_is_late(app, company):

@@ -1,4 +1,4 @@
-"""`Members.catch_up` reaches every customer, and closes leavers whose webhooks are late."""
+"""`Members.catch_up` reaches every customer, and applies the events whose webhooks are late."""
 import itertools
 
 import pytest
@@ -44,13 +44,13 @@ def test_customers_without_work_share_the_search_for_it(app, language):
 def test_without_webhooks_all_leavers_go_and_one_who_returned_stays(app, company):
     _, returned, *leavers = company.begin("ann", "returned", *range(130))
     same(len(company.run_timer()), 132)
-    row = company.members()["returned"]
+    login = company.login("returned")
     company.deactivate(returned)
     ways = itertools.cycle([company.deactivate, company.delete, company.erase])
     for leave, user in zip(ways, leavers):
         leave(user)
     company.reactivate(returned)
-    same([company.run_timer(), company.members()["returned"]], [["ann", "returned"], row])
+    same([company.run_timer(), company.login("returned")], [["ann", "returned"], login])
     company.assert_clean()
     same(company.deliver(), ["ann", "returned"])
 
@@ -75,21 +75,23 @@ def test_late_webhooks_readmit_no_leaver_until_the_return(app, company):
     company.deactivate(ann)
     same(company.catch_up(), [])
     app.call("receive", *earlier)
+    same(company.members(), {})
     company.reactivate(ann)
-    same([company.run_timer(), company.deliver(), company.login("ann")], [[], ["ann"], login])
+    same([company.run_timer(), company.deliver(), company.login("ann")], [["ann"], ["ann"], login])
 
 
-def test_nothing_but_leaving_is_taken_from_the_directory(app, company):
+def test_late_webhooks_change_nothing_that_the_timer_has_applied(app, company):
     company.invite("ann")
     company.connect(settings={"default_role": "baker"})
-    company.deliver()
-    company.run_timer()
-    before = company.snapshot()
     company.assign("ann")
     company.assign("bob")
     company.go_live()
     company.run_timer()
-    same(company.snapshot(), before)
+    before = company.members()
+    same({person: row["role"] for person, row in before.items()}, {"ann": "baker", "bob": "baker"})
+    attempts("admissions")
+    company.deliver()
+    same([company.members(), attempts("admissions")], [before, 0])
 
 
 def test_a_paused_customer_and_a_missing_directory_are_left_alone(app, company):
@@ -177,7 +179,7 @@ def test_a_rehearsal_that_the_timer_overtakes_admits_only_the_right_people(app, 
     company.patch(ann, ("replace", "externalId", "key-ann"))
     company.delete(company.assign("tester"))
     company.go_live()
-    same([company.run_timer(), company.deliver()], [[], ["ann"]])
+    same([company.run_timer(), company.deliver()], [["ann"], ["ann"]])
     same(calls("synced", "user_key"), ["key-ann"])
 
 
@@ -190,9 +192,8 @@ def test_a_return_brings_no_former_team_back(app, company):
     sql("TRUNCATE calls")
     company.reactivate(ann)
     company.run_timer()
-    same(calls("synced", "open"), [])
     company.deliver()
-    same(company.members()["ann"]["groups"], [])
+    same([calls("synced", "groups"), company.members()["ann"]["groups"]], [[[]], []])
 
 
 def test_renames_that_the_timer_overtakes_keep_their_order(app, company):
@@ -320,9 +321,11 @@ def test_overlapping_timers_reach_a_later_customers_leaver(app, company):
 def test_a_leaver_whose_callback_fails_holds_up_no_other(app, company):
     for user in company.begin("ann", "bob"):
         company.deactivate(user)
-    with failing("synced", id=company.login("ann")):
+    ann = company.login("ann")
+    with failing("synced", id=ann):
         app.call("catch_up")
-    same([len(app.call("failures")), list(company.members())], [1, ["ann"]])
+    assert {one["id"] for one in app.call("failures")} == {ann}
+    same(list(company.members()), ["ann"])
     same(company.run_timer(), [])
 
 

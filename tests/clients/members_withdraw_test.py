@@ -234,11 +234,11 @@ def test_a_second_login_whose_announcement_was_lost_is_not_listed(company):
     company.rehearse("liz")
     user = company.assign("liz")
     company.deliver()
-    company.rename(user, "beth")
     company.invite("beth")
-    company.rename(user, "eliza")
     with undone():
         company.run_timer()
+    company.rename(user, "beth")
+    company.rename(user, "eliza")
     same(company.listed(), ["beth"])
     company.deliver()
     company.run_timer()
