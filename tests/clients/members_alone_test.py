@@ -37,14 +37,17 @@ def _copied(company):
     return [sql("""SELECT kind, id, data::jsonb - 'sequence' FROM rollcall_items
                    WHERE customer = %s AND kind IN ('user', 'group') ORDER BY 1, 2""",
                 company.name),
-            sorted(sql("SELECT to_jsonb(one) - 'sequence' FROM rollcall_memberships one "
-                       "WHERE customer = %s", company.name), key=str)]
+            sql("SELECT group_id, member_id FROM rollcall_memberships WHERE customer = %s "
+                "ORDER BY 1, 2", company.name)]
 
 
 def _crowd(app):
-    """Connects more customers than two runs reach. Later customers come last in the turn."""
-    for _ in range(205):
-        app.call("connect", Company(app).name)
+    """Adds more customers than two runs reach. They are disconnected, and come first."""
+    first = Company(app)
+    first.connect()
+    first.call("disconnect")
+    sql("""INSERT INTO rollcall_customers (name, data)
+           SELECT 'a' || number, data FROM rollcall_customers, generate_series(1, 205) number""")
 
 
 def _stored_cursor():
