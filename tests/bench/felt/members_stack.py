@@ -103,7 +103,7 @@ class MembersStack(Stack):
         folder = self._folder()
         [wheel] = side.tree.glob("build/clients/*.whl")
         shutil.unpack_archive(wheel, folder, "zip")
-        shutil.copytree(side.tree / "tests/bench/felt/wsgi", folder, dirs_exist_ok=True)
+        shutil.copytree(ROOT / "tests/bench/felt/wsgi", folder, dirs_exist_ok=True)
         if side.kind == "django":
             self._install_django(folder, files_of(side.tree, "django", "python"))
         return folder

@@ -5,27 +5,28 @@ from typing import Any
 from wsgiref.types import StartResponse, WSGIEnvironment
 
 import psycopg2
-from rollcall_client import Account, Members, Owns, Row
+from rollcall_client import LoginRow, Members
 
-LIST = """
-    SELECT id, CASE WHEN verified THEN email END, name, role = 'owner'
+MEMBERS = """
+    SELECT id, email, name, verified, staff, json_build_object(org, ARRAY[role])
     FROM memberships JOIN logins ON id = login
     WHERE org = %(org)s AND (%(ids)s::int[] IS NULL OR id = ANY(%(ids)s::int[]))"""
+LOGIN = """
+    SELECT id, email, name, verified, staff,
+      (SELECT coalesce(json_object_agg(org, ARRAY[role]), '{}') FROM memberships WHERE login = id)
+    FROM logins WHERE id = %(id)s AND coalesce(email, '') NOT LIKE '%%@former.invalid'"""
+HOLDERS = "SELECT id FROM logins WHERE lower(email) = lower(%(email)s)"
 ADD_LOGIN = """
-    INSERT INTO logins (email, name, verified) VALUES (lower(%(email)s), %(name)s, true)
-    ON CONFLICT DO NOTHING"""
-FIND_LOGIN = "SELECT id FROM logins WHERE email = lower(%(email)s) AND verified"
-FIND_MEMBER = """
-    SELECT email, role FROM logins
-    LEFT JOIN memberships ON org = %(org)s AND login = id WHERE id = %(id)s"""
-PUT_MEMBER = """
-    INSERT INTO memberships (org, login, role) VALUES (%(org)s, %(id)s, %(role)s)
-    ON CONFLICT (org, login)
-    DO UPDATE SET role = %(role)s WHERE %(is_live)s AND memberships.role <> 'owner'"""
-RENAME = """
-    UPDATE logins SET email = lower(%(email)s) WHERE id = %(id)s AND NOT EXISTS (
-      SELECT FROM memberships WHERE login = %(id)s AND (org <> %(org)s OR role = 'owner')
-    ) AND NOT EXISTS (SELECT FROM logins WHERE email = lower(%(email)s))"""
+    INSERT INTO logins (email, name, verified) VALUES (%(email)s, %(name)s, true) RETURNING id"""
+SET_EMAIL = "UPDATE logins SET email = %(email)s, verified = true WHERE id = %(id)s"
+END_CREDENTIALS = """
+    WITH ended AS (DELETE FROM sessions WHERE login = %(id)s)
+    UPDATE logins SET password = NULL WHERE id = %(id)s"""
+ADD_MEMBER = "INSERT INTO memberships (org, login, role) VALUES (%(org)s, %(id)s, %(role)s)"
+SET_ROLES = """
+    UPDATE memberships SET role = %(new)s
+    WHERE org = %(org)s AND login = %(id)s AND role = %(old)s"""
+REMOVE_MEMBER = "DELETE FROM memberships WHERE org = %(org)s AND login = %(id)s"
 
 
 def query(db: Any, statement: str, **values: object) -> list[Any]:
@@ -34,45 +35,43 @@ def query(db: Any, statement: str, **values: object) -> list[Any]:
         return cursor.fetchall() if cursor.description else []
 
 
-def list_members(db: Any, org: str, ids: list[str] | None) -> list[Row]:
-    return [Row(*row) for row in query(db, LIST, org=org, ids=ids and list(map(int, ids)))]
+class Store:
+    def members(self, db: Any, org: str, ids: list[str] | None) -> list[LoginRow]:
+        rows = query(db, MEMBERS, org=org, ids=ids and list(map(int, ids)))
+        return [LoginRow(*row) for row in rows]
 
+    def login(self, db: Any, org: str, id: str) -> LoginRow | None:
+        return next((LoginRow(*row) for row in query(db, LOGIN, id=id)), None)
 
-def create(db: Any, person: Account, owns: Owns) -> int | None:
-    if not owns(person.email):
-        return None
-    query(db, ADD_LOGIN, email=person.email, name=person.name)
-    found = query(db, FIND_LOGIN, email=person.email)
-    return found[0][0] if found else None
+    def holders(self, db: Any, org: str, email: str) -> list[int]:
+        return [id for id, in query(db, HOLDERS, email=email)]
 
+    def add_login(self, db: Any, org: str, email: str, name: str | None) -> int:
+        return query(db, ADD_LOGIN, email=email, name=name)[0][0]
 
-def changed(db: Any, person: Account, owns: Owns) -> None:
-    member = {"org": person.customer, "id": person.id}
-    if not person.open:
-        query(db, "DELETE FROM memberships WHERE org = %(org)s AND login = %(id)s", **member)
-        return
-    found = query(db, FIND_MEMBER, **member)
-    if not found:
-        return
-    [(email, old_role)] = found
-    role = "admin" if "admin" in (person.roles or []) else "member"
-    if not old_role or (person.roles is not None and old_role != role):
-        query(db, PUT_MEMBER, **member, role=role, is_live=person.roles is not None)
-    if email == (person.email or "").lower():
-        return
-    if owns(email) and owns(person.email):
-        query(db, RENAME, **member, email=person.email)
+    def set_email(self, db: Any, org: str, id: str, email: str) -> None:
+        query(db, SET_EMAIL, id=id, email=email)
+
+    def end_credentials(self, db: Any, org: str, id: str) -> None:
+        query(db, END_CREDENTIALS, id=id)
+
+    def add_member(self, db: Any, org: str, id: str, roles: list[str]) -> None:
+        query(db, ADD_MEMBER, org=org, id=id, role=roles[0])
+
+    def set_roles(self, db: Any, org: str, id: str, old: list[str], new: list[str]) -> None:
+        query(db, SET_ROLES, org=org, id=id, old=old[0], new=new[0])
+
+    def remove_member(self, db: Any, org: str, id: str) -> None:
+        query(db, REMOVE_MEMBER, org=org, id=id)
 
 
 members = Members(
     environ["ROLLCALL_URL"],
     environ["ROLLCALL_TOKEN"],
     secret=environ["WEBHOOK_SECRET"],
-    domains=True,
-    report=True,
-    list=list_members,
-    create=create,
-    changed=changed,
+    logins=Store(),
+    roles=["admin", "member"],
+    report=True,  # The last release needs this.
 )
 connection = psycopg2.connect("")
 members.migrate(connection)
