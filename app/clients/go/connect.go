@@ -22,8 +22,8 @@ type Options struct {
 	Imported bool
 }
 
-// ErrConnectRefused matches, with errors.Is, each error of Connect that somebody must resolve before the call can
-// succeed, such as a missing role or a directory that has been live. The error's text says what to do.
+// ErrConnectRefused matches, with errors.Is, the refusals of Connect: a missing role, a directory that has been used,
+// and an import that would remove most members. The error's text says what to do.
 var ErrConnectRefused = errors.New("rollcall: the connection is refused")
 
 // A connectRefusal matches ErrConnectRefused, and has a text of its own.
