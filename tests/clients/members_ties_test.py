@@ -256,6 +256,24 @@ def test_a_tie_moves_to_the_new_providers_user(company, settle):
     same(settle(), ["guest", "owner"])
 
 
+def test_a_tie_does_not_apply_again_once_its_member_was_matched(company):
+    """No comparison runs between the match and the release of the external IDs."""
+    [login] = unverified(company, "ann")
+    company.connect()
+    ann = company.assign("ann")
+    company.deliver()
+    company.catch_up()
+    sql("UPDATE logins SET verified = true WHERE id = %s", login)
+    company.patch(ann, ("replace", "displayName", "Ann"))
+    company.deliver()
+    company.call("disconnect")
+    company.deactivate(ann)
+    company.release_keys()
+    company.deliver()
+    company.connect()
+    same([company.catch_up(), ties(company)], [["ann"], {}])
+
+
 def test_ties_end_with_their_directory(company, settle):
     """The new directory gives Ann's user id to Bob."""
     unverified(company, "ann")

@@ -12,7 +12,8 @@ import { leaversAfter } from '../engine/leavers.js';
 import type { Writer } from '../engine/writer.js';
 import { pathOf } from '../http/api.js';
 import { isConnectedDirectory, type CopiedUser } from '../provisioning/copy.js';
-import type { Customer } from '../records.js';
+import type { Account, Customer } from '../records.js';
+import { fold } from '../rules/identity.js';
 import type { Found } from '../rules/messages.js';
 import { blankTie, hasLeft, People, withLeavers, type Tie, type Unmatched } from '../rules/ties.js';
 import { Items, storedTies } from '../storage/items.js';
@@ -286,10 +287,26 @@ export async function tieBeforeEvents<C>(
     }
     const names = users.flatMap(({ email, userName }) => [email, userName]);
     const addresses = new Set(names.flatMap((name) => (name ? [name.toLowerCase()] : [])));
-    const due = keyless.filter((pair) => isMarked(pair) || addresses.has(emailOf(pair)));
+    // The events themselves match or remove a member who has verified one of these addresses.
+    const exact = new Set(names.flatMap((name) => fold(name) ?? []));
+    const needsTie = (pair: Pair): boolean =>
+      addresses.has(emailOf(pair)) && !exact.has(fold(pair.row?.email) ?? '');
+    const due = keyless.filter((pair) => isMarked(pair) || needsTie(pair));
     return due.length > 0 ? new Ties(engine, customer, due).read(store) : null;
   });
   await ties?.tieBefore(named.filter(({ sequence }) => sequence > customer.sequence));
+}
+
+/**
+ * Ends the ties of the members whom webhooks have matched since the last comparison. Call it before
+ * accounts lose their users or external IDs, or those ties would apply again.
+ */
+export async function endTiesOfMatched<C>({ store }: Writer<C>): Promise<void> {
+  const items = storedTies(store);
+  const ties = await items.all();
+  for (const account of await store.accounts(ties.map(({ login }) => ['id', login]))) {
+    if (await isMatched(store, account)) await items.delete(account.id);
+  }
 }
 
 /**
@@ -364,9 +381,7 @@ async function expelTied<C>(writer: Writer<C>, ties: Tie[]): Promise<void> {
     if (isDeepStrictEqual(await items.get(tie.login), tie)) logins.push(tie.login);
   }
   for (const pair of (await readPairs(app, store, logins)).filter(isKeyless)) {
-    const userId = pair.account?.user_id;
-    const own = userId ? await copiedUsers(store).get(userId) : null;
-    if (asUnmatched(pair, new People(customer, own ? [own] : []))) await expelMember(writer, pair);
+    if (!pair.account || !(await isMatched(store, pair.account))) await expelMember(writer, pair);
   }
 }
 
@@ -376,6 +391,11 @@ async function expelMember<C>(writer: Writer<C>, { id, row, account }: Pair): Pr
   const email = row.email ?? row.unverifiedEmail;
   await writer.take({ do: 'expel', account: id, email, keep: row.keep, people: [] });
   await storedTies(writer.store).delete(id);
+}
+
+async function isMatched<C>(store: Store<C>, account: Account): Promise<boolean> {
+  if (account.user_key || !account.user_id) return Boolean(account.user_key);
+  return Boolean((await copiedUsers(store).get(account.user_id))?.user.externalId);
 }
 
 function copiedUsers<C>(store: Store<C>): Items<C, CopiedUser> {
