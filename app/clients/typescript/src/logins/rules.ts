@@ -177,7 +177,9 @@ async function rename<C>(reader: LoginReader<C>, login: Login, person: Account):
   const email = emailOf(person);
   const writesEmail = email !== login.email && (await isFree(reader, login, email));
   if (writesEmail) await store.setEmail(db, org, login.id, email);
-  if (person.name && person.name !== login.name) {
+  // A placeholder for a login without a name is named after the email.
+  const isSubstitute = !person.user_key && person.name === person.email;
+  if (person.name && person.name !== login.name && !isSubstitute) {
     await store.setName?.(db, org, login.id, person.name);
   }
   return writesEmail;
