@@ -20,7 +20,7 @@ import type { Draft } from './draft.js';
 import { suspendUnassigned } from './forgotten.js';
 import { rememberDeletedUser, watchGuests } from './guests.js';
 import { hasSubject } from './issuers.js';
-import { noteSecondLogins } from './logins.js';
+import { hashEmail, noteSecondLogins } from './logins.js';
 import { rebindLostUser } from './lost-users.js';
 import type { Answer, Found, Message, User, UserEvent } from './messages.js';
 import type { Account, Customer } from './records.js';
@@ -295,14 +295,20 @@ export function findAccount(draft: Draft, user: User): Account | undefined {
 }
 
 /**
- * Returns the member whose email a deleted person has on being created again. If the person's old
- * login came back instead, that member would outlast the person's leaving.
+ * Returns the member whose email a leaver has on returning. If the person's old login came back
+ * instead, that member would outlast the person's leaving.
  */
 function memberReplacing(draft: Draft, old: Account, user: User): Account | undefined {
-  const isRecreated = !old.open && old.user_id !== null && old.user_id !== user.id;
-  if (!draft.features.members || !isRecreated || old.entered_key || old.subject) return undefined;
+  if (!draft.features.members || old.open || !old.user_id) return undefined;
+  if (old.entered_key || old.subject) return undefined;
   const bound = draft.boundTo(user);
-  if (bound) return mayBeAnnounced(bound) && !bound.removed ? bound : undefined;
+  if (bound === old) {
+    const isOwn = (address?: string | null): boolean =>
+      Boolean(address && old.login_hash === hashEmail(old.customer, address));
+    if (old.leaver !== 'left' || isOwn(user.email) || isOwn(user.userName)) return undefined;
+  } else if (bound) {
+    return mayBeAnnounced(bound) && !bound.removed ? bound : undefined;
+  }
   const member = invitationFor(draft, user) ?? announcedAs(draft, user);
   return member?.removed ? undefined : member;
 }
