@@ -223,6 +223,24 @@ def test_a_leavers_login_is_not_due_under_a_new_email(company, settle):
     same(company.call("accept", claims("outsider")["email"])["refusal"], "unconfirmed")
 
 
+def test_former_follows_the_login_and_not_the_email(company, settle):
+    """Ann was a member before she verified her email, and the leaver's login has been retired."""
+    [ann] = unverified(company, "ann")
+    retired = company.invite("outsider")
+    users = begin(company, settle, "outsider")
+    company.expel("ann")
+    company.deactivate(users["outsider"])
+    settle()
+    sql("UPDATE logins SET verified = true WHERE id = %s", ann)
+    company.set_email(retired, "retired")
+    company.assign("ann")
+    company.assign("outsider", externalId="successor", userName="successor")
+    settle()
+    same(company.reasons(), {"ann": "former", "outsider": "domain"})
+    same(company.call("accept", claims("ann")["email"])["refusal"], "unconfirmed")
+    assert company.call("accept", claims("outsider")["email"])["login"] not in (None, retired)
+
+
 def test_nobody_is_due_or_admitted_during_an_outage(app, company, settle):
     rehearsing = Company(app)
     rehearsing.connect()

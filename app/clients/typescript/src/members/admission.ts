@@ -6,12 +6,11 @@ import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
 import { keyOf } from '../rules/binding.js';
 import { fold } from '../rules/identity.js';
-import { hashEmail } from '../rules/logins.js';
 import type { User } from '../rules/messages.js';
 import { isManaged } from '../rules/roster.js';
 import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
-import type { Outsider, Reading, Waiting } from './status.js';
+import type { Outsider, Reading } from './status.js';
 
 /** A login that holds an email, and what the library knows of it. */
 export type Holder = {
@@ -50,7 +49,8 @@ export class Admission {
     // The directory may be live while its webhook is late. Going live has then already removed the
     // unassigned people, and so would miss this one.
     if (this.reading.status.state === 'rehearsal' && !this.reading.isDirectoryLive) return null;
-    const refusal = (holder && this.#refusalOfFormerMember(holder)) ?? this.#refusalOfPerson();
+    const refusal =
+      (holder && this.#refusalOfFormerMember(holder)) ?? this.#refusalOfPerson(holder);
     return refusal ?? (this.isKnownLeaver(holder) ? 'unassigned' : null);
   }
 
@@ -58,9 +58,15 @@ export class Admission {
     return !this.refusalByStatus() && !this.refusalByHolder(holder);
   }
 
-  /** Returns true if the login, which is no member, belonged to another person. */
-  wasAnothers(holder: Holder): boolean {
-    return this.#refusalOfFormerMember(holder) !== null;
+  /**
+   * Returns true if a waiting person would get a login that was another member's. Once the former
+   * member's login has given up the email, nobody inherits anything.
+   */
+  isInherited(holder: Holder | null): boolean {
+    const account = holder?.account;
+    if (!account) return false;
+    if (this.#waiting.some(({ entry }) => entry.former !== null)) return true;
+    return !holder.held && !this.#waiting.every(({ user }) => belongsTo(account, user));
   }
 
   /** After a restore, a leaver may seem to be waiting. The next run would remove them. */
@@ -75,7 +81,7 @@ export class Admission {
     if (isMatched(holder)) return 'conflict';
     if (holder.login.verified || this.options.guest) return 'member';
     if (held.includes(OWNER) && !this.options.confirmed) return 'unconfirmed';
-    return this.#refusalOfPerson();
+    return this.#refusalOfPerson(holder);
   }
 
   /**
@@ -85,26 +91,20 @@ export class Admission {
   #refusalOfFormerMember({ account, wasAssigned }: Holder): Refusal | null {
     if (!account) return null;
     if (this.#waiting.length === 0) return wasAssigned && this.options.guest ? 'unassigned' : null;
-    if (this.#waiting.every(({ user }) => belongsTo(account, user))) return null;
-    if (wasAssigned && account.open) return 'conflict';
-    const hadEmail = account.login_hash === hashEmail(account.customer, this.email);
-    return (wasAssigned || hadEmail) && !this.options.confirmed ? 'unconfirmed' : null;
+    const isOwn = this.#waiting.every(({ user }) => belongsTo(account, user));
+    return wasAssigned && account.open && !isOwn ? 'conflict' : null;
   }
 
-  #refusalOfPerson(): Refusal | null {
+  #refusalOfPerson(holder: Holder | null): Refusal | null {
     const { guest, confirmed } = this.options;
-    if (this.#waiting.some(({ entry }) => isDoubtful(entry)) && !confirmed) return 'unconfirmed';
+    const isRemoved = this.#waiting.some(({ entry }) => entry.removed);
+    if ((isRemoved || this.isInherited(holder)) && !confirmed) return 'unconfirmed';
     if (guest) return null;
     if (!this.reading.status.checked) return 'unavailable';
     // The library matches emails only within ASCII, so the login åsa@ would never follow Åsa@.
     const addresses = this.#waiting.flatMap(({ user }) => [fold(user.email), fold(user.userName)]);
     return addresses.includes(this.email) ? null : 'unassigned';
   }
-}
-
-/** Returns true if the person may get a leaver's login, or was removed by the application. */
-function isDoubtful({ former, removed }: Waiting): boolean {
-  return former !== null || removed;
 }
 
 /** Reads what the library knows of a login. */

@@ -81,7 +81,7 @@ class Reasons<C> {
     }
     if (this.reading.isRestored || admission.isKnownLeaver(holder)) return 'restored';
     if (entry.removed) return 'removed';
-    if (entry.former || (holder && !holder.held && admission.wasAnothers(holder))) return 'former';
+    if (admission.isInherited(holder)) return 'former';
     if (!holder || holder.login.verified) return 'domain';
     return holder.held?.includes(OWNER) ? 'owner' : 'unverified';
   }
