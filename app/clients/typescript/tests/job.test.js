@@ -48,8 +48,8 @@ async function stateOf(shop, name) {
   return [shop.names(name), await shop.isConfirmed(name)];
 }
 
-async function countOf(shop, name) {
-  return [shop.names(name).length, await shop.isConfirmed(name)];
+async function progressOf(shop, name) {
+  return [shop.copied.length, await shop.isConfirmed(name)];
 }
 
 test('the end of an overtaken sync removes nobody', async () => {
@@ -88,30 +88,46 @@ test('a backlog takes several runs, and delays no leaver', async (t) => {
   ann.leave();
   bob.leave();
   birch.join({ email: 'cy@birch.example' });
+  shop.copied.length = 0;
   await shop.run();
   assert.ok(!shop.names('acme').includes('ann'));
-  assert.deepEqual(await countOf(shop, 'acme'), [6, false]);
+  assert.deepEqual(await progressOf(shop, 'acme'), [2 + 300, false]);
   assert.deepEqual(await stateOf(shop, 'birch'), [['cy'], true]);
   await shop.run();
   await shop.run();
-  assert.deepEqual(await countOf(shop, 'acme'), [14, true]);
+  assert.deepEqual([shop.names('acme').length, await shop.isConfirmed('acme')], [14, true]);
 });
 
 test('a large copy continues although the directory changes between runs', async (t) => {
   const shop = await openSlowShop(t);
   const [acme, people] = await fill(shop, 'acme', 700);
   await shop.run();
-  assert.deepEqual(await countOf(shop, 'acme'), [6, false]);
+  assert.deepEqual(await progressOf(shop, 'acme'), [300, false]);
   people[0].delete();
   people[650].delete();
   await shop.run();
-  assert.deepEqual(await countOf(shop, 'acme'), [11, false]);
+  assert.deepEqual(await progressOf(shop, 'acme'), [600, false]);
   acme.join({ email: 'ann@acme.example' });
   await shop.run();
   const staying = numbers(12).map((one) => 50 * (one + 1));
   const expected = ['ann', ...staying.map((one) => `p${one}`)].sort();
   assert.deepEqual(await stateOf(shop, 'acme'), [expected, true]);
   assert.equal(shop.copied.length, 701); // Only Ann has come twice, by her event and in the copy.
+});
+
+test('a large customer that goes live gets its members over several runs', async (t) => {
+  const shop = await Shop.open();
+  const acme = await shop.connect('acme');
+  for (const one of numbers(100)) acme.join({ email: `p${one}@acme.example` });
+  await shop.run();
+  acme.goLive();
+  // Adding a member takes a second.
+  const count = () => shop.db.get('SELECT count(*) AS count FROM memberships').count;
+  t.mock.method(performance, 'now', () => 1000 * count());
+  await shop.run();
+  assert.ok(20 <= count() && count() <= 25);
+  for (let run = 0; run < 4; run++) await shop.run();
+  assert.equal(count(), 100);
 });
 
 for (const [route, field] of [['/changes', 'changes'], ['/access-list', 'users'], ['/users']]) {
@@ -154,8 +170,9 @@ test('a customer that is behind does not wait for its turn', async (t) => {
   await crowd(shop);
   ann.leave();
   joinMany(zeta, 'zeta', 400);
+  shop.copied.length = 0;
   await shop.run();
-  assert.ok(!shop.names('zeta').includes('ann') && shop.names('zeta').length === 6);
+  assert.ok(!shop.names('zeta').includes('ann') && shop.copied.length < 400);
   await shop.run();
   assert.equal(shop.names('zeta').length, 8);
   await shop.run();

@@ -1,5 +1,6 @@
 """Does the work that webhooks have postponed, in short transactions."""
 
+import math
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -39,11 +40,20 @@ class _Arrears(NamedTuple):
     users: list[str]
 
 
-def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = True) -> None:
+def catch_up(
+    engine: Engine, transaction: Transaction, asks_declined: bool = True, seconds: float = math.inf
+) -> None:
     """Does the work that webhooks have left for one customer.
 
     If there is no work, this function reads one row, and on PostgreSQL it takes no lock.
+    After `seconds`, it leaves all but the postponed callbacks, which may remove members, to the
+    next call.
     """
+    deadline = time.monotonic() + seconds
+
+    def reconcile_in_time(writer: Writer, copy: Copy) -> bool:
+        return reconcile(writer, copy) or (copy.postponed.is_empty and time.monotonic() > deadline)
+
     with transaction():
         expect_writes(engine.store.sql)
         pending = _find_pending(engine.store, engine.options)
@@ -57,7 +67,7 @@ def catch_up(engine: Engine, transaction: Transaction, asks_declined: bool = Tru
     if asks_declined and "declined" in pending and "unprovided" not in pending:
         _in_portions(engine, transaction, _requeue_declined)
     if engine.options.keeps_copy:
-        _in_portions(engine, transaction, reconcile)
+        _in_portions(engine, transaction, reconcile_in_time)
 
 
 def catch_up_all(engines: list[Engine], transaction: Transaction) -> None:

@@ -30,8 +30,9 @@ from .renames import find_due, find_skipped, repeat_rename
 from .report import Reports
 from .snapshot import copy_directory
 
-#: The most time that a run spends on one customer's events and copy.
-_FOLLOWING_S = 20
+#: The most time that a run spends on one customer's events and copy. The same limit holds for the
+#: work that earlier runs, or a newly verified domain, have queued.
+CUSTOMER_S = 20
 
 
 class Visit:
@@ -53,7 +54,7 @@ class Visit:
         #: True if only Rollcall can tell whether an unmatched member has left.
         self.is_unsure = False
         self._stored_report: Json | None = None
-        self._left_s: float = _FOLLOWING_S
+        self._left_s: float = CUSTOMER_S
         self._is_compared = False
         #: After a failed comparison the run tries no other, so that the error is reported once.
         self._has_failed = False
@@ -126,8 +127,9 @@ class Visit:
         mend_gaps(engine)
         if has_events and may_copy:
             copy_directory(engine, self._deliver, deadline)
+        seconds = deadline - time.monotonic()
+        catch_up(engine, engine.store.sql.committing, asks_declined=False, seconds=seconds)
         self._left_s -= time.monotonic() - began
-        catch_up(engine, engine.store.sql.committing, asks_declined=False)
         self.compare(())
         self.awaits_copy = has_events and self._is_incomplete()
         if has_events and not self.awaits_copy:

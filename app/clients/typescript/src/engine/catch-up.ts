@@ -30,12 +30,18 @@ const PAUSE_MS = 150;
 /** The ids of the groups and accounts to retry callbacks for, and of the users to provision. */
 type Arrears = { groups: string[]; accounts: string[]; users: string[] };
 
-/** Does one customer's pending work. If there is none, it takes no lock, and reads one row. */
+/**
+ * Does one customer's pending work. If there is none, it takes no lock, and reads one row. After
+ * `limitMs`, it leaves all but the postponed callbacks, which may remove members, to the next call.
+ */
 export async function catchUp<C>(
   engine: Engine<C>,
   customer: string,
-  { asksDeclined = true } = {},
+  { asksDeclined = true, limitMs = Infinity } = {},
 ): Promise<void> {
+  const deadline = performance.now() + limitMs;
+  const reconcileInTime = async (writer: Writer<C>, copy: Copy<C>): Promise<boolean> =>
+    (await reconcile(writer, copy)) || (copy.postponed.isEmpty && performance.now() > deadline);
   const pending = await engine.read(customer, (store) => findPending(store, engine.options));
   if (pending.length === 0) return;
   if (pending.includes('survey')) await survey(engine, customer);
@@ -45,7 +51,7 @@ export async function catchUp<C>(
   if (asksDeclined && pending.includes('declined') && !pending.includes('unprovided')) {
     await inPortions(engine, customer, requeueDeclined);
   }
-  if (keepsCopy(engine.options)) await inPortions(engine, customer, reconcile);
+  if (keepsCopy(engine.options)) await inPortions(engine, customer, reconcileInTime);
 }
 
 /**

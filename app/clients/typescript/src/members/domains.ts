@@ -31,18 +31,20 @@ export async function loadDomains<C>(api: Api, writer: Writer<C>): Promise<void>
 /**
  * Fetches the verified domains, and reruns `create` and `changed` if a domain is new. `known` holds
  * the domains that the caller read from the database. They stay in effect if the request fails.
+ * Work that takes longer than `limitMs` stays queued.
  */
 export async function refreshDomains<C>(
   engine: Engine<C>,
   customer: string,
   known: Domains,
+  limitMs: number,
 ): Promise<void> {
   const domains = await fetchAndStore(engine, customer, known);
   if (!domains) return;
   const hasAdded = domains.added.length > 0;
   if (hasAdded) await queueRenames(engine, customer, domains);
   if (hasAdded || !areEqual(known.names, domains.names)) {
-    await catchUp(engine, customer, { asksDeclined: false });
+    await catchUp(engine, customer, { asksDeclined: false, limitMs });
   }
 }
 

@@ -24,7 +24,7 @@ import { Hints } from './hints.js';
 import { hasRunRecently, noteRun } from './last-run.js';
 import { readReport, type Reports, type StoredReport } from './report.js';
 import { serveInTurn, shuffled } from './turn.js';
-import { Visit } from './visit.js';
+import { CUSTOMER_MS, Visit } from './visit.js';
 
 const COMPARED_MEMBERS_PER_CALL = 5000;
 const ASKED_CUSTOMERS_PER_CALL = 100;
@@ -70,7 +70,7 @@ export class Timer<C> {
       if (number && customers.some((name) => /^\d+$/.test(name))) return this.serve(number);
       await serveInTurn(engine, 'last', customers, (name) => this.#compare(name));
       for await (const name of busyCustomers(engine, customers)) {
-        await failures.attempt(name, () => catchUp(engine, name));
+        await failures.attempt(name, () => catchUp(engine, name, { limitMs: CUSTOMER_MS }));
       }
       await failures.attempt('', () => noteRun(engine));
       await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
@@ -212,7 +212,7 @@ export class Timer<C> {
     for (const [name, known] of this.#domains) {
       await this.failures.attempt(name, async () => {
         try {
-          await refreshDomains(this.engine, name, known);
+          await refreshDomains(this.engine, name, known, CUSTOMER_MS);
           unanswered = 0;
         } catch (error) {
           if (error instanceof Unavailable) unanswered += 1;

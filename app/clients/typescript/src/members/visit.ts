@@ -23,8 +23,11 @@ import { findDue, findSkipped, repeatRename } from './renames.js';
 import type { Reports, StoredReport } from './report.js';
 import { copyDirectory } from './snapshot.js';
 
-/** The most time that a run spends on one customer's events and copy. */
-const FOLLOWING_MS = 20_000;
+/**
+ * The most time that a run spends on one customer's events and copy. The same limit holds for the
+ * work that earlier runs, or a newly verified domain, have queued.
+ */
+export const CUSTOMER_MS = 20_000;
 
 /** What the visits of one run share. `reports` is null if the option `report` is off. */
 export type Run<C> = {
@@ -46,7 +49,7 @@ export class Visit<C> {
   /** True if only Rollcall can tell whether an unmatched member has left. */
   isUnsure = false;
   #storedReport: StoredReport | undefined;
-  #leftMs = FOLLOWING_MS;
+  #leftMs = CUSTOMER_MS;
   #isCompared = false;
   /** After a failed comparison the run tries no other, so that the error is reported once. */
   #hasFailed = false;
@@ -121,8 +124,8 @@ export class Visit<C> {
     const hasEvents = await applyEvents(engine, name, this.#deliver, { newest, deadline });
     await mendGaps(engine, name);
     if (hasEvents && mayCopy) await copyDirectory(engine, name, this.#deliver, deadline);
+    await catchUp(engine, name, { asksDeclined: false, limitMs: deadline - performance.now() });
     this.#leftMs -= performance.now() - began;
-    await catchUp(engine, name, { asksDeclined: false });
     await this.compare([]);
     this.awaitsCopy = hasEvents && (await this.#isIncomplete());
     if (!hasEvents || this.awaitsCopy) return;
