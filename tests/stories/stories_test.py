@@ -70,6 +70,15 @@ def test_the_django_guide_keeps_the_right_members(script: Script) -> None:
            "invitations", "--library", "python")
 
 
+@pytest.mark.group("clients/{library}_keeps_the_right_members_by_the_way_{way}")
+@pytest.mark.needs("clients")
+@pytest.mark.parametrize("way", ["job", "late"])
+@pytest.mark.parametrize("library", ["python", "typescript"])
+def test_the_job_keeps_the_right_members(script: Script, library: str, way: str) -> None:
+    script("tests/stories/memberships.py", "--seed", SEED, "--runs", "2", "--library", library,
+           "--way", way)
+
+
 @pytest.mark.group("clients/a_rehearsal_in_{library}_keeps_the_right_members")
 @pytest.mark.needs("clients")
 @pytest.mark.parametrize("library", ["python", "typescript"])
