@@ -43,8 +43,8 @@ export type Waiting = {
   /** True if the application has removed this person. */
   removed: boolean;
   /**
-   * Why the person waits. An ordinary invitation ends only `unverified` and `domain`. It is null for
-   * an entry of `pending`.
+   * Why the person waits. An ordinary invitation ends only `unverified` and `domain`. It is null
+   * for an entry of `pending`.
    */
   reason: WaitingReason | null;
 };

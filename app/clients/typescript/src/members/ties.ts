@@ -291,7 +291,14 @@ export async function tieBeforeEvents<C>(
     const exact = new Set(names.flatMap((name) => fold(name) ?? []));
     const needsTie = (pair: Pair): boolean =>
       addresses.has(emailOf(pair)) && !exact.has(fold(pair.row?.email) ?? '');
-    const due = keyless.filter((pair) => isMarked(pair) || needsTie(pair));
+    // Reading the whole copy is slow, and a member who is already tied does not need it.
+    const stored = storedTies(store);
+    await stored.load(keyless.filter(needsTie).map(({ id }) => id));
+    const due = [];
+    for (const pair of keyless) {
+      const isUntied = needsTie(pair) && !(await stored.get(pair.id))?.key_hash;
+      if (isUntied || isMarked(pair)) due.push(pair);
+    }
     return due.length > 0 ? new Ties(engine, customer, due).read(store) : null;
   });
   await ties?.tieBefore(named.filter(({ sequence }) => sequence > customer.sequence));
