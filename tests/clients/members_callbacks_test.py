@@ -148,7 +148,7 @@ def test_a_decline_repeats_nobodys_callback(app, company):
     same([attempts("searches"), attempts("admissions")], [3, 2])
 
 
-def test_a_leavers_login_is_not_admitted_for_a_moment_for_the_next_holder_of_its_email(app, company):
+def test_a_leavers_login_is_never_admitted_for_the_next_holder_of_its_email(app, company):
     [ann] = company.begin("ann")
     login = company.login("ann")
     company.rename(ann, "gone")

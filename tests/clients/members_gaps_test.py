@@ -44,6 +44,7 @@ def test_a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
     timer = Gateway()
     ann = company.assign("ann")
     _settle(endpoint)
+    company.run_timer()  # The event of Ann's placeholder is older than the endpoint.
     for later, members in ([], ["bob0"]), (["cy"], ["bob1", "cy"]):
         with undone():
             company.go_live()

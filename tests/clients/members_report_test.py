@@ -122,7 +122,7 @@ def test_a_failed_removal_remains_although_the_store_omits_the_leaver(app, compa
     company.deactivate(*_begin(company, "ann"))
     with failing("synced", open=False):
         app.receive(company)
-        company.expel("ann")  # To the library, a suspended member whom `members` omits looks the same.
+        company.expel("ann")  # A suspended member whom `members` omits looks the same.
         app.call("catch_up")
     assert app.call("failures")
     _assert_remaining(company)

@@ -1,7 +1,7 @@
 """`Members` while other work is unfinished: late webhooks, or an owed `changed`."""
 import pytest
 
-from company import Company, Gateway, sql, undone
+from company import Company, Gateway, undone
 from rig import failing
 from scim import Directory, same
 
