@@ -25,7 +25,7 @@ HEADINGS = {"go": "Go", "php": "Laravel", "ruby": "Rails"}
 #: Each command prints the file in which the application finds the class Mirror.
 FIND_THE_MIRROR = {
     "php": """php -r 'require "vendor/autoload.php";
-        echo (new ReflectionClass("Rollcall\\Mirror"))->getFileName();'""",
+        echo (new ReflectionClass("Rollcall\\LoginsMirror"))->getFileName();'""",
     "ruby": """bundle exec ruby -e 'Bundler.require
         print Rollcall.const_source_location(:Mirror)[0]'""",
 }
@@ -63,7 +63,7 @@ def test_the_released_commands_replace_the_released_archive(c: Customer, languag
         app.run(f"rm -r third_party/rollcall\n{commands}" if language == "php"
                 else f"{commands}bundle install")
     file = app.run(FIND_THE_MIRROR[language])
-    assert file.endswith(("/src/Mirror.php", "/lib/rollcall/logins_mirror.rb"))
+    assert file.endswith(("/src/LoginsMirror.php", "/lib/rollcall/logins_mirror.rb"))
     removes_a_leaver(c, app, language)
 
 
