@@ -38,7 +38,9 @@ class Invited(models.Model):
 DJANGO_STATUS = """
 from dataclasses import asdict
 from django.http import JsonResponse
-urlpatterns += [path("<org>", lambda _, org: JsonResponse(asdict(members.status(connection, org))))]
+def show_status(request, org):
+    return JsonResponse(asdict(members.status(connection, org)))
+urlpatterns += [path("status/<org>", show_status)]
 """
 # The cases use the names of the Express guide's tables.
 DJANGO_VIEWS = """
@@ -173,7 +175,7 @@ def connect(guide: Guide, org: str) -> str:
 
 
 def status(guide: Guide, org: str) -> Any:
-    path = f"/{org}" if guide.framework == "django" else f"/orgs/{org}/provisioning"
+    path = f"/status/{org}" if guide.framework == "django" else f"/orgs/{org}/provisioning"
     return request("GET", path)
 
 
