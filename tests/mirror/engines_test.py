@@ -40,6 +40,7 @@ class Past:
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
         self.step, self.arguments = "", ()
+        self.is_live = False
         self.rows: dict[str, dict] = {}
         self.rows_before: dict[str, dict] = {}
         self.held: set[tuple[str, str, bool]] = set()  # members, with email and verification
@@ -53,6 +54,7 @@ class Past:
     def note_step(self, step: str, arguments: tuple) -> None:
         """Call this after the step, and before the job."""
         self.step, self.arguments, self.rows_before = step, arguments, self.rows
+        self.is_live |= step == "go_live"
         people = self.engine.people
         self.addresses |= {(name, person.email) for name, person in people.items()}
         self.left_with |= {person.email for person in people.values() if not person.active}
@@ -125,6 +127,10 @@ class Differences:
         """It undoes an edit that gives a member another person's email, lest they be mistaken."""
         return any(self.past.is_assigned(ours.split()[0]) and ours.split()[0] != theirs.split()[0]
                    for login, (ours, theirs) in self.logins.items() if login in self.past.edited)
+
+    def only_the_mirror_lists_a_seatless_return_in_a_rehearsal(self) -> bool:
+        """It learns of the missing seat by trying, and `Members` lists nobody before going live."""
+        return not self.past.is_live and set(self.pairs.values()) == {(None, "seat")}
 
     def _out_only_in(self, engine: str) -> set[str]:
         wanted = [engine == "members", engine == "mirror"]
