@@ -177,9 +177,7 @@ async function rename<C>(reader: LoginReader<C>, login: Login, person: Account):
   const email = emailOf(person);
   const writesEmail = email !== login.email && (await isFree(reader, login, email));
   if (writesEmail) await store.setEmail(db, org, login.id, email);
-  // A placeholder for a login without a name is named after the email.
-  const isSubstitute = !person.user_key && person.name === person.email;
-  if (person.name && person.name !== login.name && !isSubstitute) {
+  if (person.name && person.name !== login.name) {
     await store.setName?.(db, org, login.id, person.name);
   }
   return writesEmail;
