@@ -97,6 +97,23 @@ def test_a_member_whom_no_run_has_seen_is_tied_before_the_webhook_applies(compan
     same(company.catch_up(), [])
 
 
+@pytest.mark.parametrize("how", ["deactivated", "renamed"])
+def test_a_matched_persons_new_second_login_is_tied_before_the_webhook_applies(company, how):
+    company.invite("ann")
+    [user] = company.begin("ann")
+    company.rename(user, "anna")
+    same(company.deliver(), ["ann"])
+    unverified(company, "anna")
+    if how == "renamed":
+        company.rename(user, "outsider")
+        company.deliver()
+    company.deactivate(user)
+    company.deliver()
+    company.assign("anna", externalId="successor", userName="successor")
+    company.deliver()
+    same(company.catch_up(), [])
+
+
 def test_a_strangers_login_does_not_return_with_the_employee(company, settle):
     login = company.squat("ann")
     unverified(company, "ann")

@@ -116,6 +116,8 @@ export type Options<C> = ApiOptions & {
   repeatCallbacks?: boolean;
   /** @internal Reads the application's table of members. Only `Members` sets it. */
   listMembers?: List<C>;
+  /** @internal Returns the ids of the logins with a lower-case email. Only `Members` sets it. */
+  findHolders?: (connection: C, customer: string, email: string) => Promise<string[]>;
 };
 
 export function validateOptions<C>(options: Partial<Options<C>>): void {

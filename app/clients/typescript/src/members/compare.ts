@@ -9,7 +9,7 @@ import type { CopiedUser, Copy } from '../provisioning/copy.js';
 import type { Account, Customer, Message } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import { fold } from '../rules/identity.js';
-import { secondLoginsOf } from '../rules/logins.js';
+import { hashEmail, secondLoginsOf } from '../rules/logins.js';
 import type { Found } from '../rules/messages.js';
 import { isVacated } from '../rules/records.js';
 import type { Listed } from '../rules/steps.js';
@@ -102,6 +102,7 @@ export class Comparison<C> {
     // afterwards the library could not tell which of them the application had removed itself.
     const isDeleted = messages.some(({ type }) => type === 'directory.deleted');
     const needsAll = isDeleted || !this.customer.live || losing.some(({ id }) => !served.has(id));
+    if (!needsAll) for (const id of await this.#findOtherLogins(current, messages)) ids.add(id);
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
     // The application may have just removed a member whose user these messages change. Compare all
     // members in that case too, because the person may have rejoined under another member id.
@@ -138,6 +139,35 @@ export class Comparison<C> {
       return Boolean(wasManaged || (row.email && !row.keep && !seconds.has(account.id)));
     };
     return members.filter(isDue).map(({ id }) => id);
+  }
+
+  /**
+   * Returns the logins that hold an address which a matched person is about to lose. Such a login
+   * may have just become a member. Emails are unique, so the store is not asked about the email of
+   * the person's own login.
+   */
+  async #findOtherLogins(accounts: Account[], messages: Message[]): Promise<string[]> {
+    const own = new Map(accounts.filter((one) => !one.removed).map((one) => [one.user_id, one]));
+    const emails = new Set<string>();
+    for (const message of messages.filter(({ type }) => LOSES_EMAIL.includes(type))) {
+      const [user] = usersOf(message);
+      const account = own.get(user.id);
+      const before = new Set([fold(account?.email)]);
+      const named = new Set([fold(user.email), fold(user.userName)]);
+      const lost = message.type === 'user.updated' ? before.difference(named) : before.union(named);
+      for (const email of lost) {
+        if (!email?.includes('@')) continue;
+        const isOwn = hashEmail(this.customer.name, email) === account?.login_hash;
+        if (!isOwn) emails.add(email.toLowerCase());
+      }
+    }
+    const { findHolders } = this.engine.options;
+    if (emails.size === 0 || !findHolders) return [];
+    return this.#read(async ({ sql, name }) => {
+      const logins = [];
+      for (const email of emails) logins.push(...(await findHolders(sql.connection, name, email)));
+      return logins;
+    });
   }
 
   async #findChanged(pairs: Pair[]): Promise<Pair[]> {
