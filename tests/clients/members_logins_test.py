@@ -128,13 +128,11 @@ def test_a_second_login_leaves_with_its_person(app, company):
         if is_compared:
             same(len(company.catch_up()), 3)
         leave(user)
-        same(company.deliver(), [] if is_compared else sorted([second, third]))
+        # The event of an erasure has no userName, so an unseen login with that address stays.
+        unseen = [third] if leave == company.erase and not is_compared else []
+        same(company.deliver(), unseen)
         if leave == company.erase:
             same(rows_with(f"{first}|{second}|{third}"), [])
-        # If no comparison has seen a login, it is tied to a deleted person only by the email, and
-        # to an erased one not at all.
-        untied = {company.deactivate: [], company.delete: [third], company.erase: [second, third]}
-        unseen = [] if is_compared else sorted(untied[leave])
         same([company.catch_up(), len(company.call("status")["unmanaged"])], [unseen, len(unseen)])
         sql("DELETE FROM members")
 
