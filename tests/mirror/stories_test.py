@@ -193,7 +193,7 @@ class Story:
         self.log.append(f"NEW PROVIDER {type(self.c.idp).__name__}")
         self.unsent = [person for person in self.people.values() if person.active]
         for login, (email, _) in self.unverified_members().items():  # Their ties may move.
-            self.ties[login].people += [one for one in self.unsent if one.email == email]
+            self.ties[login].add_holders(email, self.unsent)
         for person in self.random.sample(self.unsent, len(self.unsent)):
             if self.random.random() < 0.8:
                 self.send_again(person)

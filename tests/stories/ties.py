@@ -23,11 +23,15 @@ class Tie:
     def note(self, email: str, people: Iterable[Person], is_seen: bool = False) -> None:
         """The member has this email now. With `is_seen`, the client must have noticed that."""
         if not self.is_certain:
-            holders = [one for one in people if one.email == email]
-            holders = [one for one in holders if one.active] or holders
-            self.people += [one for one in holders if one not in self.people]
-            self.is_certain = is_seen and bool(holders)
+            self.is_certain = self.add_holders(email, people) and is_seen
         self.note_departures()
+
+    def add_holders(self, email: str, people: Iterable[Person]) -> bool:
+        """Adds the active person with this email, or else the leavers. Returns false if none."""
+        holders = [one for one in people if one.email == email]
+        holders = [one for one in holders if one.active] or holders
+        self.people += [one for one in holders if one not in self.people]
+        return bool(holders)
 
     def note_departures(self) -> None:
         self.has_lapsed |= not all(one.active for one in self.people)

@@ -111,7 +111,10 @@ class Ledger:
     def note_ties(self, is_seen: bool = False) -> None:
         assigned = [one for one in self.people.values() if one.assigned]
         for login, tie in self.ties.items():
-            tie.note(self.tables.emails[login], assigned, is_seen)
+            email = self.tables.emails[login]
+            tie.note(email, assigned, is_seen)
+            if not all(one.assigned for one in tie.people):  # A tie without a key can move.
+                tie.add_holders(email, [one for one in assigned if one.active])
 
     def is_shared(self, email: str) -> bool:
         return sum(email in one.emails for one in (self.people | self.strangers).values()) > 1
@@ -286,8 +289,8 @@ class Ledger:
         for login in self.members:
             self._check_settled_member(login)
         self.note_ties(is_seen=True)
-        for tie in self.ties.values():
-            tie.outlast_run()
+        for login in self.ties:
+            self._check_settled_tie(login)
         self.unassigned.clear()
         self.unkeyed.clear()
         self.listed.clear()
@@ -299,6 +302,14 @@ class Ledger:
             if (has_returned or may_join) and not human.withheld:
                 assert human.excuse, f"{human} is no member: {status}"
                 self.grant(human.excuse)
+
+    def _check_settled_tie(self, login: int) -> None:
+        """After a release, a person who is not sent again counts as unassigned, not as a leaver."""
+        is_spared = not self.live or self.tables.roles[self.org, login] == "owner"
+        if is_spared and login in self.ties.overdue() - self.tied_leavers:
+            self.grant("tie_lost_its_key")
+        else:
+            self.ties[login].outlast_run()
 
     def _check_settled_member(self, login: int) -> None:
         human = self.holder(login)
