@@ -160,7 +160,8 @@ def test_phpunit_passes_in_a_transaction(c: Customer) -> None:
 
 def test_the_store_ends_laravels_sessions_and_tokens(c: Customer) -> None:
     assert "OK (6 tests" in in_laravel(
-        "APP_ENV=testing phpunit --bootstrap bootstrap/autoload.php --exclude-group cache tests/Unit")
+        "APP_ENV=testing phpunit --bootstrap bootstrap/autoload.php "
+        "--exclude-group cache tests/Unit")
 
 
 def test_the_store_ends_a_reset_token_in_the_cache(c: Customer) -> None:
