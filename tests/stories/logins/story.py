@@ -126,6 +126,17 @@ class SecondLoginStory(Story):
         customer.rename(renamed)
         customer.leave(renamed)
 
+        # No comparison sees this unverified second login before its email passes to a successor.
+        predecessor = self._hire(customer)
+        customer.add_member(f"first-{predecessor.email}", "member")
+        for email in f"first-{predecessor.email}", predecessor.email:
+            customer.provider.rename(predecessor.person, email)
+            customer.deliver()
+        customer.add_member(predecessor.email, "owner", verified=False)
+        customer.leave(predecessor)
+        customer.hire(predecessor.email)
+        customer.compare()
+
         # A person who was deleted while waiting gets no membership from a late invitation.
         waiting = self._hire(customer)
         customer.delete(waiting)

@@ -137,7 +137,8 @@ class LateEndpoint(Way):
 
     def _deliver_some(self, org: str, limit: int = 100) -> bool:
         queue = self.mailbox.messages[org]
-        due = [queue.pop(0) for _ in range(self.rng.randint(0, min(limit, len(queue))))]
+        most = min(limit, len(queue))
+        due = [queue.pop(0) for _ in range(self.rng.choice([most, self.rng.randint(0, most)]))]
         for is_sync, group in groupby(due, lambda one: one["type"].startswith("sync.")):
             for batch in [[one] for one in group] if is_sync else [list(group)]:
                 names = (f"{one['type']}:{one['sequence']}" for one in batch)
