@@ -96,9 +96,13 @@ class LateEndpoint(Way):
         self.path = f"/webhooks/{world.api('POST', '/webhooks', endpoint)['id']}"
 
     def tell(self, org: str, events: list[dict]) -> None:
+        was_syncing = not self.mailbox.is_synced.is_set()
         self._finish_sync()
         newest = max((event["sequence"] for event in events), default=0)
         wait_until(lambda: self.mailbox.sequences[org] >= newest, "the sender")
+        if was_syncing and self.rng.random() < .6:
+            self._overtake_sync(org)
+            return
         if self.rng.random() < .2:
             self._deliver_some(org)
         if self.rng.random() < .25 and not self.app.is_timer_running:
@@ -127,6 +131,11 @@ class LateEndpoint(Way):
         self.world.api("POST", f"{self.path}/sync", {"directory": org})
         wait_until(self.mailbox.is_holding.is_set, "the sync's page")
 
+    def _overtake_sync(self, org: str) -> None:
+        """The job applies a later event than the page shows, and then the whole sync arrives."""
+        self.app("catch_up", org)
+        self._deliver(org, len(self.mailbox.messages[org]))
+
     def _interrupt_job(self, org: str) -> None:
         self.log.append("  a slow job begins")
         while self.app.advance_timer(org):
@@ -136,15 +145,17 @@ class LateEndpoint(Way):
         self.log.append("  the slow job ends")
 
     def _deliver_some(self, org: str, limit: int = 100) -> bool:
-        queue = self.mailbox.messages[org]
-        most = min(limit, len(queue))
-        due = [queue.pop(0) for _ in range(self.rng.choice([most, self.rng.randint(0, most)]))]
+        count = self.rng.randint(0, min(limit, len(self.mailbox.messages[org])))
+        self._deliver(org, count)
+        return bool(count)
+
+    def _deliver(self, org: str, count: int) -> None:
+        due = [self.mailbox.messages[org].pop(0) for _ in range(count)]
         for is_sync, group in groupby(due, lambda one: one["type"].startswith("sync.")):
             for batch in [[one] for one in group] if is_sync else [list(group)]:
                 names = (f"{one['type']}:{one['sequence']}" for one in batch)
                 self.log.append(" ".join(["  late webhook", *names]))
                 self.app.receive(batch)
-        return bool(due)
 
 
 @contextmanager
