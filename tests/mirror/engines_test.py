@@ -1,8 +1,8 @@
 """Plays the same random stories on `Members` and a mirror: ENGINE_STORIES of them, from SEED on.
 
 After each step both jobs run. The logins, memberships, roles, passwords, results of `accept` and
-statuses must then be equal, unless a method of `Differences` explains why not. A story ends once
-such a difference has reached the logins.
+statuses must then be equal, unless a method of `Differences` explains why not. A story ends at
+such a difference, because its later steps would differ too.
 
 The engines also differ where no story goes: in capitals outside ASCII, in `connect` after
 `disconnect`, in the warning of a last owner, in guests after a restore, and in deleted directories.
@@ -123,6 +123,17 @@ class Differences:
         """
         return self.past.step == "join" and bool(self._out_only_in("members") & self.past.removed)
 
+    def only_the_mirror_waits_for_a_staff_login(self) -> bool:
+        """A person whose login is staff leaves, and returns with another email.
+
+        Neither engine adds that login. The mirror says `removed`, and `Members` goes by the email.
+        """
+        name = self.past.arguments[0] if self.past.step == "join" else None
+        _, reason = self.pairs.get(f"waiting {name}", (None, None))
+        return reason == "removed" and any(
+            self.past.rows[login]["staff"] and (name, email) in self.past.addresses
+            for login, email, _ in self.past.held)
+
     def only_the_mirror_takes_back_an_email(self) -> bool:
         """It undoes an edit that gives a member another person's email, lest they be mistaken."""
         return any(self.past.is_assigned(ours.split()[0]) and ours.split()[0] != theirs.split()[0]
@@ -174,7 +185,7 @@ class Story:
             name = next((one.__name__ for one in DIFFERENCES if one(differences)), None)
             assert name, f"after {step}, `Members` and the mirror have {pairs}"
             self.log.append(f"    known: {name}: {pairs}")
-            self.has_diverged = bool(differences.logins)
+            self.has_diverged = True
 
     def compare(self, our_result: str | None, their_result: str | None) -> dict[str, tuple]:
         ours = {"result": our_result} | self.members.run()
