@@ -217,7 +217,13 @@ function listInactive({ users }: Directory, request: Request): Reply {
 function listUsers(users: StoredUser[], { url }: Request): Reply {
   const { after = '0', limit = 'Infinity' } = Object.fromEntries(url.searchParams);
   const page = users.filter(({ id }) => Number(id) > Number(after)).slice(0, Number(limit));
-  return [200, page.map(({ id, name, email }) => ({ id: Number(id), name, email }))];
+  const describeUser = ({ id, name, email, active }: StoredUser): object => ({
+    id: Number(id),
+    name,
+    email,
+    ...(active ? {} : { active }),
+  });
+  return [200, page.map(describeUser)];
 }
 
 function withdraw(directory: Directory, _request: Request, id: string): Reply {
