@@ -11,7 +11,7 @@ ATTEMPTS = 50
 
 class Client(threading.local):
     def __init__(self, port: int, prefix: str = "", token: str = "") -> None:
-        self.connection = HTTPConnection("127.0.0.1", port, timeout=120)
+        self.connection = HTTPConnection("127.0.0.1", port, timeout=600)
         self.prefix = prefix
         self.headers = {"Content-Type": "application/json"}
         if token:
