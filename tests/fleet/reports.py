@@ -18,6 +18,7 @@ class Report(NamedTuple):
     needed: int = 0
     is_unconfirmed: bool = False
     since: str | None = None  # `unconfirmed_since`, once a read has shown it
+    reporter: str = ""  # the token of a connected report; "" is the administrator, who has none
 
     def after_event(self, event: Event, sequence: int) -> "Report":
         if event.type == "directory.loaded":  # A reclaim has this event too.
@@ -54,24 +55,29 @@ def body_of(sequence: int, remaining: int = 0, unmanaged: int = 0) -> Object:
     return dict(zip(FIELDS, (True, sequence, remaining, unmanaged)))
 
 
-def send(d: "Directory", body: Object, token: str = "") -> None:
+def sender(d: "Directory", token: str) -> str:
+    """Returns the token to which the report belongs, or else the given one."""
+    return d.report.reporter if d.report.connected else token
+
+
+def send(d: "Directory", body: Object) -> None:
     """The directory must be connected."""
-    d.ask("PUT", "/report", body, (204,), token=token)
+    d.ask("PUT", "/report", body, (204,), token=d.report.reporter)
     d.report = d.report.after_report(body)
     check(d)
 
 
 def confirm(d: "Directory", token: str = "") -> None:
     """Reports as a healthy job does. A warning's event may overtake that, so it may repeat."""
-    sent, newest = None, check(d)
+    sent, newest, token = None, check(d), sender(d, token)
     while sent != newest:
         d.ask("PUT", "/report", body_of(newest), (204,), token=token)
         sent, newest = newest, d.ask("GET", "/report").json["newest"]
-    d.report = Report(**body_of(newest))
+    d.report = Report(**body_of(newest), reporter=token)
     check(d)
 
 
-def disconnect(d: "Directory", token: str = "") -> None:
-    d.ask("PUT", "/report", {"connected": False}, (204,), token=token)
+def disconnect(d: "Directory") -> None:
+    d.ask("PUT", "/report", {"connected": False}, (204,), token=d.report.reporter)
     d.report = Report(connected=False)
     check(d)

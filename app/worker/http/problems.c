@@ -57,6 +57,11 @@ _Static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MA
       "The directory exists already, is <code>default</code> and cannot be deleted, or has as " \
       "many tokens as it may have.", \
       "Choose another name, or revoke a token, as <code>detail</code> says." KEPT) \
+    W(PROBLEM_OTHER_APPLICATION, NOTHING, \
+      "A token with another name reports the removals of this directory. Only one " \
+      "application may, so that it cannot confirm what another has failed to do.", \
+      "Switch the option <code>report</code> off in one application. To hand the report over, " \
+      "DELETE the directory's <code>/warnings/application</code>." KEPT) \
     W(PROBLEM_CHANGES_GONE, NOTHING, \
       "The feed cannot continue from this cursor. Either deletions that came after it " \
       "are forgotten (the server remembers a million deletions, for 30 days), or the cursor " \

@@ -14,6 +14,9 @@
  *  6. A disconnected report stores only its time, and leavers do not change it.
  *  7. A dismissal deletes the report. So do a restore, a load and a reclaim, after which it would
  *     describe another history.
+ *  8. From FORMAT_DEFAULTS on, a connected report belongs to the name of its token, the `reporter`.
+ *     Every other sender is refused, so that a healthy application cannot confirm the removals of a
+ *     broken one. A report without a token, as in a trial, belongs to nobody.
  */
 #ifndef ROLLCALL_DIRECTORY_ADMIN_REPORT_H
 #define ROLLCALL_DIRECTORY_ADMIN_REPORT_H
@@ -30,7 +33,7 @@ bool report_next(const struct state_view *view, struct admin_walk *walk,
 bool report_row_valid(const struct row *row);
 
 /* Stores the entry's report. If that breaks rule 4, the answer is OVER_LIMIT, with the report's
- * sequence number and the bound that it has passed. */
+ * sequence number and the bound that it has passed. If it breaks rule 8, it is REPORT_TAKEN. */
 struct users_answer report_apply(struct applying *entry);
 /* Applies rule 2 to the events that the entry has added to this directory. */
 void report_follow_leavers(const struct applying *entry, const struct directory_row *directory);

@@ -153,7 +153,7 @@
  * are too many endpoints, or a SEEK goes beyond the next event.
  *
  * FROZEN: the directory takes no writes now. ROLE_FAULT has an enum role_fault, and SOURCE_FAULT
- * an enum source_refusal.
+ * an enum source_refusal. REPORT_TAKEN has the name of the token to which the report belongs.
  */
 #define USERS_ANSWERS(M) \
     M(USERS_CREATED,          users_created,          created,           1) \
@@ -178,7 +178,8 @@
     M(USERS_FROZEN,           users_frozen,           frozen,           20) \
     M(USERS_OBJECT,           users_object,           object,           21) \
     M(USERS_ROLE_FAULT,       users_role_fault,       role_fault,       22) \
-    M(USERS_SOURCE_FAULT,     users_source_fault,     source_fault,     23)
+    M(USERS_SOURCE_FAULT,     users_source_fault,     source_fault,     23) \
+    M(USERS_REPORT_TAKEN,     users_report_taken,     report_taken,     24)
 
 #define USERS_CREATED_FIELDS(F)          F(u64, id) F(u64, etag)
 #define USERS_REJECTED_FIELDS(F)         F(u64, id)
@@ -203,6 +204,7 @@
 #define USERS_OBJECT_FIELDS(F)           F(admin_object, now)
 #define USERS_ROLE_FAULT_FIELDS(F)       F(u8, fault) F(bytes, name)
 #define USERS_SOURCE_FAULT_FIELDS(F)     F(u8, refusal)
+#define USERS_REPORT_TAKEN_FIELDS(F)     F(bytes, reporter)
 /* clang-format on */
 
 /* A last field that takes no bytes if it is false, so that released readers still decode it. */

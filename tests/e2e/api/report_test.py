@@ -63,6 +63,24 @@ def test_only_the_vendor_reports_and_even_while_frozen(d: Directory) -> None:
     assert has_no_report(d)
 
 
+def test_a_connected_report_belongs_to_the_name_of_its_token(d: Directory) -> None:
+    path = d.root + "/report"
+    shop, forum = (bearer(None, "support", name=name) for name in ("shop", "forum"))
+    ask(204, "PUT", path, connected(0, remaining=1), shop)
+    for body in connected(0), DISCONNECTED:
+        problem = ask(409, "PUT", path, body, forum)
+        same(problem["type"], "/problems/other-application")
+        assert '"shop"' in problem["detail"] and "/warnings/application" in problem["detail"]
+    assert not is_confirmed(d)
+
+    ask(204, "PUT", path, connected(0), bearer(None, "support", name="shop"))
+    ask(204, "DELETE", d.root + "/warnings/application", None, forum)
+    ask(204, "PUT", path, connected(0), forum)
+    ask(409, "PUT", path, connected(0), shop)
+    ask(204, "PUT", path, DISCONNECTED, forum)
+    ask(204, "PUT", path, connected(0), shop)
+
+
 def _go_live(d: Directory, _: str) -> None:
     account(d, "old@x.example")
     configure(d, live=True)

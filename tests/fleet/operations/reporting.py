@@ -17,15 +17,15 @@ def send_report(a: Actor, d: Directory) -> None:
     stored, needed = d.report.sequence, d.report.needed
     sequence = max(stored, a.choice([stored, needed - 1, needed, reports.check(d)]))
     body = reports.body_of(sequence, a.choice([0, 0, 2]), a.randrange(3))
-    reports.send(d, body, manager(a, d))
+    reports.send(d, body)
 
 
 @operation("provider")
 def stop_reporting(a: Actor, d: Directory) -> None:
-    reports.confirm(d)
+    reports.confirm(d, manager(a, d))
     d.delete(a.user(d))
     if a.randrange(2):
-        reports.disconnect(d, manager(a, d))
+        reports.disconnect(d)
     else:
         dismiss(d, "application", manager(a, d))
         d.report = reports.Report()
@@ -37,11 +37,16 @@ def stop_reporting(a: Actor, d: Directory) -> None:
 def misreport(a: Actor, d: Directory) -> None:
     """No refused report confirms the leaver. A right one does, also in a frozen directory."""
     user, support = d.add_user(), a.fleet.support_token
-    reports.confirm(d)
+    if d.report.connected:
+        reports.disconnect(d)
+    reports.confirm(d, support)
     d.delete(user)
     right = reports.body_of(d.last)
     for sequence in d.report.sequence - 1, d.last + 1000:
         d.ask("PUT", "/report", reports.body_of(sequence), (409,), token=support)
+    for body in right, {"connected": False}:
+        refusal = d.ask("PUT", "/report", body, (409,))
+        assert refusal.json["type"] == "/problems/other-application", d.name
     d.ask("PUT", "/report", right | a.choice(WRONG_FIELDS), (422,), token=support)
     with link_of(d) as link:
         for token in link, d.token["token"], a.fleet.read_token, a.fleet.vendor_token:
@@ -50,5 +55,5 @@ def misreport(a: Actor, d: Directory) -> None:
         assert d.ask("GET", "/report", token=link).json["unconfirmed_since"], d.name
     reports.check(d)
     d.ask("PATCH", "", {"frozen": True})
-    reports.send(d, right, support)
+    reports.send(d, right)
     d.ask("PATCH", "", {"frozen": False})

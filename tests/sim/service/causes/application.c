@@ -9,6 +9,7 @@
  *     it has advanced. No other report moves that time, unless it lies in the future.
  *  4. The warning stands from an hour after that time.
  *  5. A dismissal, a restore, a load and a reclaim leave no report.
+ *  6. From FORMAT_DEFAULTS on, only the name that has sent a connected report can replace it.
  */
 #include "raft/directory/admin/query.h"
 #include "raft/directory/history/sequence.h"
@@ -29,6 +30,11 @@ static bool take_report(const struct step *step, struct report_row *report)
 {
     const struct admin_report *sent = &step->command->admin.wanted.report;
     uint64_t newest = sequence_reached(step->view, step->directory.last_event);
+    enum announcer sender = causes_announcer_of(step->command->actor);
+    if (report->reporter.len > 0 && causes_announcer_of(report->reporter) != sender) {
+        COUNT(COUNT_FOREIGN_REPORTS)++;
+        return false;
+    }
     if (sent->connected == 0) {
         *report = (struct report_row){.received_ms = step->clock_ms};
         return true;
@@ -47,6 +53,8 @@ static bool take_report(const struct step *step, struct report_row *report)
     } else {
         leave_unconfirmed(step, report);
     }
+    if (step->view->counters.format >= FORMAT_DEFAULTS && sender != ANNOUNCER_NONE)
+        report->reporter = causes_announcer_name(sender);
     report->connected = 1;
     report->sequence = sent->sequence;
     report->remaining = sent->remaining;

@@ -21,6 +21,7 @@ void causes_record(const struct state_view *view, const struct users_command *co
                    const struct users_answer *answer);
 
 struct bytes causes_announcer_name(enum announcer announcer);
+enum announcer causes_announcer_of(struct bytes name);
 /* Returns true if the user was an announcement at the last call of causes_record. */
 bool causes_is_announced(uint32_t name, uint64_t ref);
 

@@ -21,14 +21,18 @@ struct bytes causes_announcer_name(enum announcer announcer)
     return bytes_of_text(announcer == ANNOUNCER_APP ? "app" : "app-staging");
 }
 
-static enum announcer sender_of(const struct step *step)
+enum announcer causes_announcer_of(struct bytes name)
 {
-    if (!step->command->is_of_support)
-        return ANNOUNCER_NONE;
     for (enum announcer one = ANNOUNCER_APP; one <= ANNOUNCER_STAGING; one++)
-        if (bytes_equal(step->command->actor, causes_announcer_name(one)))
+        if (bytes_equal(name, causes_announcer_name(one)))
             return one;
     return ANNOUNCER_NONE;
+}
+
+static enum announcer sender_of(const struct step *step)
+{
+    return step->command->is_of_support ? causes_announcer_of(step->command->actor)
+                                        : ANNOUNCER_NONE;
 }
 
 static void check_event(const struct step *step, uint64_t ref)

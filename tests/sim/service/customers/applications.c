@@ -13,7 +13,10 @@ static void send_report(struct customer *c, const struct users_answer *answer)
 {
     (void)answer;
     c->is_intruder = c->scope.token.len > 0;
-    customer_submit(c, COMMAND(USERS_ADMIN, .admin = c->mapping));
+    struct users_command command = COMMAND(USERS_ADMIN, .admin = c->mapping);
+    if (!c->is_intruder && !CHANCE(8))
+        command.actor = causes_announcer_name(CHANCE(8) ? ANNOUNCER_STAGING : ANNOUNCER_APP);
+    customer_submit(c, command);
 }
 
 static struct admin_report draw_report(const struct customer *c)

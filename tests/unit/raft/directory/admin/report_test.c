@@ -126,6 +126,25 @@ Test(report, an_entry_in_slices_needs_its_last_leaver_and_shows_that_only_at_its
     must(pauses > 1 && report_of(s.view, 1).needed == newest() && warns_after(HOUR_MS));
 }
 
+static enum users_answer_kind confirm_as(const char *name)
+{
+    struct users_command command = REPORT(.sequence = newest());
+    command.actor = bytes_of_text(name);
+    return run(&s, command).kind;
+}
+
+Test(report, a_second_application_confirms_nothing_once_the_format_has_risen)
+{
+    must(confirm_as("shop") == USERS_DONE && confirm_as("forum") == USERS_DONE);
+    state_skip(s.state, s.view->index + 1, FORMAT_DEFAULTS);
+    must(confirm_as("shop") == USERS_DONE);
+    (void)leave();
+    must(confirm_as("forum") == USERS_REPORT_TAKEN && confirm_as("") == USERS_REPORT_TAKEN);
+    must(warns_after(HOUR_MS));
+    dismiss(WARNING_APPLICATION);
+    must(confirm_as("forum") == USERS_DONE && confirm_as("shop") == USERS_REPORT_TAKEN);
+}
+
 Test(report, it_goes_with_its_directory)
 {
     (void)leave();
