@@ -59,6 +59,8 @@ def test_only_owners_and_guests_stay_if_a_new_provider_skips_them(c: Customer,
         c.ends_with("owner", "boss", "gil", "tia")
     c.leave("tia")
     c.ends_with("owner", "boss", "gil")
+    api("DELETE", f"{c.root}/users/{c.people['boss'].id}")
+    c.ends_with("owner", "boss", "gil")
 
 
 def test_a_tie_moves_to_the_new_providers_user_with_the_members_email(c: Customer) -> None:

@@ -100,11 +100,9 @@ func (x tieIndex) follow(t tie) tie {
 	return cmp.Or(x.activeByID[t.ID], x.activeByKey[t.Key], t)
 }
 
-func (x tieIndex) isActive(t tie) bool { return has(x.activeByID, t.ID) }
-
 // hasLeft is false for a user who is missing after a restore, because that person has joined since the backup.
 func (x tieIndex) hasLeft(t tie) bool {
-	return !x.isActive(t) && (has(x.leaverByID, t.ID) || !x.isRestored)
+	return !has(x.activeByID, t.ID) && (has(x.leaverByID, t.ID) || !x.isRestored)
 }
 
 // isDeprovisioned checks whether the link has a tie to a user whom the provider has deactivated or deleted.

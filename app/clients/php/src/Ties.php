@@ -48,15 +48,10 @@ final class Ties
         return Tie::to($this->assignedByAddress[$member->address()] ?? null) ?? $tie;
     }
 
-    public function isActive(Tie $tie): bool
-    {
-        return isset($this->activeById[$tie->id]);
-    }
-
     /** After a restore, a user who is missing has joined since the backup, and has not left. */
     public function hasLeft(Tie $tie): bool
     {
-        return !$this->isActive($tie) && (isset($this->leaverById[$tie->id]) || !$this->restored);
+        return !isset($this->activeById[$tie->id]) && (isset($this->leaverById[$tie->id]) || !$this->restored);
     }
 
     /** Checks whether the link has a tie to a user whom the provider has deactivated or deleted. */

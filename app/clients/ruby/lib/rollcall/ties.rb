@@ -27,7 +27,6 @@ module Rollcall
       tie_to(@by_address[member.address]) || tie
     end
 
-    def active?(tie) = @people.key?(tie.id)
     def removes?(tie, member) = left?(tie) && (tie.assigned? || !member.keep)
 
     # Checks whether the link has a tie to a user whom the provider has deactivated or deleted.
@@ -41,7 +40,7 @@ module Rollcall
     def tie_to(user) = user && Tie.new(user.id, user.key)
 
     # After a restore, a user who is missing has joined since the backup, and has not left.
-    def left?(tie) = !active?(tie) && (@leavers.key?(tie.id) || !@restored)
+    def left?(tie) = !@people.key?(tie.id) && (@leavers.key?(tie.id) || !@restored)
 
     # The id outlasts a change of provider, and the external ID outlasts a user that is deleted and created again.
     def follow(tie)

@@ -54,7 +54,7 @@ final class Departures {
     if (member.isVerified() && byEmail.action() == Step.Action.REMOVE) {
       return byEmail;
     }
-    return Step.link(login, ties.isActive(tie) ? tie.link() : link);
+    return Step.link(login, tie.link());
   }
 
   /** A removal is unfinished, or a new provider has not assigned the person. */

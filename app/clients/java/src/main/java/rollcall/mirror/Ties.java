@@ -61,10 +61,6 @@ final class Ties {
     return tie.isAssigned() ? tie : activeByAddress.getOrDefault(member.address(), tie);
   }
 
-  boolean isActive(Tie tie) {
-    return activeById.containsKey(tie.id());
-  }
-
   /** Owners and guests stay if a new provider has merely skipped the user. */
   boolean removes(Tie tie, Member member) {
     return hasLeft(tie) && (tie.isAssigned() || !member.keep());
@@ -82,7 +78,7 @@ final class Ties {
 
   /** After a restore, a user who is missing has joined since the backup, and has not left. */
   private boolean hasLeft(Tie tie) {
-    return !isActive(tie) && (leaverById.containsKey(tie.id()) || !isRestored);
+    return !activeById.containsKey(tie.id()) && (leaverById.containsKey(tie.id()) || !isRestored);
   }
 
   /**
