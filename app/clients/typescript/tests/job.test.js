@@ -198,3 +198,18 @@ test('a changed customer is looked up again after a failure', async () => {
   await shop.run();
   assert.deepEqual(shop.names('zeta'), []);
 });
+
+test('a tie follows a person who was created again in lost events', async () => {
+  const shop = await Shop.open();
+  for (const name of ['ann', 'bob']) shop.invite('acme', name, { verified: false });
+  const [acme, ann, bob] = await begin(shop, 'acme', 'ann', 'bob');
+  ann.delete();
+  bob.delete();
+  const again = acme.join({ email: 'ann@acme.example', key: ann.claims.sub });
+  shop.edit = (method, path) => path.includes('/events') && [200, { events: [], more: false }];
+  await shop.run();
+  assert.deepEqual(await stateOf(shop, 'acme'), [['ann'], true]);
+  again.leave();
+  await shop.run();
+  assert.deepEqual(shop.names('acme'), []);
+});

@@ -17,6 +17,7 @@ from ..errors import ApiError
 from ..http.api import path_of
 from ..provisioning.copy import copied_users
 from ..rules import Account
+from ..rules.binding import key_of, with_present_key
 from ..rules.identity import fold
 from ..rules.logins import is_known_only_by_email
 from ..rules.messages import Found, User, parse_user
@@ -96,13 +97,20 @@ def _close_unlisted(engine: Engine, applied: int) -> None:
 def _deactivate_copies(writer: Writer, people: dict[str, Found], listed_at: int) -> None:
     """Deactivates the users in the local copy whom the directory no longer lists as active.
 
-    Otherwise the library could still create an account for a leaver.
+    Otherwise the library could still create an account for a leaver. A person who is back as a new
+    user has not left. The old user is then deleted, because its deactivation would remove a tied
+    member.
     """
     if not writer.copy:
         return
+    keys = {key_of(one.user) for one in people.values()} - {None}
     for copied in writer.copy.users.all():
         user = copied.person.user
-        if user.active and copied.person.sequence <= listed_at and user.id not in people:
+        if not user.active or copied.person.sequence > listed_at or user.id in people:
+            continue
+        if key_of(with_present_key(writer.customer, user, copied.person.sequence)) in keys:
+            writer.copy.delete_user(user.id)
+        else:
             person = replace(copied.person, user=replace(user, active=False))
             writer.copy.users.put(user.id, replace(copied, person=person))
 

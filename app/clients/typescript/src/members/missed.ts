@@ -10,8 +10,8 @@ import type { Engine } from '../engine/engine.js';
 import type { Writer } from '../engine/writer.js';
 import { ApiError } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
-import type { Copy } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
+import { keyOf, withPresentKey } from '../rules/binding.js';
 import { fold } from '../rules/identity.js';
 import { isKnownOnlyByEmail } from '../rules/logins.js';
 import type { Found } from '../rules/messages.js';
@@ -68,11 +68,7 @@ async function matchUnmanaged<C>(engine: Engine<C>, name: string, gaps: Gap[]): 
 async function closeUnlisted<C>(engine: Engine<C>, name: string, applied: number): Promise<void> {
   const people = new Map<string, Found>();
   await listPeople((path) => engine.api.request('GET', pathOf(name) + path), people);
-  await engine.write(
-    name,
-    async ({ copy }) => copy && deactivateCopies(copy, people, applied),
-    'catch_up',
-  );
+  await engine.write(name, (writer) => deactivateCopies(writer, people, applied), 'catch_up');
   for (const account of await engine.read(name, (store) => store.allAccounts())) {
     if (!account.open || !account.user_id || people.has(account.user_id)) continue;
     const person = await confirmLeaver(engine, account, account.user_id);
@@ -87,17 +83,22 @@ async function closeUnlisted<C>(engine: Engine<C>, name: string, applied: number
 
 /**
  * Deactivates the users in the local copy whom the directory no longer lists as active. Otherwise
- * the library could still create an account for a leaver.
+ * the library could still create an account for a leaver. A person who is back as a new user has
+ * not left. The old user is then deleted, because its deactivation would remove a tied member.
  */
 async function deactivateCopies<C>(
-  copy: Copy<C>,
+  { copy, customer }: Writer<C>,
   people: Map<string, Found>,
   listedAt: number,
 ): Promise<void> {
+  if (!copy) return;
+  const keys = new Set(people.values().map(({ user }) => keyOf(user)));
   for (const copied of await copy.users.all()) {
     const { user, sequence } = copied;
     if (!user.active || sequence > listedAt || people.has(user.id)) continue;
-    copy.users.put(user.id, { ...copied, user: { ...user, active: false } });
+    const key = keyOf(withPresentKey(customer, user, sequence));
+    if (key && keys.has(key)) await copy.deleteUser(user.id);
+    else copy.users.put(user.id, { ...copied, user: { ...user, active: false } });
   }
 }
 
