@@ -186,6 +186,19 @@ def test_a_missing_directory_removes_nobody(company, change):
     same(company.run_timer(), ["ann"])
 
 
+def test_connecting_to_a_directory_that_was_created_again_removes_nobody(company):
+    """Staff, or a call of `connect` that failed later, have created the new directory."""
+    _begin(company, "ann", "bob")
+    company.delete_directory()
+    _fill(company)
+    company.bearer = None
+    company.connect()
+    same([company.run_timer(), company.listed()], [["ann", "bob"], ["ann", "bob"]])
+    company.assign("ann")
+    company.go_live()
+    same(company.run_timer(), ["ann"])
+
+
 def test_changed_customers_do_not_wait_for_their_turn(app):
     _crowd(app)
     busy, deleted = Company(app), Company(app)
