@@ -247,11 +247,12 @@ def test_with_a_refused_token_the_copy_answers(app, company):
 def test_a_missing_or_another_directory_is_unchecked_but_no_outage(app):
     healthy = Company(app)
     healthy.begin()
-    for change in Company.delete_directory, Company.replace_directory:
+    lost = "The connection to your identity provider was lost, and must be set up again."
+    for change, warnings in (Company.delete_directory, [lost]), (Company.replace_directory, []):
         company = Company(app)
         from_copy = _with_unmanaged_and_waiting(company)
         change(company)
-        same(company.call("status"), from_copy)
+        same(company.call("status"), from_copy | {"warnings": warnings})
         healthy.reports(checked=True)
 
 

@@ -1,7 +1,7 @@
 // Reads a directory's current state from Rollcall, instead of from the local copy.
 import type { Directory } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
-import { Unavailable } from '../errors.js';
+import { ApiError, Unavailable } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import type { Answer, Found, UserEvent } from '../rules/messages.js';
@@ -30,9 +30,13 @@ export class DirectoryReader {
 
   /**
    * Fetches the directory's state and its active people. Returns 'restored' if it was restored from
-   * a backup, and null if it was recreated or cannot be read in time.
+   * a backup, 'missing' if it does not exist, and null if it was recreated or cannot be read in
+   * time.
    */
-  async read<C>(engine: Engine<C>, customer: string): Promise<Listing | 'restored' | null> {
+  async read<C>(
+    engine: Engine<C>,
+    customer: string,
+  ): Promise<Listing | 'restored' | 'missing' | null> {
     if (performance.now() < this.#backoffUntil) return null;
     const deadline = performance.now() + WAIT_MS;
     const people = new Map<string, Found>();
@@ -53,7 +57,7 @@ export class DirectoryReader {
       // probably healthy, and the directory is just too large for the time limit.
       const isOutage = error instanceof Unavailable && people.size === 0;
       if (isOutage) this.#backoffUntil = performance.now() + BACKOFF_MS;
-      return null;
+      return error instanceof ApiError && error.status === 404 ? 'missing' : null;
     }
   }
 }

@@ -4,6 +4,7 @@ import type { Engine } from '../engine/engine.js';
 import type { Options } from '../options.js';
 import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account, Customer, Provider } from '../records.js';
+import { LOST } from '../rules/customers.js';
 import { fold } from '../rules/identity.js';
 import { hasMoved, hashEmail, isOwner } from '../rules/logins.js';
 import { isMarked } from '../rules/marks.js';
@@ -59,8 +60,8 @@ export type MembersStatus = {
   /** The assigned people who are not members, each with the reason. */
   waiting: Waiting[];
   /**
-   * The assigned people who are not members yet, because a webhook or callback is late or has
-   * failed. They need no invitation.
+   * The assigned people who are not members yet, because the job has yet to add them, or has
+   * failed to. They need no invitation.
    */
   pending: Waiting[];
   /**
@@ -80,7 +81,7 @@ export type MembersStatus = {
   differing?: Record<string, string | null>;
   /**
    * False if the directory could not be read, or has the warning `restored`. The other fields
-   * are then based on the webhooks received so far.
+   * are then based on the events applied so far.
    */
   checked?: boolean;
 };
@@ -90,7 +91,7 @@ export type Outsider = { user: User; entry: Waiting };
 
 export type Reading = {
   status: MembersStatus;
-  /** True if the directory is live. `status.state` follows only when the webhook has arrived. */
+  /** True if the directory is live. `status.state` follows only when that event is applied. */
   isDirectoryLive: boolean;
   /** True if `status.checked` is false only because the directory was restored from a backup. */
   isRestored: boolean;
@@ -137,11 +138,13 @@ export async function readStatus<C>(
   const ties = new Ties(engine, customer, tables.pairs);
   await engine.read(name, (store) => ties.read(store, tables.copied));
   const answer = await reader.read(engine, name);
-  const listing = answer === 'restored' ? null : answer;
+  const listing = typeof answer === 'string' ? null : answer;
   reading.isRestored = answer === 'restored';
   const told = tables.copied.filter(({ user }) => user.active);
   const directory = listing ?? {
     ...customer,
+    // Without webhooks, nothing else tells the customer that leavers are no longer removed.
+    warnings: { ...customer.warnings, ...(answer === 'missing' && { directory_lost: LOST }) },
     people: new Map(told.map((one) => [one.user.id, one])),
   };
 

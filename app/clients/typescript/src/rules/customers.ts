@@ -9,7 +9,7 @@ import type { Status } from './messages.js';
 import { wasConnected } from './records.js';
 import type { Connect } from './steps.js';
 
-const LOST = 'The connection to your identity provider was lost, and must be set up again.';
+export const LOST = 'The connection to your identity provider was lost, and must be set up again.';
 
 export function connect(draft: Draft, step: Connect): void {
   const { customer } = draft;
