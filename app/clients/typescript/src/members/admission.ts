@@ -6,6 +6,7 @@ import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
 import { keyOf } from '../rules/binding.js';
 import { fold } from '../rules/identity.js';
+import { hashEmail } from '../rules/logins.js';
 import type { User } from '../rules/messages.js';
 import { isManaged } from '../rules/roster.js';
 import { Items } from '../storage/items.js';
@@ -65,8 +66,11 @@ export class Admission {
   isInherited(holder: Holder | null): boolean {
     const account = holder?.account;
     if (!account) return false;
-    if (this.#waiting.some(({ entry }) => entry.former !== null)) return true;
-    return !holder.held && !this.#waiting.every(({ user }) => belongsTo(account, user));
+    const hasFormer = this.#waiting.some(({ entry }) => entry.former !== null);
+    if (holder.held) {
+      return hasFormer && account.login_hash === hashEmail(account.customer, this.email);
+    }
+    return hasFormer || !this.#waiting.every(({ user }) => belongsTo(account, user));
   }
 
   /** After a restore, a leaver may seem to be waiting. The next run would remove them. */
