@@ -50,6 +50,7 @@ class Past:
         self.removed: set[str] = set()  # by the application
         self.edited: set[str] = set()  # by the application
         self.latecomers: set[str] = set()  # These became verified members with a leaver's email.
+        self.seatless: set[str] = set()  # These people waited for a seat before this step.
 
     def note_step(self, step: str, arguments: tuple) -> None:
         """Call this after the step, and before the job."""
@@ -123,6 +124,16 @@ class Differences:
         """
         return self.past.step == "join" and bool(self._out_only_in("members") & self.past.removed)
 
+    def only_the_mirror_keeps_a_login_until_a_seat_is_free(self) -> bool:
+        """A person returns without a seat, and with another email than the old login has.
+
+        The mirror later gives back that login. `Members` goes by the email.
+        """
+        return any(
+            (name, email) in self.past.addresses and login in self._out_only_in("members")
+            and self.past.rows[login]["email"] != self.past.engine.people[name].email
+            for name in self.past.seatless for login, email, _ in self.past.held)
+
     def only_the_mirror_waits_for_a_staff_login(self) -> bool:
         """A person whose login is staff leaves, and returns with another email.
 
@@ -179,6 +190,8 @@ class Story:
         self.log.append(" ".join(map(str, [step, *arguments])))
         results = [getattr(one, step)(*arguments) for one in (self.members, self.mirror)]
         self.past.note_step(step, arguments)
+        self.past.seatless = {name for name in self.members.people
+                              if self.view.get(f"waiting {name}") == "seat"}
         # One run may free an email or a seat, which an engine uses only in its next run.
         if self.compare(*results) and (pairs := self.compare(*results)):
             differences = Differences(self.past, pairs)
