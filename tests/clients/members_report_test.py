@@ -297,6 +297,8 @@ def test_a_running_job_does_not_undo_the_report_of_disconnect(company, route, nu
 
 def test_another_applications_disconnection_stops_no_removal(company):
     company.deactivate(*_begin(company, "ann"))
+    ask(409, "PUT", f"{company.root}/report", {"connected": False})
+    ask(204, "DELETE", f"{company.root}/warnings/application")
     ask(204, "PUT", f"{company.root}/report", {"connected": False})
     same(company.run_timer(), [])
     company.assert_confirmed()
