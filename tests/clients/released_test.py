@@ -21,6 +21,9 @@ opening = pytest.mark.group("clients/{language}_opens_the_tables_of_every_releas
 comparing = pytest.mark.group("clients/{language}_keeps_the_rows_and_exports_of_the_last_release")
 for_each_release = pytest.mark.parametrize("release", stored_releases("python.sql"))
 
+#: The changelog orders a store in place of the three callbacks of `Members` and their types.
+REMOVED = (r"Owns|Row(\..*)?|Members\.__init__: "
+           r"((list|create|changed|domains) .*|(logins|roles) omitted)")
 LATER_FIELDS = """
     ticket groups profile provided previous_id removed withheld owed owed_ending
     login_hash keep user_name_of second_logins by_user_name lost_id claimants
@@ -132,4 +135,4 @@ def test_all_released_exports_exist(run, language):
     [old] = run(language, "old", LAST_RELEASE, ["exports"])
     [new] = run(language, "new", LAST_RELEASE, ["exports"])
     assert "Rollcall" in old
-    same(sorted(set(old) - set(new)), [])
+    same(sorted(one for one in set(old) - set(new) if not re.fullmatch(REMOVED, one)), [])

@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 from login_store import Store, open_database
 
+import rollcall_client
 from rollcall_client import AsyncMembers, Members
 from rollcall_client.testing import FakeServer
 
@@ -62,3 +63,10 @@ def test_a_callback_is_refused_with_the_guide(kind: type, store: dict, name: str
     message = f'Remove `{name}`.*`logins`.*"Write the store" in docs/guides/provisioning.md'
     with pytest.raises(TypeError, match=message):
         kind(None, None, **store, **{name: print})
+
+
+@pytest.mark.parametrize("name", ["Owns", "Row"])
+def test_the_import_of_a_callbacks_type_names_the_guide(name: str) -> None:
+    with pytest.raises(ImportError, match="docs/guides/provisioning.md"):
+        getattr(rollcall_client, name)
+    assert not hasattr(rollcall_client, name + "s")
