@@ -58,7 +58,8 @@ Test(problems, that_are_kept_under_a_key_say_so)
         bool kept = rows[i].problem == PROBLEM_EMAIL_TAKEN ||
                     rows[i].problem == PROBLEM_PRECONDITION_FAILED ||
                     rows[i].problem == PROBLEM_CONFLICT || rows[i].problem == PROBLEM_OVER_QUOTA ||
-                    rows[i].problem == PROBLEM_NOT_FOUND;
+                    rows[i].problem == PROBLEM_NOT_FOUND ||
+                    rows[i].problem == PROBLEM_OTHER_APPLICATION;
         cr_expect(eq(int, strstr(page->body, advice) != NULL, kept), "%s", page->body);
         free(page);
     }
