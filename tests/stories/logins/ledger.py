@@ -179,11 +179,15 @@ class Ledger:
         """Returns whether `connect` refuses to end the pause.
 
         A member who got a key only in the pause may count or not, so both answers can be right.
+        Tied members count too, and a tie that is not certain may also count or not.
         """
         assigned = {login for login in self.members if self.holder(login).assigned}
         gone = {login for login in assigned if not self.holder(login).active}
         staying = assigned - gone
-        return {len(gone & self.keyed) > len(staying), len(gone) > len(staying & self.keyed)}
+        lapsed = {login for login, tie in self.ties.items() if tie.may_end}
+        surely_gone = gone & self.keyed | self.tied_leavers
+        return {len(surely_gone) > len(staying | self.ties.keys() - surely_gone),
+                len(gone | lapsed) > len(staying & self.keyed)}
 
     # --- Each change needs a reason ---
 
