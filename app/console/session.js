@@ -1,8 +1,8 @@
 // Who uses the console, and so what it offers.
 
-import {ask, hasToken, useToken} from './api.js';
-import {labelled, openDialog} from './dialog.js';
-import {$, button, make, setText} from './page.js';
+import {ask, hasToken, useToken} from './parts/api.js';
+import {labelled, openDialog} from './parts/dialog.js';
+import {$, button, make, setText} from './parts/page.js';
 
 /** The answer of /whoami. @type {{name: string | null, role: string, directory: string | null}} */
 export const who = {name: null, role: '', directory: null};

@@ -9,8 +9,8 @@ cpSync(new URL('../../app/console', import.meta.url), copy, {recursive: true});
 writeFileSync(`${copy}/package.json`, '{"type":"module"}');
 globalThis.location = new URL(`${at}/console/`);
 globalThis.addEventListener = () => {};
-const {COLUMNS, rowsOf} = await import(`${copy}/review.js`);
-const {csvOf} = await import(`${copy}/spreadsheet.js`);
+const {COLUMNS, rowsOf} = await import(`${copy}/directory/roles/review.js`);
+const {csvOf} = await import(`${copy}/parts/spreadsheet.js`);
 
 const info = await get('/directories/acme');
 const {users} = await get('/directories/acme/access-list');

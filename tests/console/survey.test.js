@@ -1,11 +1,11 @@
-// The decisions of app/console/survey.js. They need neither a browser nor a server.
+// The decisions of app/console/directory/profiles/survey.js. They need neither a browser nor a server.
 
 import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 import {test} from 'node:test';
 
 // Node takes the console's files as modules only beside a package.json that says so.
-const source = readFileSync(new URL('../../app/console/survey.js', import.meta.url), 'base64');
+const source = readFileSync(new URL('../../app/console/directory/profiles/survey.js', import.meta.url), 'base64');
 const {assess, isFound, proposalOf} = await import(`data:text/javascript;base64,${source}`);
 
 const ENTRA = true, OKTA = false;

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import js from '@eslint/js';
 import globals from 'globals';
 import typescript from 'typescript-eslint';
@@ -19,6 +19,24 @@ function layerRule(layer, index) {
     };
 }
 
+/** A room of the console may import only these. The customer's page thus never loads the staff's code. */
+const ROOMS = { parts: ['parts'], directory: ['parts', 'directory'], setup: ['parts', 'directory', 'setup'] };
+const CONSOLE = readdirSync(new URL('../../app/console', import.meta.url));
+
+function roomRules([room, allowed]) {
+    const banned = CONSOLE.filter(name => !allowed.includes(name)).map(RegExp.escape);
+    return ['*.js', '*/*.js'].map((files, depth) => {
+        const pattern = {
+            regex: `^(\\.\\./){${depth + 1}}(${banned.join('|')})(/|$)`,
+            message: `app/console/${room} may import only from ${allowed.join(', ')}.`,
+        };
+        return {
+            files: [`app/console/${room}/${files}`],
+            rules: { 'no-restricted-imports': ['error', { patterns: [pattern] }] },
+        };
+    });
+}
+
 export default [
     js.configs.recommended,
     { languageOptions: { globals: globals.browser } },
@@ -26,4 +44,5 @@ export default [
     { files: ['tests/**', 'deploy/**', 'app/clients/**'], languageOptions: { globals: globals.node } },
     ...typescript.configs.recommended.map(config => ({ ...config, files: ['**/*.{ts,tsx}'] })),
     ...LAYERS.map(layerRule),
+    ...Object.entries(ROOMS).flatMap(roomRules),
 ];

@@ -1,11 +1,11 @@
 // The application's report on a directory's page.
 
-import {writeDialog} from '../dialog.js';
-import {button, count, counted, facts, make, toast, when} from '../page.js';
+import {writeDialog} from '../parts/dialog.js';
+import {button, count, counted, facts, make, toast, when} from '../parts/page.js';
 import {maySupport} from '../session.js';
-import {kindOf} from '../warnings.js';
+import {kindOf} from '../directory/warnings.js';
 
-/** @typedef {import('../application.js').Report} Report */
+/** @typedef {import('../directory/application.js').Report} Report */
 
 /** @param {string} directory @param {Report} report @param {() => unknown} reload */
 const dismiss = (directory, {connected}, reload) => writeDialog({

@@ -1,9 +1,9 @@
 // The audit log, newest first.
 
-import {ask, curl} from '../api.js';
-import {keepLoaded} from '../feed.js';
-import {TYPING_MS, failure, hasWords, keepInUrl} from '../list.js';
-import {button, curlFooter, fill, heading, make, setText, showCurl, update} from '../page.js';
+import {ask, curl} from '../parts/api.js';
+import {keepLoaded} from '../parts/feed.js';
+import {TYPING_MS, failure, hasWords, keepInUrl} from '../parts/list.js';
+import {button, curlFooter, fill, heading, make, setText, showCurl, update} from '../parts/page.js';
 import {recordRow} from './record.js';
 
 const PAGE = 25, SEARCH_PAGE = 250, SEARCH_PAGES_MAX = 20;
@@ -25,7 +25,7 @@ async function askRecords(cursor, directory, text, goesOn) {
   }
 }
 
-/** @param {import('../page.js').View} view */
+/** @param {import('../parts/page.js').View} view */
 export function auditPage({root, query, signal}) {
   let cursors = ['now'], older = '', typing = 0;   // The last cursor is that of the page on the screen.
   let hasSearched = false;

@@ -1,16 +1,16 @@
 // The domains on a directory's page, where an administrator can also verify one without DNS.
 
-import {ask, explain} from '../api.js';
-import {writeDialog} from '../dialog.js';
-import {askDomains, domainEditor, domainsPath} from '../domains.js';
-import {keepLoaded} from '../feed.js';
-import {isFreeMail} from '../hostnames.js';
-import {failure} from '../list.js';
-import {verifiedNames} from '../logins.js';
-import {button, fill, href, link, make, setText, toast} from '../page.js';
+import {ask, explain} from '../parts/api.js';
+import {writeDialog} from '../parts/dialog.js';
+import {askDomains, domainEditor, domainsPath} from '../directory/domains.js';
+import {keepLoaded} from '../parts/feed.js';
+import {isFreeMail} from '../parts/hostnames.js';
+import {failure} from '../parts/list.js';
+import {verifiedNames} from '../directory/logins.js';
+import {button, fill, href, link, make, setText, toast} from '../parts/page.js';
 import {isAdmin, maySupport} from '../session.js';
 
-/** @typedef {import('../page.js').View} View */
+/** @typedef {import('../parts/page.js').View} View */
 
 const POLL_MS = 2000, HOLDERS_NAMED = 10;
 

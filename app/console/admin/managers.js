@@ -1,10 +1,10 @@
 // The console's dialog that changes how a directory's managers are found.
 
-import {writeDialog} from '../dialog.js';
-import {exampleInWords, exampleOf} from '../managers.js';
-import {count, fill, make, setText, toast} from '../page.js';
-import {askSurvey, MANAGER, reuseInWords} from '../profiles.js';
-import {assess, isReusable, MANAGER_BY, managerByOf} from '../survey.js';
+import {writeDialog} from '../parts/dialog.js';
+import {exampleInWords, exampleOf} from '../directory/profiles/managers.js';
+import {count, fill, make, setText, toast} from '../parts/page.js';
+import {askSurvey, MANAGER, reuseInWords} from '../directory/profiles/profiles.js';
+import {assess, isReusable, MANAGER_BY, managerByOf} from '../directory/profiles/survey.js';
 
 /** @param {string} by @param {boolean} checked */
 function option(by, checked) {

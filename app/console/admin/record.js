@@ -1,13 +1,13 @@
 // A record of the audit log, in sentences.
 
-import {conditionOf} from '../attributes.js';
+import {conditionOf} from '../directory/roles/attributes.js';
 import {moment} from '../events/event.js';
-import {make, named, size, when} from '../page.js';
-import {heldInWords} from '../source.js';
-import {kindOf} from '../warnings.js';
+import {make, named, size, when} from '../parts/page.js';
+import {heldInWords} from '../directory/source.js';
+import {kindOf} from '../directory/warnings.js';
 
 /**
- * @typedef {import('../page.js').Child} Child
+ * @typedef {import('../parts/page.js').Child} Child
  * @typedef {Record<string, any>} Settings
  * @typedef {{timestamp: string, actor: string | null, token_id: number | null, action: string, directory: string | null,
  *   before: Settings | null, after: Settings | null}} AuditRecord

@@ -1,14 +1,14 @@
 // The failed requests of a directory's provider, and the sign-ins that missed their user.
 
-import {ask, pathOf} from '../api.js';
-import {inPlainWords} from '../connection.js';
-import {hasWords, list} from '../list.js';
-import {reasonsIn, timesOf} from '../misses.js';
-import {remedyFor} from '../notices.js';
-import {count, href, later, link, make, named, when} from '../page.js';
-import {reasonOf} from '../reports.js';
+import {ask, pathOf} from '../parts/api.js';
+import {inPlainWords} from '../directory/connection.js';
+import {hasWords, list} from '../parts/list.js';
+import {reasonsIn, timesOf} from '../directory/misses.js';
+import {remedyFor} from '../directory/notices.js';
+import {count, href, later, link, make, named, when} from '../parts/page.js';
+import {reasonOf} from '../directory/reports.js';
 
-/** @typedef {import('../misses.js').Miss} Miss */
+/** @typedef {import('../directory/misses.js').Miss} Miss */
 
 /** Refusals and missed sign-ins have only a user's id. @param {string} directory @param {string} id */
 const nameOfUser = (directory, id) => later(async () => {
@@ -16,7 +16,7 @@ const nameOfUser = (directory, id) => later(async () => {
   return ok ? body.name : `${status === 404 ? 'Deleted user' : 'User'} ${id}`;
 });
 
-/** @param {string} directory @param {import('../connection.js').Refusal} refusal */
+/** @param {string} directory @param {import('../directory/connection.js').Refusal} refusal */
 function refusalCell(directory, refusal) {
   const {method, path, status, scimType, detail, token, time} = refusal;
   const [, kind, id] = /the (user|group) (g?\d+) has it already/.exec(detail) ?? [];
@@ -28,13 +28,13 @@ function refusalCell(directory, refusal) {
       ` · ${method} ${path.replace(/^.*?\/scim\/v2(?=\/)/, '')} · ${status} ${scimType ?? ''} · token ${token}`));
 }
 
-/** @param {import('../page.js').View} view */
+/** @param {import('../parts/page.js').View} view */
 export const refusalList = view => list(view, {
   name: 'Failed requests', one: 'failed request', search: 'Any part of a name or reason', everyMs: 2000, empty: ['No request has failed.'],
   notFound: () => ['No failed request has this name. It may not be provisioned: check that it is assigned in the provider.'],
   async find(text, skip, limit) {
     const answer = await ask(`${pathOf(view.directory)}/refusals`);
-    /** @type {import('../connection.js').Refusal[]} */
+    /** @type {import('../directory/connection.js').Refusal[]} */
     const all = answer.ok ? answer.body : [];
     const items = all.filter(refusal => hasWords(`${inPlainWords(refusal).what} ${refusal.subject ?? ''} ${refusal.detail}`, text));
     return {answer, items: items.slice(skip, skip + limit), total: items.length};
@@ -47,7 +47,7 @@ const missItem = (directory, miss) => make('li', null, make('span', null,
   miss.user ? link(href(directory, 'users', miss.user), nameOfUser(directory, miss.user)) : 'An unknown person',
   ...miss.reason ? [` was reported with ${miss.reason} `] : [' was looked up as “', named(miss.key), '” ']), timesOf(miss));
 
-/** @param {string} directory @param {Miss[]} all @param {import('../providers.js').Provider} [provider] */
+/** @param {string} directory @param {Miss[]} all @param {import('../directory/providers.js').Provider} [provider] */
 export const missList = (directory, all, provider) => [make('h2', null, 'Missed sign-ins'),
   all.some(({reason}) => !reason) &&
     make('p', {class: 'quiet'}, 'Each lookup had the email of a user, but not that user’s externalId.'),

@@ -1,18 +1,18 @@
 // The pages for the catalogue of roles, and for the roles of one directory.
 
-import {ask, askAll, explain} from '../api.js';
-import {rolePicker} from '../catalogue.js';
-import {labelled, writeDialog} from '../dialog.js';
-import {findInAll, list} from '../list.js';
-import {mappingEditor, rehearsalInWords} from '../mappings.js';
-import {button, fill, heading, make, named, toast} from '../page.js';
-import {reviewButton} from '../review.js';
-import {ruleEditor} from '../rules.js';
+import {ask, askAll, explain} from '../parts/api.js';
+import {rolePicker} from '../directory/roles/catalogue.js';
+import {labelled, writeDialog} from '../parts/dialog.js';
+import {findInAll, list} from '../parts/list.js';
+import {mappingEditor, rehearsalInWords} from '../directory/roles/mappings.js';
+import {button, fill, heading, make, named, toast} from '../parts/page.js';
+import {reviewButton} from '../directory/roles/review.js';
+import {ruleEditor} from '../directory/roles/rules.js';
 import {isAdmin} from '../session.js';
 
 /**
- * @typedef {import('../mappings.js').Role} Role
- * @typedef {import('../page.js').View} View
+ * @typedef {import('../directory/roles/mappings.js').Role} Role
+ * @typedef {import('../parts/page.js').View} View
  */
 
 const COMMON = '/roles';

@@ -1,7 +1,7 @@
 // The bar above the pages of one directory, with its name and its tabs.
 
-import {ask} from '../api.js';
-import {$, fill, make, named, update} from '../page.js';
+import {ask} from '../parts/api.js';
+import {$, fill, make, named, update} from '../parts/page.js';
 import {hasScim} from '../session.js';
 
 /** Names the customer, unless another directory was opened meanwhile. @param {{name: string, display_name?: string}} info */

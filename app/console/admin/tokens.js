@@ -1,13 +1,13 @@
 // The page Tokens: creating, rotating and revoking replicated tokens.
 
-import {OWN_TOKEN, serverNow} from '../api.js';
-import {DAY_MS, expiresSoon, hasExpired, renewedExpiry} from '../connection.js';
-import {labelled, openDialog, writeDialog} from '../dialog.js';
-import {findInAll, findInOverview, list} from '../list.js';
-import {about, badge, button, copyable, fill, heading, link, make, toast, when} from '../page.js';
+import {OWN_TOKEN, serverNow} from '../parts/api.js';
+import {DAY_MS, expiresSoon, hasExpired, renewedExpiry} from '../directory/connection.js';
+import {labelled, openDialog, writeDialog} from '../parts/dialog.js';
+import {findInAll, findInOverview, list} from '../parts/list.js';
+import {about, badge, button, copyable, fill, heading, link, make, toast, when} from '../parts/page.js';
 import {isAdmin} from '../session.js';
 
-/** @typedef {import('../connection.js').Token} Token */
+/** @typedef {import('../directory/connection.js').Token} Token */
 
 export const SHOWN_ONCE = 'Copy the token now. It is stored nowhere, and cannot be shown again.';
 
@@ -146,7 +146,7 @@ function create(directory, reload) {
 
 /**
  * Returns the list of tokens and the buttons that create a token and a set-up link.
- * @param {import('../page.js').View} view @param {string} directory is empty for all tokens.
+ * @param {import('../parts/page.js').View} view @param {string} directory is empty for all tokens.
  */
 export function tokenList(view, directory) {
   const find = directory ? findInAll(`/tokens?directory=${directory}`, token => token.name, token => token.directory === directory)
@@ -177,7 +177,7 @@ export function tokenList(view, directory) {
   };
 }
 
-/** @param {import('../page.js').View} view */
+/** @param {import('../parts/page.js').View} view */
 export function tokensPage(view) {
   const {element, add} = tokenList(view, '');
   fill(view.root, heading('Tokens', ['Tokens of the token file are not listed.'], add), element);

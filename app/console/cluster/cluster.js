@@ -1,7 +1,7 @@
 // How the cluster is, as /cluster and /metrics of each node that answers say. A front asks now one, now another.
 
-import {ask, allowed, curl, explain, held, pathOf, sleep} from '../api.js';
-import {$, count, from, make, setText, showCurl, STALE_MS} from '../page.js';
+import {ask, allowed, curl, explain, held, pathOf, sleep} from '../parts/api.js';
+import {$, count, from, make, setText, showCurl, STALE_MS} from '../parts/page.js';
 import {glide, mark, PERIOD_MS, Plot} from './plot.js';
 import {seesCluster, who} from '../session.js';
 

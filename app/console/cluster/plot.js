@@ -1,7 +1,7 @@
 // Lines over the last minutes. They glide: the newest piece comes in while the next one is awaited.
 
-import {held} from '../api.js';
-import {$, make, setText} from '../page.js';
+import {held} from '../parts/api.js';
+import {$, make, setText} from '../parts/page.js';
 
 export const PERIOD_MS = 2000;   // between two values
 const SPAN_MS = 300000, GAP_MS = 15000;

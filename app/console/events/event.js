@@ -1,12 +1,12 @@
 // An event in words.
 
-import {count, href, link, make, named} from '../page.js';
+import {count, href, link, make, named} from '../parts/page.js';
 import {ENTERPRISE} from '../people/resources.js';
 import {hasScim} from '../session.js';
-import {kindOf} from '../warnings.js';
+import {kindOf} from '../directory/warnings.js';
 
 /**
- * @typedef {import('../page.js').Child} Child
+ * @typedef {import('../parts/page.js').Child} Child
  * @typedef {{id: string, name?: string, displayName?: string, userName?: string, email?: string, externalId?: string}} Party
  * @typedef {object} Event
  * @property {string} id
@@ -17,7 +17,7 @@ import {kindOf} from '../warnings.js';
  * @property {number} index
  * @property {string | null} actor
  * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object, erased?: boolean, live?: boolean,
- *   withdrawn?: boolean, roles?: string[], previous_roles?: string[] | null, warning?: import('../warnings.js').Warning}} data
+ *   withdrawn?: boolean, roles?: string[], previous_roles?: string[] | null, warning?: import('../directory/warnings.js').Warning}} data
  */
 
 const LINES_MAX = 20, LETTERS_MAX = 200;
@@ -105,7 +105,7 @@ function differences({data: {resource = {}, previous = {}}}) {
 /** @param {string} time */
 export const moment = time => make('time', {datetime: time}, new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'medium'}));
 
-/** Returns an event as an item of a list. @param {Event} event @param {import('../page.js').View} view */
+/** Returns an event as an item of a list. @param {Event} event @param {import('../parts/page.js').View} view */
 export function eventRow(event, {directory, id}) {
   const {user, withdrawn, previous_roles: before} = event.data;
   const known = event.type === 'user.deleted' && !id && !withdrawn && [...new Set([user?.userName, user?.email, user?.externalId])].filter(Boolean);

@@ -1,17 +1,17 @@
 // Lists of events, newest first, and the page History. A list holds one page, and reads it again after a change. So it
 // has neither gaps nor duplicates, and a write with 250,000 events costs it no more than any other.
 
-import {ask, curl, pathOf} from '../api.js';
-import {labelled} from '../dialog.js';
+import {ask, curl, pathOf} from '../parts/api.js';
+import {labelled} from '../parts/dialog.js';
 import {eventRow, moment, TYPES} from './event.js';
-import {ALL, keepLoaded} from '../feed.js';
-import {failure, keepInUrl, TYPING_MS} from '../list.js';
-import {button, count, curlFooter, fill, heading, make, setText, showCurl} from '../page.js';
-import {REMOVALS} from '../warnings.js';
+import {ALL, keepLoaded} from '../parts/feed.js';
+import {failure, keepInUrl, TYPING_MS} from '../parts/list.js';
+import {button, count, curlFooter, fill, heading, make, setText, showCurl} from '../parts/page.js';
+import {REMOVALS} from '../directory/warnings.js';
 
 /**
  * @typedef {import('./event.js').Event} Event
- * @typedef {import('../page.js').View} View
+ * @typedef {import('../parts/page.js').View} View
  * @typedef {{since?: string, below?: Event}} Position A page begins at the cursor `since`, with the events older than `below`.
  * @typedef {{type?: string, text?: string, actor?: string, from?: string, until?: string}} Choice `text` searches for a deleted user.
  */

@@ -1,9 +1,9 @@
 // Events that hold up webhooks, in words. A failure has only ids, so the names come from the directory's history.
 
-import {ask, mayRetry, pathOf} from '../api.js';
+import {ask, mayRetry, pathOf} from '../parts/api.js';
 import {sentence} from './event.js';
-import {keepLoaded} from '../feed.js';
-import {link, make, named, update} from '../page.js';
+import {keepLoaded} from '../parts/feed.js';
+import {link, make, named, update} from '../parts/page.js';
 
 /**
  * @typedef {import('./event.js').Event} Event

@@ -1,9 +1,9 @@
 // What can be done to an endpoint of webhooks. Each action calls `reload` when it is done.
 
-import {ask, explain} from '../api.js';
-import {labelled, openDialog, writeDialog} from '../dialog.js';
+import {ask, explain} from '../parts/api.js';
+import {labelled, openDialog, writeDialog} from '../parts/dialog.js';
 import {TYPES} from './event.js';
-import {button, copyable, make, toast} from '../page.js';
+import {button, copyable, make, toast} from '../parts/page.js';
 
 /**
  * @typedef {{status?: number, answer?: string, error?: string}} Outcome
@@ -186,7 +186,7 @@ export const skip = ({id, sync: syncs}, {directory, sequence}, words, stillFails
   done: report(`Skipped event ${sequence} of ${directory}.`, reload),
 });
 
-/** Sends a request that does no harm if it is repeated, and so needs no dialog. @param {import('../api.js').Call} call @param {() => void} done */
+/** Sends a request that does no harm if it is repeated, and so needs no dialog. @param {import('../parts/api.js').Call} call @param {() => void} done */
 async function atOnce(call, done) {
   const answer = await ask(call.path, call);
   if (answer.ok)

@@ -1,10 +1,10 @@
 // The page Webhooks: each endpoint with its backlog and its failures. The feed tells nothing of them, so the page polls.
 
-import {allowed, ask, curl, sleep} from '../api.js';
+import {allowed, ask, curl, sleep} from '../parts/api.js';
 import {moment} from './event.js';
-import {keepLoaded} from '../feed.js';
-import {failure} from '../list.js';
-import {badge, button, count, counted, curlFooter, duration, facts, fill, heading, href, link, make, named, showCurl} from '../page.js';
+import {keepLoaded} from '../parts/feed.js';
+import {failure} from '../parts/list.js';
+import {badge, button, count, counted, curlFooter, duration, facts, fill, heading, href, link, make, named, showCurl} from '../parts/page.js';
 import {isAdmin} from '../session.js';
 import {isKnown, isOfSync, stuckEvents} from './stuck.js';
 import {create, edit, pauseOrResume, remove, replay, retry, rotate, skip, sync, test} from './webhook.js';
@@ -87,7 +87,7 @@ function update(old, fresh) {
   olds.slice(children.length).forEach(child => child.remove());
 }
 
-/** @param {import('../page.js').View} view */
+/** @param {import('../parts/page.js').View} view */
 export async function webhooksPage({root, signal}) {
   const cards = make('div', null, make('p', {class: 'quiet'}, 'Loading …'));
   const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter(), stuck = stuckEvents();

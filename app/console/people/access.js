@@ -1,17 +1,17 @@
 // A user's roles, each with the groups and rules that give it.
 
-import {ask} from '../api.js';
-import {conditionOf} from '../attributes.js';
-import {askTitles, titleOf} from '../catalogue.js';
-import {keepLoaded} from '../feed.js';
-import {counted, href, link, make, named, update} from '../page.js';
-import {rolesOf} from '../review.js';
+import {ask} from '../parts/api.js';
+import {conditionOf} from '../directory/roles/attributes.js';
+import {askTitles, titleOf} from '../directory/roles/catalogue.js';
+import {keepLoaded} from '../parts/feed.js';
+import {counted, href, link, make, named, update} from '../parts/page.js';
+import {rolesOf} from '../directory/roles/review.js';
 
 /**
- * @typedef {import('../page.js').Child} Child
+ * @typedef {import('../parts/page.js').Child} Child
  * @typedef {{id: string, displayName: string, direct: boolean, roles: string[], through?: string}} Group
  * @typedef {{allowed: boolean, roles: string[] | null, groups: Group[], more_groups?: boolean, live?: boolean,
- *   rules?: import('../attributes.js').Rule[], user: import('../events/event.js').Party}} Access
+ *   rules?: import('../directory/roles/attributes.js').Rule[], user: import('../events/event.js').Party}} Access
  */
 
 const WAYS_MAX = 3, STEPS_MAX = 5;
@@ -50,7 +50,7 @@ async function rehearsedRoles(directory, access) {
   return roles.length > 0 ? roles : null;
 }
 
-/** Returns the roles of the view's user, and keeps them up to date. A directory without roles shows nothing. @param {import('../page.js').View} view */
+/** Returns the roles of the view's user, and keeps them up to date. A directory without roles shows nothing. @param {import('../parts/page.js').View} view */
 export function userRoles({directory, id, signal}) {
   const container = make('div', {class: 'access'}), quiet = (/** @type {string} */ text) => make('p', {class: 'quiet'}, text);
   keepLoaded(signal, async () => {

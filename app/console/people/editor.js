@@ -1,8 +1,8 @@
 // Creating, changing, deleting and erasing users and groups. If-Match makes sure that what was seen is what is changed.
 
-import {explain} from '../api.js';
-import {labelled, writeDialog} from '../dialog.js';
-import {button, href, make, named, toast} from '../page.js';
+import {explain} from '../parts/api.js';
+import {labelled, writeDialog} from '../parts/dialog.js';
+import {button, href, make, named, toast} from '../parts/page.js';
 import {askResource, emailOf, ENTERPRISE, nameOf, resourceOf, resourcePath} from './resources.js';
 import {hasScim} from '../session.js';
 

@@ -1,12 +1,12 @@
 // Saving a directory as a file that `rollcallctl import` reads.
 
-import {ask, curl, explain, pathOf} from '../api.js';
-import {openDialog} from '../dialog.js';
-import {button, counted, curlFooter, download, fill, make, showCurl, toast} from '../page.js';
+import {ask, curl, explain, pathOf} from '../parts/api.js';
+import {openDialog} from '../parts/dialog.js';
+import {button, counted, curlFooter, download, fill, make, showCurl, toast} from '../parts/page.js';
 import {resourcePath} from './resources.js';
 import {hasScim} from '../session.js';
 
-/** @typedef {import('../api.js').Answer} Answer */
+/** @typedef {import('../parts/api.js').Answer} Answer */
 
 const timeout = 600000, AS_CSV = {headers: {Accept: 'text/csv'}, timeout};
 

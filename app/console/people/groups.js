@@ -1,19 +1,19 @@
 // The pages Groups, and one group. Members are found by a filter on users, so a page costs little in any group.
 
-import {ask, explain} from '../api.js';
-import {labelled, writeDialog} from '../dialog.js';
+import {ask, explain} from '../parts/api.js';
+import {labelled, writeDialog} from '../parts/dialog.js';
 import {edit, patch} from './editor.js';
 import {exportDialog} from './export.js';
-import {keepLoaded} from '../feed.js';
-import {list} from '../list.js';
-import {button, count, fill, heading, href, later, link, make, named, toast} from '../page.js';
+import {keepLoaded} from '../parts/feed.js';
+import {list} from '../parts/list.js';
+import {button, count, fill, heading, href, later, link, make, named, toast} from '../parts/page.js';
 import {searchRefusals} from '../admin/refusals.js';
 import {resourcePage} from './resource.js';
 import {findResources, nameOf, resourcePath} from './resources.js';
 import {mayWrite} from '../session.js';
 import {userCell, userSearch} from './users.js';
 
-/** @typedef {import('../page.js').View} View */
+/** @typedef {import('../parts/page.js').View} View */
 
 const CANDIDATES = 6;
 const NAMED_MAX = 100;         // Further nested groups are shown by their ids.

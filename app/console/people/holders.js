@@ -1,16 +1,16 @@
 // Roles in the list of users: a column, and the selection of those who hold one.
 
-import {ask, askPages, explain} from '../api.js';
-import {byPrefix, roleBadges, titleOf} from '../catalogue.js';
-import {hasWords} from '../list.js';
-import {make} from '../page.js';
+import {ask, askPages, explain} from '../parts/api.js';
+import {byPrefix, roleBadges, titleOf} from '../directory/roles/catalogue.js';
+import {hasWords} from '../parts/list.js';
+import {make} from '../parts/page.js';
 import {askResource, findUsers} from './resources.js';
-import {askOverview, reviewButton, rolesOf} from '../review.js';
+import {askOverview, reviewButton, rolesOf} from '../directory/roles/review.js';
 
 /**
  * @typedef {import('./access.js').Access} Access
- * @typedef {import('../catalogue.js').Role} Role
- * @typedef {import('../list.js').Find} Find
+ * @typedef {import('../directory/roles/catalogue.js').Role} Role
+ * @typedef {import('../parts/list.js').Find} Find
  */
 
 const BY_ROLE = 'role:', ROLES_SHOWN = 3;
@@ -50,7 +50,7 @@ async function addAccess(directory, users) {
 
 /**
  * Adds the roles to the filter, and returns the list's search, its column of roles, and the button of the review.
- * @param {import('../page.js').View} view @param {HTMLSelectElement} filter
+ * @param {import('../parts/page.js').View} view @param {HTMLSelectElement} filter
  */
 export function roleHolders({directory, query, signal}, filter) {
   const review = reviewButton({directory, signal, explain}), wanted = query.get('show') ?? '';
@@ -95,7 +95,7 @@ export function roleHolders({directory, query, signal}, filter) {
     offer([wanted.slice(BY_ROLE.length)]);
     filter.value = wanted;
   }
-  /** @type {import('../list.js').Column} */
+  /** @type {import('../parts/list.js').Column} */
   const column = {title: 'Roles', kind: 'held', cell: ({held, isRehearsed}) => held === null ? 'unknown'
     : held?.length > 0 && make('div', {class: 'chips'}, ...roleBadges(roles, held, ROLES_SHOWN),
       isRehearsed && make('span', {class: 'quiet'}, 'after going live'))};

@@ -1,15 +1,15 @@
 // What the pages of users and of groups share: the heading, the attributes, the history and the raw JSON.
 
-import {curl, mayRetry} from '../api.js';
+import {curl, mayRetry} from '../parts/api.js';
 import {edit, erase, remove} from './editor.js';
-import {keepLoaded} from '../feed.js';
+import {keepLoaded} from '../parts/feed.js';
 import {askPast, eventList} from '../events/history.js';
-import {failure} from '../list.js';
-import {badge, button, curlFooter, facts, fill, heading, make, showCurl, when} from '../page.js';
+import {failure} from '../parts/list.js';
+import {badge, button, curlFooter, facts, fill, heading, make, showCurl, when} from '../parts/page.js';
 import {askResource, CUSTOM, ENTERPRISE, nameOf, resourceOf} from './resources.js';
 import {mayWrite} from '../session.js';
 
-/** @typedef {import('../page.js').Child} Child */
+/** @typedef {import('../parts/page.js').Child} Child */
 
 /** Turns `givenName` into `Given name`. The URN of an extension stays as it is. @param {string} key */
 const labelOf = key => key === CUSTOM ? 'Custom attributes' : key.includes(':') ? key
@@ -41,7 +41,7 @@ function attributesOf(resource) {
 
 /**
  * Shows one resource, and keeps it up to date. Of a deleted one it shows what its last event has.
- * @param {import('../page.js').View} view @param {import('./resources.js').Type} type
+ * @param {import('../parts/page.js').View} view @param {import('./resources.js').Type} type
  * @param {{action: (resource: any, reload: () => void) => Child, section: HTMLElement, show: (resource: any) => void}} own
  */
 export function resourcePage(view, type, {action, section, show}) {

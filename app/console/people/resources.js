@@ -1,10 +1,10 @@
 // Reading users and groups by SCIM. Without SCIM, users come from /users, and are given the same shape.
 
-import {ask, nextQuery, pathOf} from '../api.js';
+import {ask, nextQuery, pathOf} from '../parts/api.js';
 import {hasScim} from '../session.js';
 
 /**
- * @typedef {import('../list.js').Find} Find
+ * @typedef {import('../parts/list.js').Find} Find
  * @typedef {'Users' | 'Groups'} Type
  */
 
@@ -33,7 +33,7 @@ export function emailOf({emails}) {
 const fromPlain = ({id, name, email, active = true}, version) =>
   ({id: `${id}`, displayName: name, ...email && {emails: [{value: email}]}, active, meta: {version}});
 
-/** Returns the resource that a successful answer holds. @param {import('../api.js').Answer} answer @returns {any} */
+/** Returns the resource that a successful answer holds. @param {import('../parts/api.js').Answer} answer @returns {any} */
 export const resourceOf = ({body, headers}) => hasScim() ? body : fromPlain(body, headers.get('ETag'));
 
 /** Reads one resource, without a group's members. @param {string} directory @param {Type} type @param {string} id */

@@ -1,21 +1,21 @@
 // The pages Users, and one user.
 
 import {userRoles} from './access.js';
-import {writeDialog} from '../dialog.js';
+import {writeDialog} from '../parts/dialog.js';
 import {edit, patch} from './editor.js';
 import {exportDialog} from './export.js';
 import {roleHolders} from './holders.js';
-import {list} from '../list.js';
-import {badge, button, fill, heading, href, link, make, named, toast} from '../page.js';
+import {list} from '../parts/list.js';
+import {badge, button, fill, heading, href, link, make, named, toast} from '../parts/page.js';
 import {userProfile} from './profile.js';
 import {searchRefusals} from '../admin/refusals.js';
 import {resourcePage} from './resource.js';
 import {emailOf, ENTERPRISE, findUsers, nameOf, resourcePath, SELECTIONS} from './resources.js';
 import {hasScim, maySupport, mayWrite} from '../session.js';
 
-/** @typedef {import('../page.js').View} View */
+/** @typedef {import('../parts/page.js').View} View */
 
-/** @type {import('../list.js').Column[]} */
+/** @type {import('../parts/list.js').Column[]} */
 const JOB = [
   {title: 'Title', cell: user => user.title, kind: 'wide'},
   {title: 'Department', cell: user => user[ENTERPRISE]?.department, kind: 'wide'},

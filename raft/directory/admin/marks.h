@@ -1,5 +1,5 @@
 /* Computes the marks of the overview, which say why a directory needs attention. The set-up page
- * applies the same rules for the customer, in stateOf of app/console/connection.js. */
+ * applies the same rules for the customer, in stateOf of app/console/directory/connection.js. */
 #ifndef ROLLCALL_DIRECTORY_MARKS_H
 #define ROLLCALL_DIRECTORY_MARKS_H
 

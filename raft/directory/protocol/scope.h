@@ -24,7 +24,7 @@
 #define TOKEN_ACCESS_MAX    16u
 #define TOKEN_DAYS_MAX      36500u
 #define TOKEN_URL_BYTES_MAX 512u /* the longest return_url of a set-up link */
-/* The name of the console's session tokens. It must equal OWN_TOKEN in app/console/api.js. */
+/* The name of the console's session tokens. It must equal OWN_TOKEN in app/console/parts/api.js. */
 #define TOKEN_OF_CONSOLE "console-session"
 #define TOKEN_PREFIX     "rcd_" /* begins the secret of every replicated token */
 
