@@ -98,6 +98,14 @@ const struct ctl_command ctl_commands[] = {
      .details = "It begins a rehearsal, and removes every externalId. If it is interrupted, repeat "
                 "it. The exit code is 3 if some keys are left.",
      .example = "acme --revoke-tokens"},
+    {.words = {"directory", "close"},
+     .arguments = "NAME",
+     .takes = BIT(SOCKET),
+     .run = ctl_directory_close,
+     .summary = "stop a former customer's provisioning",
+     .details = "It revokes the write tokens and set-up links, and disconnects the source. Users "
+                "and groups stay. `directory token` reopens the directory.",
+     .example = "acme"},
     {.words = {"directory", "freeze"},
      .arguments = "NAME",
      .takes = BIT(SOCKET),

@@ -9,7 +9,8 @@ from scim import Object
 Change = tuple[str, str]  # an action, and the key of its object
 NOUNS = {"directories": "directory", "tokens": "token", "webhooks": "webhook", "roles": "role"}
 VERBS = {"POST": "created", "PATCH": "updated", "DELETE": "deleted", "rotate": "rotated",
-         "seek": "seeked", "sync": "synced", "test": "tested", "release-keys": "keys_released"}
+         "seek": "seeked", "sync": "synced", "test": "tested", "release-keys": "keys_released",
+         "close": "closed"}
 # These also happen without a request of their own.
 INCIDENTAL = ("mapping.deleted", "token.loaded", "webhook.paused", "source.proved")
 NO_SETTINGS = {"displayName", "externalId", "mass_removal", "paused_by", "sequence"}

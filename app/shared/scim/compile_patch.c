@@ -124,10 +124,14 @@ static void put_removal(struct compiler *c, const struct scim_path *path, struct
 
 static void remove_target(struct compiler *c, const struct scim_path *path)
 {
-    if (compile_has(path->attribute, ATTRIBUTE_REQUIRED))
+    if (compile_has(path->attribute, ATTRIBUTE_REQUIRED)) {
+        bool is_first = !c->failed;
         compile_refuse(c, "mutability", "`%s` is required, and cannot be removed",
                        path->attribute->name);
-    else if (!quirk_stays(path->attribute))
+        c->fault.lacks_name |= is_first;
+        return;
+    }
+    if (!quirk_stays(path->attribute))
         put_removal(c, path, (struct bytes){0});
 }
 

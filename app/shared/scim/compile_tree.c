@@ -306,7 +306,10 @@ static struct json_object *scalar_of(struct compiler *c, const struct tree_posit
         return refuse_value(c, position, "be a string", json_kind(value));
     } else if (compile_has(attribute, ATTRIBUTE_REQUIRED) && is_string &&
                strspn((const char *)text.at, " \t\r\n") == text.len) {
-        return refuse_value(c, position, "have a value", "be blank");
+        bool is_first = !c->failed;
+        refuse_value(c, position, "have a value", "be blank");
+        c->fault.lacks_name |= is_first;
+        return NULL;
     }
     if (!grow(c, text.len))
         return NULL;
@@ -569,9 +572,11 @@ void compile_resource(struct compiler *c, struct bytes body)
     visit_members(c, &resource.names, body, add_attribute, &resource);
     for (const struct attribute *at = attributes_of(c->type, (struct bytes){0}); at->name != NULL;
          at++)
-        if ((at->flags & ATTRIBUTE_REQUIRED) &&
-            !json_object_object_get_ex(resource.object, at->name, NULL))
+        if (!c->failed && (at->flags & ATTRIBUTE_REQUIRED) &&
+            !json_object_object_get_ex(resource.object, at->name, NULL)) {
             compile_refuse(c, "invalidValue", "`%s` is required", at->name);
+            c->fault.lacks_name = true;
+        }
     json_object_put(resource.names.others);
     put_tree(c, resource.object, &c->change);
 }

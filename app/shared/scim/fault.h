@@ -4,6 +4,8 @@
 
 #include "raft/base/attr.h"
 
+#include <stdbool.h>
+
 /* In an error message, this marker precedes quoted input. The input may hold personal data, so the
  * directory's log of refusals omits it. */
 #define SCIM_FAULT_QUOTE ", but found `"
@@ -12,6 +14,7 @@ struct scim_fault {
     unsigned status;
     const char *type; /* the scimType, or NULL */
     char detail[400]; /* names the attribute or the position, and says what is expected */
+    bool lacks_name;  /* The userName, or a group's displayName, is missing or blank. */
 };
 
 /* Fills in a fault with status 400, and returns false. The detail is valid UTF-8. */

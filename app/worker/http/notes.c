@@ -8,10 +8,11 @@
  * successful writes that skipped unknown group members, or ignored a user's `groups` or
  * "externalId":null.
  *
- * Providers look for users with GET or HEAD, so such a 404 is listed only if a bound token has a
- * wrong URL. An access token whose hour is over is not listed, because the client then gets a new
- * one. Nor are tokens that are unknown or could not be checked, requests of `console-session`, and
- * reads with an `admin` or `support` token or a `read` token of the file.
+ * Providers look for users with GET or HEAD, so such a 404 is listed only if a bound or
+ * `write` token has a wrong URL. An access token whose hour is over is not listed, because the
+ * client then gets a new one. Nor are tokens that are unknown or could not be checked, requests of
+ * `console-session` or with an `admin` or `support` token, and reads with a `read` token of the
+ * file. A roster file is listed if it got 401 or 413, because no run can report that.
  *
  * Notes are lost if their worker dies or the cluster has no leader. A flood loses its oldest
  * failures.
@@ -194,6 +195,13 @@ static struct waiting_note **place(struct notes *notes, const struct waiting_not
     return slot;
 }
 
+/* Returns the slot of the queued note of this kind if the cache knows it, and otherwise NULL. */
+static struct waiting_note **find_cached(struct notes *notes, uint64_t kind)
+{
+    struct waiting_note **slot = &notes->waiting[notes->places[kind % USES]];
+    return slot < notes->waiting + notes->count && (*slot)->kind == kind ? slot : NULL;
+}
+
 /* Counts one more request for the note in this slot, which may be NULL. */
 static void count(struct notes *notes, struct waiting_note **slot, uint64_t index)
 {
@@ -207,13 +215,15 @@ static void count(struct notes *notes, struct waiting_note **slot, uint64_t inde
     schedule(notes);
 }
 
-static void add(struct notes *notes, struct note note, struct note_facts facts)
+/* Queues a note, or counts it if an equal one waits. `kind` identifies it, or is 0. */
+static void add(struct notes *notes, struct note note, struct note_facts facts, uint64_t kind)
 {
     uint8_t packed[PACKED_BYTES_MAX];
     struct writer out = writer_of(packed, sizeof(packed));
     note_put_with_facts(&out, note, facts);
     struct waiting_note like = {siphash((struct siphash_key){0}, note.directory),
-                                siphash((struct siphash_key){0}, writer_bytes(&out)),
+                                kind != 0 ? kind
+                                          : siphash((struct siphash_key){0}, writer_bytes(&out)),
                                 .is_listed = note.refusal.status != 0};
     count(notes, place(notes, &like, writer_bytes(&out)), node_client_index(notes->node));
 }
@@ -242,8 +252,8 @@ void notes_take_sign_in(struct notes *notes, const struct exchange *x,
         note.key = json_utf8_cut(bytes_from(question, 1), NOTE_KEY_BYTES_MAX);
         kind = siphash((struct siphash_key){home, note.user}, note.key);
     }
-    struct waiting_note **slot = &notes->waiting[notes->places[kind % USES]];
-    if (slot >= notes->waiting + notes->count || (*slot)->kind != kind) {
+    struct waiting_note **slot = find_cached(notes, kind);
+    if (slot == NULL) {
         uint8_t packed[NOTE_BYTES_MAX];
         struct writer out = writer_of(packed, sizeof(packed));
         struct waiting_note like = {home, kind, .is_sign_in = true,
@@ -344,11 +354,26 @@ static bool is_of_preview(const struct request *request)
            bytes_equal(bytes_from(agent, agent.len - mark.len), mark);
 }
 
+/* Returns true for a roster file, but not for its preview. */
+static bool is_upload(const struct request *request)
+{
+    return request->route.large && !request->route.scim && request->method == METHOD_PUT;
+}
+
+void notes_explain_upload(struct exchange *x, unsigned status, const char *detail)
+{
+    if (!is_upload(&x->request) || (status != 401 && status != 413))
+        return;
+    notes_explain(&x->noted, status, NULL, detail);
+    x->noted.cause = status == 413 ? REFUSED_LARGE_FILE : REFUSED_OTHER;
+}
+
 /* Returns the directory whose provider may have sent the request, or nothing. */
 static struct bytes directory_of(const struct exchange *x)
 {
     const struct request *request = &x->request;
-    if (!request->route.scim && !request->astray && !request->route.oauth)
+    bool is_lost_upload = is_upload(request) && x->noted.status != 0;
+    if (!request->route.scim && !request->astray && !request->route.oauth && !is_lost_upload)
         return (struct bytes){0};
     if (is_of_preview(request))
         return (struct bytes){0};
@@ -357,9 +382,8 @@ static struct bytes directory_of(const struct exchange *x)
     /* target.token is the hash that the node must check. It is empty for a token from the tokens
      * file, which the worker checks itself. */
     bool is_of_file = x->target.token.len == 0;
-    bool is_vendor_side = x->scope.role == TOKEN_ADMIN || x->scope.role == TOKEN_SUPPORT ||
-                          (x->scope.role == TOKEN_READ && is_of_file);
-    if ((is_vendor_side && x->request.route.role == TOKEN_READ) ||
+    if (x->scope.role == TOKEN_ADMIN || x->scope.role == TOKEN_SUPPORT ||
+        (x->scope.role == TOKEN_READ && is_of_file && request->route.role == TOKEN_READ) ||
         strcmp(x->scope.name, TOKEN_OF_CONSOLE) == 0)
         return (struct bytes){0};
     if (request->route.oauth && request->route.prefix.len > 0)
@@ -374,43 +398,87 @@ static bool reaches_resources(const struct request *request)
     return request->route.types == 1u << ITEM_USER || request->route.types == 1u << ITEM_GROUP;
 }
 
+static bool is_addressed_to(const struct exchange *x, struct bytes directory)
+{
+    return bytes_equal(directory, x->target.directory.len > 0 ? x->target.directory
+                                                              : bytes_of_text(DIRECTORY_DEFAULT));
+}
+
+static uint64_t flags_of_token(const struct exchange *x)
+{
+    return (x->scope.role == TOKEN_WRITE ? NOTE_WRITER : 0u) |
+           (x->noted.directory[0] != '\0' ? NOTE_BOUND : 0u);
+}
+
 /* Returns the facts about a refused request that may cause a warning. `is_own` is true if the
  * request was addressed to the directory in which the refusal is recorded. */
 static struct note_facts facts_of_refusal(const struct exchange *x, unsigned status, bool is_own)
 {
     const struct request *request = &x->request;
-    struct note_facts facts = {.flags = x->noted.deactivates ? NOTE_DEACTIVATES : 0};
+    struct note_facts facts = {flags_of_token(x) | (x->noted.deactivates ? NOTE_DEACTIVATES : 0u),
+                               .cause = x->noted.cause};
+    bool is_bound = (facts.flags & NOTE_BOUND) != 0;
     if (x->noted.holder != 0) {
         facts.holder = x->noted.holder;
         facts.key_hash = x->noted.key_hash;
     }
-    if (x->noted.directory[0] == '\0')
-        return facts;
     bool is_elsewhere = !is_own || request->astray || !reaches_resources(request);
-    if (status == 404 && is_elsewhere && note_path_names_resources(request->path))
-        facts.flags |= NOTE_WRONG_URL;
-    if (status == 401 || (facts.flags & NOTE_WRONG_URL) != 0)
+    if (status == 404 && is_elsewhere && flags_of_token(x) != 0 &&
+        note_path_names_resources(request->path)) {
+        facts.cause = REFUSED_WRONG_URL;
+        facts.flags |= is_bound ? NOTE_WRONG_URL : 0u;
+    }
+    if (status == 400 && request->route.oauth)
+        facts.cause = REFUSED_BAD_GRANT;
+    if (is_bound && (status == 401 || facts.cause == REFUSED_WRONG_URL))
         facts.secret = x->target.token;
+    else
+        facts.other_secret = x->target.token;
     return facts;
 }
 
-/* Queues a note that a token or directory was used, unless an equal note was queued within
- * NOTES_USE_MS. The interval is measured by the wall clock, because the state machine also uses
- * that clock to decide whether a token has succeeded recently. */
+/* Returns the flags that say how far a request of the note's directory has come. */
+static uint64_t flags_of_use(const struct exchange *x, struct bytes directory, unsigned status)
+{
+    const struct request *request = &x->request;
+    uint64_t flags = flags_of_token(x);
+    if ((flags & NOTE_WRITER) == 0 || directory.len == 0)
+        return 0;
+    if (!reaches_resources(request) || request->astray || request->method == METHOD_OPTIONS ||
+        status == 401 || !is_addressed_to(x, directory))
+        return flags;
+    if (status / 100 != 2 && status != 304)
+        return flags | NOTE_PASSED;
+    bool is_file_write = x->target.token.len == 0 && request->route.role == TOKEN_WRITE;
+    return flags | NOTE_PASSED | ((flags & NOTE_BOUND) != 0 ? NOTE_SUCCEEDED : 0u) |
+           (is_file_write ? NOTE_WROTE : 0u);
+}
+
+/* Queues a note that a token or directory was used. Unless the request has passed, it is left out
+ * if an equal note was queued within NOTES_USE_MS. That interval is measured by the wall clock. */
 static void add_use(struct notes *notes, const struct exchange *x, struct note note,
                     unsigned status)
 {
-    bool is_provider = x->scope.role == TOKEN_WRITE && x->noted.directory[0] != '\0';
-    bool succeeded = is_provider && !is_of_preview(&x->request) && reaches_resources(&x->request) &&
-                     x->request.method != METHOD_OPTIONS && (status / 100 == 2 || status == 304);
-    uint64_t hash = siphash((struct siphash_key){note.token, succeeded}, note.directory);
-    uint64_t wall_ms = clock_wall_ms();
-    if (notes->uses[hash % USES].hash == hash &&
-        wall_ms - notes->uses[hash % USES].wall_ms < NOTES_USE_MS)
-        return;
-    notes->uses[hash % USES].hash = hash;
-    notes->uses[hash % USES].wall_ms = wall_ms;
-    add(notes, note, (struct note_facts){.flags = succeeded ? NOTE_SUCCEEDED : 0});
+    uint64_t flags = flags_of_use(x, note.directory, status);
+    struct siphash_key key = {note.token, flags};
+    if (flags != 0)
+        note.refusal.token = bytes_of_text(x->scope.name);
+    if (flags != 0 && note.token == 0) /* A token of the file has no id. */
+        key.low = siphash(key, note.refusal.token);
+    uint64_t hash = siphash(key, note.directory);
+    if ((flags & NOTE_PASSED) == 0) {
+        uint64_t wall_ms = clock_wall_ms();
+        if (notes->uses[hash % USES].hash == hash &&
+            wall_ms - notes->uses[hash % USES].wall_ms < NOTES_USE_MS)
+            return;
+        notes->uses[hash % USES].hash = hash;
+        notes->uses[hash % USES].wall_ms = wall_ms;
+    }
+    struct waiting_note **slot = find_cached(notes, hash);
+    if (slot != NULL)
+        count(notes, slot, node_client_index(notes->node));
+    else
+        add(notes, note, (struct note_facts){.flags = flags}, hash);
 }
 
 void notes_take(struct notes *notes, const struct exchange *x, unsigned status)
@@ -428,12 +496,10 @@ void notes_take(struct notes *notes, const struct exchange *x, unsigned status)
         add_use(notes, x, note, status);
     if (note.directory.len == 0 || noted->status != status || status == 0)
         return;
-    bool is_own =
-        bytes_equal(note.directory, x->target.directory.len > 0 ? x->target.directory
-                                                                : bytes_of_text(DIRECTORY_DEFAULT));
+    bool is_own = is_addressed_to(x, note.directory);
     struct note_facts facts = facts_of_refusal(x, status, is_own);
     bool reads = request->method == METHOD_GET || request->method == METHOD_HEAD;
-    if (status == 404 && reads && (facts.flags & NOTE_WRONG_URL) == 0)
+    if (status == 404 && reads && facts.cause != REFUSED_WRONG_URL)
         return;
     uint8_t path[NOTE_PATH_BYTES_MAX];
     struct writer out = writer_of(path, sizeof(path));
@@ -448,5 +514,5 @@ void notes_take(struct notes *notes, const struct exchange *x, unsigned status)
                                     .detail = bytes_of_text(noted->detail),
                                     .token = bytes_of_text(x->scope.name),
                                     .subject = bytes_of_text(noted->subject)};
-    add(notes, note, facts);
+    add(notes, note, facts, 0);
 }

@@ -12,7 +12,8 @@
 #define NOTES_WAITING_MAX 1024u
 #define NOTES_ENTRY_BYTES (32u << 10)
 #define NOTES_PAUSE_MS    1000u
-/* Once a use of a token or directory is noted, further uses are not noted for this long. */
+/* Once a use of a token or directory is noted, further uses are not noted for this long. A `write`
+ * token's requests for Users or Groups are always noted, because they can end a block. */
 #define NOTES_USE_MS 270000u
 
 struct exchange;
@@ -24,7 +25,8 @@ struct noted {
     unsigned status;  /* the HTTP status of the error that `detail` explains, or 0 */
     bool is_routine;  /* The failure is normal, like an expired access token, and is not noted. */
     bool deactivates; /* The body deactivates a user (deactivation.h). */
-    uint64_t holder, key_hash;                    /* as in struct note_facts */
+    enum refusal_cause cause;  /* the failure's cause, if its status does not show that */
+    uint64_t holder, key_hash; /* as in struct note_facts */
     char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* the directory that the token is bound to */
     char scim_type[NOTE_WORD_BYTES_MAX + 1];
     char detail[NOTE_DETAIL_BYTES_MAX + 1];
@@ -36,6 +38,9 @@ struct notes *notes_open(uv_loop_t *loop, struct node_client *node);
 
 /* These store texts for the request's note, truncated to fit. `scim_type` may be NULL. */
 void notes_explain(struct noted *noted, unsigned status, const char *scim_type, const char *detail);
+/* Stores the failure of a request outside SCIM, if that is a roster file that no run will report.
+ */
+void notes_explain_upload(struct exchange *x, unsigned status, const char *detail);
 void notes_set_subject(struct noted *noted, struct bytes name);
 /* Records whether the body deactivates a user, because the body is gone when the note is made. */
 void notes_read_body(struct exchange *x);

@@ -62,6 +62,16 @@ _Static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MA
       "application may, so that it cannot confirm what another has failed to do.", \
       "Switch the option <code>report</code> off in one application. To hand the report over, " \
       "DELETE the directory's <code>/warnings/application</code>." KEPT) \
+    W(PROBLEM_LIST_CHANGED, NOTHING, \
+      "Going live deactivates the unmatched users, and one of them was added or changed after " \
+      "the index that <code>seen</code> names.", \
+      "Read <code>/users?claimed=false</code> again, review it, and send its " \
+      "<code>Raft-Index</code>." KEPT) \
+    W(PROBLEM_CREATION_REFUSED, NOTHING, \
+      "Going live would deactivate a user whom the identity provider has tried to send. The " \
+      "directory's <code>/connection</code> lists such users.", \
+      "Correct the failure that <code>/refusals</code> shows, and let the provider retry. To go " \
+      "live anyway, first DELETE the directory's <code>/warnings/refused</code>." KEPT) \
     W(PROBLEM_CHANGES_GONE, NOTHING, \
       "The feed cannot continue from this cursor. Either deletions that came after it " \
       "are forgotten (the server remembers a million deletions, for 30 days), or the cursor " \

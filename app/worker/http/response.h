@@ -29,6 +29,8 @@
     P(PROBLEM_EMAIL_TAKEN,         409, "email-taken",             "Email taken") \
     P(PROBLEM_CONFLICT,            409, "conflict",                "Conflict") \
     P(PROBLEM_OTHER_APPLICATION,   409, "other-application",       "Other application") \
+    P(PROBLEM_LIST_CHANGED,        409, "list-changed",            "List changed") \
+    P(PROBLEM_CREATION_REFUSED,    409, "creation-refused",        "Creation refused") \
     P(PROBLEM_CHANGES_GONE,        410, "changes-gone",            "Changes gone") \
     P(PROBLEM_PRECONDITION_FAILED, 412, "precondition-failed",     "Precondition failed") \
     P(PROBLEM_BODY_TOO_LARGE,      413, "body-too-large",          "Body too large") \

@@ -21,6 +21,9 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
  * a rehearsal, during which the directory is not live. Unless the change has `is_of_ctl`, it also
  * revokes the directory's `write` tokens. */
 struct users_answer directory_release(struct applying *entry, struct admin_change *change);
+/* Ends a former customer's provisioning: revokes the directory's `write` tokens and set-up links,
+ * disconnects its source, and ends what reported the provider's failures. Users and groups stay. */
+struct users_answer directory_close(struct applying *entry, struct admin_change *change);
 struct users_answer directory_sweep(struct applying *entry);
 
 bool tokens_find_revoked(const struct state_view *view, struct bytes hash,
@@ -32,8 +35,8 @@ struct users_answer tokens_prepare(struct applying *entry, struct admin_change *
 /* When the creation of a token is retried with a new secret, adds that secret to token `id`. */
 struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
 struct users_answer tokens_exchange(struct applying *entry);
-/* Revokes the `write` tokens that are bound to the directory, each as a DELETE would. */
-void tokens_revoke_providers(struct applying *entry, struct bytes directory);
+/* Revokes the tokens of this role that are bound to the directory, each as a DELETE would. */
+void tokens_revoke_role(struct applying *entry, struct bytes directory, enum token_role role);
 void tokens_revoke_bound(struct state_view *view, struct bytes directory);
 
 struct admin_object catalogue_describe(const struct state_view *view, const struct row *row);

@@ -1,6 +1,8 @@
 #include "raft/directory/admin/cut_off.h"
 
 #include "raft/directory/admin/admin_private.h"
+#include "raft/directory/admin/connection.h"
+#include "raft/directory/admin/provider.h"
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
 #include "raft/directory/protocol/key.h"
@@ -132,12 +134,30 @@ void cut_off_dismiss(const struct applying *entry, const struct directory_row *d
     set_cause(entry, directory, (struct cause){0});
 }
 
+void cut_off_close(const struct applying *entry, const struct directory_row *directory)
+{
+    struct state_view *view = entry->view;
+    struct row row = {TABLE_PROFILES, .profile = directory_profile(view, directory->number)};
+    row.profile.provider_state = PROVIDER_CLOSED;
+    row.profile.writer = view->counters.tokens + 1;
+    view_store(view, &row);
+    set_cause(entry, directory, (struct cause){0});
+}
+
+void cut_off_reopen(struct state_view *view, uint64_t directory)
+{
+    /* As after a dismissal, the warning stays away until the next provider has worked. */
+    if (directory_profile(view, directory).provider_state == PROVIDER_CLOSED)
+        set_provider_state(view, directory, PROVIDER_DISMISSED);
+}
+
 /* --- successes -------------------------------------------------------------------------------- */
 
 /* Records a successful request of the identity provider, which clears the warning (rule 1 of
- * cut_off.h). A sync from Google Workspace has no stored token, so `token` is then all zeros. */
-static void follow_success(const struct applying *entry, const struct directory_row *directory,
-                           struct token_row token, uint64_t time_ms)
+ * cut_off.h). A sync from Google Workspace has no stored token, so `token` is then all zeros.
+ * Returns the profile's `writer`, which spares each write another reading of that large row. */
+static uint64_t follow_success(const struct applying *entry, const struct directory_row *directory,
+                               struct token_row token, uint64_t time_ms)
 {
     struct state_view *view = entry->view;
     bool is_current = token.worked_ms != 0 && time_ms < token.worked_ms + WORKED_STEP_MS &&
@@ -152,24 +172,27 @@ static void follow_success(const struct applying *entry, const struct directory_
      * reads with a delay, so such a success can arrive after the disconnection. */
     if (cause.kind == CUT_NO_SOURCE && time_ms + CUT_OFF_WAIT_MS < cause.from_ms &&
         time_ms < entry->clock_ms)
-        return;
+        return profile.writer;
     if (profile.provider_state != PROVIDER_WORKED)
         set_provider_state(view, directory->number, PROVIDER_WORKED);
-    if (cause.from_ms != 0)
+    /* A block that is still open came after this success, although its note came first. */
+    if (cause.from_ms != 0 && directory_connection(view, directory->number).block == 0)
         set_cause(entry, directory, (struct cause){0});
+    return profile.writer;
 }
 
 /* Tracks in the profile's `writer` which token the provider uses (rule 2 of cut_off.h). A write
  * with a newer token (a higher id) always takes over. An older token takes over only if the
  * recorded one is idle, for example because somebody merely tested it. A sync from Google has no
- * stored token, and counts as newer than all existing ones. */
-static void follow_writer(const struct applying *entry)
+ * stored token, and counts as newer than all existing ones. So does a token of the token file. */
+static void follow_writer(const struct applying *entry, uint64_t recorded)
 {
     struct state_view *view = entry->view;
-    struct row row = {TABLE_PROFILES, .profile = directory_profile(view, entry->directory.number)};
-    uint64_t id = entry->token == SOURCE_TOKEN_ID ? view->counters.tokens + 1 : entry->token;
-    if (id == row.profile.writer)
+    bool is_stored = entry->token != SOURCE_TOKEN_ID && entry->token != 0;
+    uint64_t id = is_stored ? entry->token : view->counters.tokens + 1;
+    if (id == recorded)
         return;
+    struct row row = {TABLE_PROFILES, .profile = directory_profile(view, entry->directory.number)};
     struct token_row writer = token_of(view, row.profile.writer);
     bool is_at_work = bytes_equal(writer.directory, entry->directory.name) &&
                       entry->clock_ms <= writer.worked_ms + CUT_OFF_TRUST_MS;
@@ -180,20 +203,26 @@ static void follow_writer(const struct applying *entry)
     }
 }
 
+/* Only the replay of formats before FORMAT_CONNECTION uses this. A write with an unbound token then
+ * counted as the provider's in every directory that matched by userName. */
+static bool was_of_provider(const struct applying *entry, const struct token_row *token)
+{
+    return (token->role == TOKEN_WRITE || entry->token == SOURCE_TOKEN_ID) &&
+           (entry->is_bound || !matching_applies(entry->view, entry->directory.number));
+}
+
 void cut_off_follow_write(const struct applying *entry)
 {
-    if (!applies(entry->view) || entry->token == 0)
+    bool is_current = entry->view->counters.format >= FORMAT_CONNECTION;
+    if (!applies(entry->view) || (is_current ? !entry->is_of_provider : entry->token == 0))
         return;
     struct token_row token = token_of(entry->view, entry->token);
-    if (token.role != TOKEN_WRITE && entry->token != SOURCE_TOKEN_ID)
+    if (!is_current && !was_of_provider(entry, &token))
         return;
-    /* In a directory that matches users by externalId, the identity provider is expected to use a
-     * token that is bound to that directory. A write with a cluster-wide token comes from the
-     * vendor who runs Rollcall, so it does not show that the provider works. */
-    if (!entry->is_bound && matching_applies(entry->view, entry->directory.number))
-        return;
-    follow_success(entry, &entry->directory, token, entry->clock_ms);
-    follow_writer(entry);
+    uint64_t writer = follow_success(entry, &entry->directory, token, entry->clock_ms);
+    /* A file that is sent on the set-up page does not replace the job that sends one each night. */
+    if (!is_current || !bytes_equal(entry->actor, bytes_of_text(TOKEN_OF_UPLOAD)))
+        follow_writer(entry, writer);
 }
 
 void cut_off_adopt(struct state_view *view, const struct directory_row *directory)
@@ -250,7 +279,7 @@ static void follow_read(const struct applying *entry, const struct directory_row
 {
     struct token_row token = token_of(entry->view, id);
     if (token.id != 0) {
-        follow_success(entry, directory, token, time_ms);
+        (void)follow_success(entry, directory, token, time_ms);
     } else if (directory_profile(entry->view, directory->number).provider_state ==
                PROVIDER_UNSEEN) {
         /* The provider's first token was revoked before the worker reported its success. */
@@ -261,6 +290,27 @@ static void follow_read(const struct applying *entry, const struct directory_row
 
 /* A request that was refused for a revoked token or a wrong URL can cause the warning `cut_off`
  * (rule 4 of cut_off.h). */
+static void follow_block(const struct applying *entry, const struct directory_row *directory,
+                         enum refusal_cause cause, uint64_t time_ms)
+{
+    struct profile_row profile = directory_profile(entry->view, directory->number);
+    struct token_row working = working_token(entry, directory->name);
+    struct connection_row connection = directory_connection(entry->view, directory->number);
+    /* Only bound tokens record their successes. */
+    bool is_unbound =
+        connection.token_kind == PROVIDER_UNBOUND || connection.token_kind == PROVIDER_OF_FILE;
+    uint64_t worked_ms =
+        is_unbound ? connection_passed_us(directory, &connection) / 1000 : working.worked_ms;
+    bool is_excused = worked_ms != 0 && time_ms < worked_ms + CUT_OFF_TRUST_MS;
+    if (!is_in_service(directory, &profile) || connection.block == 0)
+        return;
+    if (cause == REFUSED_REVOKED_TOKEN)
+        add_cause(entry, directory, is_excused ? CUT_NO_TOKEN : CUT_REVOKED_TOKEN);
+    else if (cause == REFUSED_WRONG_URL && !is_excused)
+        add_cause(entry, directory, CUT_WRONG_URL);
+}
+
+/* The replay of formats before FORMAT_CONNECTION uses this instead of follow_block. */
 static void follow_refusal(const struct applying *entry, const struct directory_row *directory,
                            struct note_facts facts, uint64_t time_ms)
 {
@@ -282,13 +332,19 @@ static void follow_refusal(const struct applying *entry, const struct directory_
 }
 
 void cut_off_follow_note(const struct applying *entry, const struct directory_row *directory,
-                         const struct note *note, struct note_facts facts)
+                         const struct note *note, struct note_facts facts, enum refusal_cause cause)
 {
+    bool is_current = entry->view->counters.format >= FORMAT_CONNECTION;
     uint64_t time_ms = note->refusal.time_us / 1000;
     if (time_ms > entry->clock_ms) /* The worker's clock is ahead. */
         time_ms = entry->clock_ms;
     if ((facts.flags & NOTE_SUCCEEDED) != 0)
         follow_read(entry, directory, note->token, time_ms);
-    else if (facts.secret.len > 0)
+    else if (is_current && (facts.flags & (NOTE_PASSED | NOTE_BOUND)) == NOTE_PASSED)
+        /* A worker reports the successes only of bound tokens, so any other pass counts as one. */
+        (void)follow_success(entry, directory, (struct token_row){0}, time_ms);
+    else if (is_current && refusal_cause_blocks(cause))
+        follow_block(entry, directory, cause, time_ms);
+    else if (!is_current && facts.secret.len > 0)
         follow_refusal(entry, directory, facts, time_ms);
 }

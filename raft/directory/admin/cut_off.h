@@ -8,7 +8,8 @@
  *  3. Revoking the last working token, or disconnecting the source, raises the warning an hour
  *     later.
  *  4. A request with a revoked token or to a wrong URL raises the warning at once, unless a valid
- *     token has just succeeded.
+ *     token has just succeeded. From FORMAT_CONNECTION on, the revoked token then raises it after
+ * an hour without a success.
  *  5. The warning's values are the time and the kind of the cause. It has a `since_ms` only while
  *     the directory is unfrozen, and is or was live. Connecting a source clears the cause.
  *
@@ -20,20 +21,24 @@
 #include "raft/directory/store/store_private.h"
 
 #define CUT_OFF_WAIT_MS (UINT64_C(3600) * 1000)
-/* After a token has succeeded, it counts as in use for this long. A worker reports a token's
- * successful reads only once in NOTES_USE_MS. This time must be longer, or a busy token would look
- * idle between two reports. */
+/* After a token has succeeded, it counts as in use for this long. */
 #define CUT_OFF_TRUST_MS (UINT64_C(300) * 1000)
 
 /* Call this after the entry's SCIM write has succeeded. */
 void cut_off_follow_write(const struct applying *entry);
-/* Applies a worker's note about a request. The caller must check cut_off_ignores first. */
+/* Applies a worker's note about a request of the provider, whose token is not superseded. `cause`
+ * is that of a refusal, from FORMAT_CONNECTION on. */
 void cut_off_follow_note(const struct applying *entry, const struct directory_row *directory,
-                         const struct note *note, struct note_facts facts);
+                         const struct note *note, struct note_facts facts,
+                         enum refusal_cause cause);
 /* Call this after a token's row was deleted. `token` must not borrow from the entry's view. */
 void cut_off_follow_revocation(const struct applying *entry, const struct token_row *token);
 /* Call this after the source of the entry's directory was disconnected. */
 void cut_off_follow_disconnection(const struct applying *entry, const struct source_row *source);
+/* Ends the warning, and makes all tokens that exist or existed count as superseded. */
+void cut_off_close(const struct applying *entry, const struct directory_row *directory);
+/* Call this when a directory gets a bound `write` token or a source. It is then not closed. */
+void cut_off_reopen(struct state_view *view, uint64_t directory);
 void cut_off_dismiss(const struct applying *entry, const struct directory_row *directory);
 /* After an administrator's change, updates the warning for the directory's new state: for example,
  * a frozen directory does not show it (rule 5). */

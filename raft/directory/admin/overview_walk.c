@@ -52,12 +52,12 @@ static bool has_words(struct writer texts, uint32_t marks, struct bytes words)
     return true;
 }
 
-static uint32_t marks_of_row(const struct state_view *view, const struct overview_walk *walk,
-                             const struct row *row)
+static struct marks marks_of_row(const struct state_view *view, const struct overview_walk *walk,
+                                 const struct row *row)
 {
     return row->table == TABLE_DIRECTORIES
                ? marks_of(view, &row->directory, walk->query.role, walk->now_ms)
-               : 0;
+               : (struct marks){0};
 }
 
 /* Returns true if the row matches the search. A directory's status marks (marks.h) are expensive,
@@ -71,7 +71,7 @@ static bool matches(const struct state_view *view, const struct overview_walk *w
         put_names(&texts, view, row);
     if (!walk->query.only_marked && has_words(texts, 0, words))
         return true;
-    uint32_t marks = has_words(texts, UINT32_MAX, words) ? marks_of_row(view, walk, row) : 0;
+    uint32_t marks = has_words(texts, UINT32_MAX, words) ? marks_of_row(view, walk, row).mask : 0;
     return marks != 0 && has_words(texts, marks, words);
 }
 
@@ -156,7 +156,8 @@ bool overview_walk_next(const struct state_view *view, struct overview_walk *wal
         walk->limit--;
         put_admin_object(
             out, (row.table == TABLE_TOKENS ? tokens_describe : directory_describe)(view, &row));
-        put_u32(out, marks_of_row(view, walk, &row));
+        struct marks marks = marks_of_row(view, walk, &row);
+        put_u32(out, marks.mask | (uint32_t)marks.state << OVERVIEW_STATE_SHIFT);
     }
     walk->total = is_plain ? all.end - all.first : walk->total;
     return true;

@@ -10,7 +10,8 @@ struct applying;
 
 struct users_answer sources_apply(struct applying *entry);
 /* Call this when a directory's keys (externalIds) are removed by ADMIN_RELEASE. It ends the
- * source's current run, and deletes the source if the command asks for that. */
+ * source's current run, and deletes the source if the command asks for that. For
+ * ADMIN_CLOSE, it always deletes the source. */
 enum source_refusal sources_release(struct applying *entry);
 /* Refuses a connector's write of users or groups if its run is no longer current, or its Workspace
  * is not verified. Returns SOURCE_ACCEPTED for every other write. */
@@ -35,6 +36,8 @@ enum source_state sources_state(const struct state_view *view, const struct sour
 bool sources_is_paused(const struct state_view *view, const struct source_row *source);
 /* Returns true if a file source is overdue whatever its schedule says (rule 11 of sources.c). */
 bool sources_is_owed_file(const struct state_view *view, const struct source_row *source);
+/* Returns true if a file was refused before a run could begin, and no request has passed since. */
+bool sources_is_kept_out(const struct state_view *view, const struct source_row *source);
 /* Returns true if the expiry of this token does not endanger the source. The set-up page creates a
  * short-lived token for each upload, and leaves it behind if the browser is closed. */
 bool sources_ignores_token(const struct source_row *source, const struct token_row *token);

@@ -11,6 +11,7 @@
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/cut_off.h"
 #include "raft/directory/admin/sources.h"
+#include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/protocol/warning.h"
 
@@ -139,13 +140,24 @@ static bool is_for_support(const struct state_view *view, const struct users_com
            row.token.role == TOKEN_SETUP;
 }
 
-static bool dismisses_role_warning(const struct users_command *command)
+/* Returns true if the command dismisses a warning that links may dismiss only at other times. */
+static bool is_closed_to_links(const struct state_view *view, const struct users_command *command)
 {
     if (command->kind != USERS_ADMIN || command->admin.wanted.type != ADMIN_DIRECTORY ||
         command->admin.verb != ADMIN_CHANGE)
         return false;
     uint64_t kind = command->admin.wanted.directory.warning - 1;
-    return kind == WARNING_ROLES_LOST || kind == WARNING_ROLES_KEPT;
+    struct directory_row directory;
+    if (kind == WARNING_ROLES_LOST || kind == WARNING_ROLES_KEPT)
+        return view->counters.format < FORMAT_CAUSES;
+    if (kind != WARNING_REFUSED)
+        return false;
+    /* A link may settle open refusals, but must not hide the warning from the vendor. */
+    return view->counters.format < FORMAT_CONNECTION ||
+           (directory_find(view, users_directory_of(command), &directory) &&
+            unsettled_count(view, directory.number, ITEM_USER) +
+                    unsettled_count(view, directory.number, ITEM_GROUP) >
+                0);
 }
 
 enum denial tokens_authorize_command(const struct state_view *view,
@@ -153,7 +165,7 @@ enum denial tokens_authorize_command(const struct state_view *view,
 {
     struct users_traits traits = users_traits_of(command);
     struct need need = {traits.role, traits.global};
-    if (view->counters.format < FORMAT_CAUSES && dismisses_role_warning(command))
+    if (is_closed_to_links(view, command))
         need.role &= ~OR_LINKS;
     enum denial denial = tokens_authorize(view, command->scope, need, 0, ret_grant);
     if (command->is_of_support && command->scope.token.len == 0)
@@ -272,6 +284,8 @@ static struct users_answer create(struct applying *entry, struct token_row *add,
     if (is_link && add->expires_ms == 0)
         add->expires_ms = entry->time_ms + TOKEN_SETUP_MS;
     view_put(view, &ROW(TABLE_SECRETS, secret, hash, .token = id));
+    if (add->role == TOKEN_WRITE && add->directory.len > 0)
+        cut_off_reopen(view, directory.number);
     return ADMIN_ACCEPTED;
 }
 
@@ -352,12 +366,12 @@ struct users_answer tokens_prepare(struct applying *entry, struct admin_change *
     return ADMIN_ACCEPTED;
 }
 
-void tokens_revoke_providers(struct applying *entry, struct bytes directory)
+void tokens_revoke_role(struct applying *entry, struct bytes directory, enum token_role role)
 {
     struct state_view old = view_pin(entry->view);
     struct row row = ROW(TABLE_TOKENS, token, .id = 0);
     while ((row.token.id = tokens_next_bound(&old, directory, row.token.id)) != 0) {
-        if (!view_get(&old, &row) || row.token.role != TOKEN_WRITE)
+        if (!view_get(&old, &row) || row.token.role != role)
             continue;
         struct admin_object before = tokens_describe(&old, &row);
         revoke_secrets(entry, &before.token);

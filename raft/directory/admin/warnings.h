@@ -13,6 +13,7 @@
  *   quota         It stands while the directory has more than 80 % of its quota.
  *   source        It stands while the source fails, is held or is overdue (sources.c). From
  *                 FORMAT_EVIDENCE on, also while it is unproven and a live directory has keys.
+ *                 From FORMAT_CONNECTION on, also while the job that sends its files is blocked.
  *   keys          evidence.c begins and ends this warning, as well as `refused` and `sign_ins`.
  *   token         It stands from WARNINGS_TOKEN_MS before the last used `write` token expires.
  *                 If the token's whole lifetime is no longer than that, it stands from the expiry.

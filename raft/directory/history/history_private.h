@@ -3,6 +3,7 @@
 #define ROLLCALL_DIRECTORY_HISTORY_PRIVATE_H
 
 #include "raft/directory/history/mentions.h"
+#include "raft/directory/history/open_refusals.h"
 
 /*
  * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL for a creation, and
@@ -26,7 +27,11 @@ void events_add(struct applying *entry, struct event_row event);
 void events_add_restored(struct state_view *view);
 void events_date_restored(struct state_view *view, uint64_t time_ms, uint64_t clock_ms);
 
-void refusals_take_note(struct applying *entry, struct note note, struct note_facts facts);
+/* Records the use of the note's token. Returns false if that is a `read` token. */
+bool refusals_note_use(struct applying *entry, const struct note *note);
+/* Records the note's request in its directory, and lists it if it failed. */
+void refusals_take_note(struct applying *entry, struct directory_row *directory, struct note note,
+                        struct note_facts facts, struct refusal_verdict verdict);
 struct refusal refusals_of_row(const struct refusal_row *row);
 
 /* Returns how many rows, other than the user's own row, may hold the user's attributes. */

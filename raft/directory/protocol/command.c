@@ -399,6 +399,8 @@ struct users_traits users_traits_of(const struct users_command *command)
     for (enum warning_kind kind = WARNING_APPLICATION; kind < WARNING_KINDS; kind++)
         if (names_warning(wanted, kind))
             format = FORMAT_APPLICATION;
+    if (command->admin.verb == ADMIN_CLOSE || admin_format_of(wanted) == FORMAT_CONNECTION)
+        format = FORMAT_CONNECTION;
     traits.role =
         operation->role | (command->admin.verb == ADMIN_CHANGE ? admin_links_for(wanted) : 0);
     traits.global = operation->reach != REACH_SCOPE;

@@ -154,6 +154,10 @@
  *
  * FROZEN: the directory takes no writes now. ROLE_FAULT has an enum role_fault, and SOURCE_FAULT
  * an enum source_refusal. REPORT_TAKEN has the name of the token to which the report belongs.
+ *
+ * A change that takes a directory live may have an `if_match` with one tag: the log index at which
+ * its sender saw the unmatched users. From FORMAT_CONNECTION on, it can then get CONDITION_FAILED:
+ * with the id of a user whose creation was refused, or with 0 if that list has changed.
  */
 #define USERS_ANSWERS(M) \
     M(USERS_CREATED,          users_created,          created,           1) \

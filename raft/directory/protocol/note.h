@@ -6,6 +6,7 @@
 #define ROLLCALL_DIRECTORY_NOTE_H
 
 #include "raft/base/schema.h"
+#include "raft/directory/protocol/connection.h"
 
 #define NOTE_REFUSALS_MAX      200u /* refusals that a directory keeps */
 #define NOTE_WORD_BYTES_MAX    16u  /* the longest HTTP method or scimType */
@@ -29,10 +30,11 @@ enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS }
  * A refused SCIM request. `ref` is the user or group that the path names, or 0. `token` is the
  * token's name. In two cases, fields carry something other than their names say:
  *
- *  - In a list of refusals, the top two bits of `ref` hold an enum refusal_clue.
+ *  - In a list of refusals, `ref` holds a struct refusal_summary.
  *  - The extra note that encodes a struct note_facts describes no request. Its `time_us` is the
- *    facts' `holder` (a user's id), `count` is their `key_hash`, `ref` is their `flags`, and
- *    `token` is their `secret`. Log entries have this encoding, so it must not change.
+ *    facts' `holder` (a user's id), `count` is their `key_hash`, `ref` has their `flags` and above
+ *    those their `cause`, `token` is their `secret`, and `subject` is their `other_secret`. Log
+ *    entries have this encoding, so it must not change.
  */
 #define REFUSAL_FIELDS(F) \
     F(u64, time_us) F(u64, count) F(u16, status) F(u64, ref) F(bytes, method) F(bytes, path) \
@@ -41,7 +43,8 @@ enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS }
  * A worker's note about one request. `token` is the id of the replicated token that was accepted,
  * or 0. `directory` is set only for SCIM requests, and `index` is the log index at which the
  * directory was looked up. If the request succeeded, `refusal` has the status 0 and only its time
- * is set. A note without token, directory and status carries a struct note_facts instead.
+ * is set, and for a `write` token the token's name. A note without token, directory and status
+ * carries a struct note_facts instead.
  */
 #define NOTE_FIELDS(F) F(u64, token) F(bytes, directory) F(u64, index) F(refusal, refusal)
 /*
@@ -80,6 +83,12 @@ enum note_flag {
     NOTE_SUCCEEDED = 1,   /* A bound `write` token got a 2xx for its own Users or Groups. */
     NOTE_WRONG_URL = 2,   /* A bound token asked for Users or Groups at a wrong URL. */
     NOTE_DEACTIVATES = 4, /* The refused body had `active:false`. */
+    /* These are read from FORMAT_CONNECTION on. The first two describe a valid token, because
+     * the state may not have it: it may be in the token file, or be revoked by now. */
+    NOTE_WRITER = 8,  /* The token has the role `write`. */
+    NOTE_BOUND = 16,  /* The token is bound. */
+    NOTE_PASSED = 32, /* The token and the URL of a request for Users or Groups were accepted. */
+    NOTE_WROTE = 64,  /* A token of the file wrote a user or group by SCIM. */
 };
 /*
  * Further facts about a request, used from FORMAT_CAUSES on. They are encoded before the request's
@@ -90,11 +99,16 @@ enum note_flag {
  * If a creation was refused because a user has its userName or externalId, `holder` is that user's
  * id. `key_hash` is then the note_key_hash of the refused user. Both are used from FORMAT_CLUES
  * on.
+ *
+ * From FORMAT_CONNECTION on, `other_secret` is the hash of the replicated token of any other failed
+ * request, and `cause` is what the worker knows of the failure.
  */
 struct note_facts {
     uint64_t flags;
     struct bytes secret;
     uint64_t holder, key_hash;
+    struct bytes other_secret;
+    enum refusal_cause cause;
 };
 #define NOTE_FACTS_BYTES_MAX 128u
 void note_put_with_facts(struct writer *out, struct note note, struct note_facts facts);
@@ -105,19 +119,38 @@ uint64_t note_key_hash(struct bytes document);
 /* What a refused creation has in common with an active user (history/clues.h). The values are
  * stored, so they must never change. */
 enum refusal_clue { CLUE_NONE, CLUE_USER_NAME, CLUE_EXTERNAL_ID, CLUE_KINDS };
-/* In a list of refusals, the bits of `ref` from this one up hold the enum refusal_clue. */
-#define REFUSAL_CLUE_SHIFT 62u
+
+/* What a node has found out about a refusal that it lists. */
+struct refusal_summary {
+    bool has_changed; /* The user or group has been written or deleted since. */
+    enum refusal_clue clue;
+    bool is_open;             /* always false before FORMAT_CONNECTION */
+    enum refusal_cause cause; /* REFUSED_OTHER if none is stored */
+};
+/* These convert a summary to and from the `ref` of a listed refusal. */
+uint64_t refusal_summary_pack(struct refusal_summary summary);
+struct refusal_summary refusal_summary_unpack(uint64_t packed);
+/* Returns the cause as far as the refusal's status and scimType show it. */
+enum refusal_cause refusal_cause_of(const struct refusal *refusal);
 
 /* Returns why the sign-in missed, or MISS_OF_KEY if it did not miss or the reason is unknown. */
 enum miss_reason sign_in_reason(const struct sign_in *sign_in);
 /* Returns the API's name for a reason that an application reports. MISS_OF_KEY has no name. */
 const char *miss_reason_text(enum miss_reason reason);
 
+/* Returns the user or group whose id ends the path, or 0. */
+uint64_t note_path_ref(struct bytes path);
+/* Returns true for a PUT, a PATCH or a DELETE. */
+bool refusal_modifies(const struct refusal *refusal);
 /* If a PUT, PATCH or DELETE got a 4xx other than 412 and 429, returns the user or group whose id
  * ends the path. Otherwise it returns 0. */
 uint64_t refusal_target(const struct refusal *refusal);
 /* Returns true if the path ends like /Users, /Groups, /Users/7 or /Groups/g7. */
 bool note_path_names_resources(struct bytes path);
+/* Returns true if the path ends like /Groups or /Groups/g7. */
+bool note_path_names_groups(struct bytes path);
+/* Returns true if the path ends in /.search. */
+bool note_path_names_search(struct bytes path);
 /* Returns true if the refusal's strings are valid UTF-8 and within their length limits. */
 bool refusal_fits(const struct refusal *refusal);
 /* Returns a hash of all fields except the time and the count, which identifies repeats of a

@@ -26,7 +26,10 @@
 #define TOKEN_URL_BYTES_MAX 512u /* the longest return_url of a set-up link */
 /* The name of the console's session tokens. It must equal OWN_TOKEN in app/console/parts/api.js. */
 #define TOKEN_OF_CONSOLE "console-session"
-#define TOKEN_PREFIX     "rcd_" /* begins the secret of every replicated token */
+/* The name of the token that the set-up page creates for each file that it sends. It must equal
+ * UPLOAD_TOKEN in app/console/directory/connection.js. */
+#define TOKEN_OF_UPLOAD "file-upload"
+#define TOKEN_PREFIX    "rcd_" /* begins the secret of every replicated token */
 
 /* Each request requires an enum token_role. To allow the token of a set-up link as well, one of
  * these flags is added to that role. OR_ANY_LINK allows every link, and OR_MAPPING_LINK allows only

@@ -136,6 +136,11 @@ static void index_token(struct map *indexes, bool add, const struct token_row *t
     key_put_number(&key, token->id);
     if (token->directory.len > 0)
         index_one(indexes, add, &key, NULL);
+    key = view_index_key(buffer, INDEX_WRITERS, token->directory.len);
+    put_raw(&key, token->directory);
+    key_put_number(&key, token->id);
+    if (token->directory.len > 0 && token->role == TOKEN_WRITE)
+        index_one(indexes, add, &key, NULL);
     key = view_index_key(buffer, INDEX_EXPIRIES, token->expires_ms);
     key_put_number(&key, token->id);
     if (token->expires_ms != 0 && token->used_ms != 0 && token->role != TOKEN_SETUP)

@@ -147,6 +147,8 @@ enum view_index {
     INDEX_LOOKUPS,  /* domain_queue(), directory, name: of the claims that need a lookup */
     INDEX_REPLACED, /* directory, round, group, and 1 if it is held (roles/replaced.h) */
     INDEX_LEAVERS,  /* See store/leaver_index.h. */
+    INDEX_WRITERS,  /* as INDEX_TOKENS: of bound `write` tokens */
+    INDEX_AWAITED,  /* directory, target, time, kind: of refusals that have a `target` */
 };
 
 /* view_store does not update the indexes, so a caller that changes roles with it must do that

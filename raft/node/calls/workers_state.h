@@ -34,6 +34,7 @@ enum open_kind {
     OPEN_WRITE, /* with a scope or with `shows`; the latter may go on as an OPEN_QUERY */
     OPEN_LIST,  /* of users, directories or tokens */
     OPEN_REFUSALS,
+    OPEN_CONNECTION,
     OPEN_LOGIN,
     OPEN_SIGN_INS,
     OPEN_GROUPS,
@@ -260,6 +261,7 @@ bool workers_select_objects(struct open_call *open);
 void workers_send_users(struct open_call *open, const struct directory_row *directory);
 void workers_send_audit(struct open_call *open);
 void workers_send_overview(struct open_call *open);
+void workers_send_connection(struct open_call *open, const struct grant *grant);
 void workers_send_refusals(struct open_call *open, const struct directory_row *directory);
 /* Sends a chunk that was read from workers_view, and closes or pauses the call. If `scans`, a call
  * that goes on counts as a scan; beyond the limit the chunk is dropped, and the call waits or is

@@ -98,6 +98,8 @@ def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool
     reads = method in METHODS[:3] or (method == "POST" and path.endswith("/.search"))
     if role == "admin" or re.match("/livez|/readyz|/doctor|/brand|/problems|.*/oauth/token", path):
         return True
+    if path.endswith("/close"):
+        return method == "POST" and role == "support"
     if path.endswith("/release-keys"):  # Both bodies are invalid here, so nothing is released.
         return method == "POST" and role in ("support", "mapper")
     if re.match("/directories/[^/]+/roles", path):
@@ -135,7 +137,7 @@ def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool
                 "/tokens/9999": method in ("GET", "HEAD", "DELETE")}.get(
             path, method in ("GET", "HEAD")
             and path in ("/whoami", "/attributes", f"{home}/refusals", f"{home}/delivery",
-                         f"{home}/attributes"))
+                         f"{home}/attributes", f"{home}/connection"))
     if re.fullmatch("/metrics|/directories(/[^/]*)?", path) and home is None:
         return method in ("GET", "HEAD")
     if re.match("/tokens|/webhooks|/audit|/cluster|/metrics|/directories(/[^/]*)?$|.*/warnings/",
@@ -282,7 +284,8 @@ def test_refusals_are_counted_and_listed_at_every_node_newest_first(d: Directory
         skipped, patch, taken = _refusals(d, "bakers", FRONT + node)
         same(taken | {"time": 0, "detail": 0}, {
             "time": 0, "count": 3, "method": "POST", "path": d.root + "/scim/v2/Users",
-            "status": 409, "scimType": "uniqueness", "detail": 0, "token": "idp", "subject": "Ann"})
+            "status": 409, "scimType": "uniqueness", "detail": 0, "token": "idp", "subject": "Ann",
+            "cause": "external_id_taken", "open": True})
         same([patch["path"], skipped["status"]], [f"{d.root}/scim/v2/Users/{ann}", 201])
         assert skipped["detail"].startswith("members: 1 skipped")
     same(request("GET", d.root).json["last_refusal"], skipped["time"])
@@ -452,15 +455,16 @@ def test_a_revoked_token_is_reported_in_each_form(d: Directory) -> None:
     same(_reasons(d, 4), [["write", 401, "this token was revoked"]] * 4)
 
 
-def test_looking_is_no_request_of_the_provider(d: Directory) -> None:
+def test_staff_make_no_request_of_the_provider(d: Directory) -> None:
     for token in (_issue("write", None, name="console-session"), _issue("admin", None)):
         bearer = _bearer(token["token"])
         d.send(400, "GET", "/Users?filter=x", headers=bearer)
         d.send(200, "GET", "/Users", headers=bearer)
         d.send(200, "POST", "/Users/.search", {}, bearer)
+        d.send(201, "POST", "/Users", {"userName": token["name"]}, bearer)
         wait_until(lambda: request("GET", f"/tokens/{token['id']}").json["last_used"])
     same(request("GET", d.root).json["last_request"], None)
-    d.send(201, "POST", "/Users", {"userName": "ann"}, bearer)
+    d.send(200, "GET", "/Users")
     wait_until(lambda: request("GET", d.root).json["last_request"])
 
 

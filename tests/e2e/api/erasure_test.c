@@ -51,8 +51,11 @@ static struct stack start_with_a_person(const char *at)
         "ask PATCH $AT/users/$id -H 'Idempotency-Key: k1' -d '{\"name\":\"Don Quixote\"}' && "
         "ask PATCH $AT/users/$id -d '{\"email\":\"don.quixote@example.org\"}' && "
         "ask GET $AT/scim/v2/Users?filter=userName%20eq%20%22quixote%22 | grep quixote-7");
-    /* One refusal has the name from its body, and one from the user that its path names. */
-    run(&stack, "! ask POST $AT/scim/v2/Users -d '{\"userName\":\"QUIXOTE\"}' && "
+    /* One refusal has the name from its body, and one from the user that its path names. An
+     * administrator's failures are not listed, so they are sent with a `write` token. */
+    run(&stack, "secret=$(ask POST /tokens -d '{\"name\":\"idp\",\"role\":\"write\"}' | "
+                "grep -o 'rcd_[0-9a-f]*') && TOKEN=\"Authorization: Bearer $secret\" && "
+                "! ask POST $AT/scim/v2/Users -d '{\"userName\":\"QUIXOTE\"}' && "
                 "! ask PATCH $AT/scim/v2/Users/$(cat $D/id) -d '{}' && "
                 "until [ $(ask GET $AT/refusals | grep -oi quixote | wc -l) = 2 ]; do "
                 "sleep 0.1; done");

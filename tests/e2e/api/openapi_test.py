@@ -129,6 +129,7 @@ ROWS = [
     ("getDelivery", "/delivery", {}, None, 200),
     ("getSignIns", "/sign-ins", {}, None, 200),
     ("getRefusals", "/refusals", {}, None, 200),
+    ("getConnection", "/connection", {}, None, 200),
 
     ("getLivez", "/livez", {}, None, 200),
     ("getReadyz", "/readyz?verbose", {}, None, 200),
@@ -149,7 +150,8 @@ TEXT = {"Content-Type": "text/plain"}
 ROWS += [
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 201),
     *[(name + "InDirectory", ACME + path, *rest) for name, path, *rest in ROWS
-      if path.startswith(("/users", "/changes", "/events", "/refusals", "/sign-ins", "/delivery"))],
+      if path.startswith(("/users", "/changes", "/events", "/refusals", "/sign-ins", "/delivery",
+                          "/connection"))],
     ("getChangesInDirectory", ACME + "/changes?view=scim", {}, None, 200),
     ("patchDirectory", ACME, MERGE, '{"display_name":"Acme","customer_id":"c-1"}', 200),
     ("patchDirectory", "/directories/default", MERGE, '{"customer_id":"c-1"}', 409),
@@ -235,11 +237,16 @@ ROWS += [
     *[(method + "EventsOfAllDirectories", "/directories/-/events?since=0123456789abcdef-7", {},
        None, 410) for method in ("get", "head")],
 
+    ("closeDirectoryInDirectory", ACME + "/close", KEY, None, 422),
+    ("closeDirectoryInDirectory", ACME + "/close", {}, None, 204),
+    ("closeDirectory", "/close", KEY, None, 422),
     ("deleteDirectory", ACME + "?confirm=acme", KEY, None, 422),
     ("deleteDirectory", ACME + "?confirm=acme", {}, None, 204),
     ("deleteDirectory", ACME + "?confirm=acme", {}, None, 404),
     ("releaseKeysInDirectory", ACME + "/release-keys", {}, None, 404),
     ("optionsKeyReleaseInDirectory", "/directories/ACME/release-keys", {}, None, 404),
+    ("closeDirectoryInDirectory", ACME + "/close", {}, None, 404),
+    ("optionsClosingInDirectory", "/directories/ACME/close", {}, None, 404),
     ("getDirectory", ACME, {}, None, 404),
     ("headDirectory", ACME, {}, None, 404),
     ("patchDirectory", ACME, MERGE, '{"quota_bytes":1}', 404),
@@ -368,7 +375,7 @@ def refused(status):
             return 204 if operation.method == "OPTIONS" else 400
         if operation.path.startswith(("/directories", "/tokens", "/webhooks", "/roles", "/rules",
                                       "/mappings", "/audit", "/warnings", "/source", "/release",
-                                      "/domains")):
+                                      "/domains", "/close")):
             return 401
         if (operation.method, operation.path) == ("PUT", "/report"):
             return 401
@@ -388,7 +395,7 @@ def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
     contents = ("/(users|access|attribute-values|groups|changes|events|refusals|sign-ins|delivery|"
-                "profiles)|./attributes")
+                "profiles|connection)|./attributes")
     return 404 if re.search(contents, operation.path) else answer.status
 
 

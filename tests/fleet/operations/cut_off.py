@@ -1,8 +1,10 @@
 """Providers that can no longer reach their directory. later.py has the cause that takes an hour."""
+from audit import ledger
 from directory import Directory
 from fleet import Actor, operation
 from journal import wait_until
 from operations.administration import delete_and_load
+from operations.identities import add_unclaimed_user
 from operations.mistakes import begin, dismiss, expect, repeat_until
 from operations.roles import link_of
 from scim import Object, path_of
@@ -35,6 +37,8 @@ def cut_provider_off(a: Actor, d: Directory) -> None:
     expect(d, "cut_off", False)
     repeat_until(lambda: d.scim("GET", f"{base}/Users", None, (status,), token=token["token"]),
                  d, "cut_off", cause=cause)
+    shown = d.ask("GET", "/connection").json
+    assert (shown["state"], shown["block"]) in (("blocked", cause), ("unknown", None)), shown
     for is_frozen in True, False:
         d.ask("PATCH", "", {"frozen": is_frozen})
         expect(d, "cut_off", not is_frozen)
@@ -65,3 +69,35 @@ def ask_with_superseded_token(a: Actor, d: Directory) -> None:
     d.delete(user)
     expect(d, "refused", False)
     d.reconnect()
+
+
+def has_connections(d: Directory) -> bool:
+    """The cluster may still have the format of the last release."""
+    return d.ask("GET", "/connection").json["state"] != "unknown"
+
+
+@operation("careless")
+def close_and_reopen(a: Actor, d: Directory) -> None:
+    user, _, _ = begin(a, d)
+    if not has_connections(d):
+        return
+    d.ask("POST", "/close", None, (204,), token=a.choice(["", a.fleet.support_token]))
+    ledger.acknowledged[object()] = "token.deleted", str(d.token["id"])
+    d.scim("DELETE", path_of(user), None, (401,))
+    assert d.ask("GET", "").json["closed"], d.name
+    assert d.ask("GET", "/connection").json["causes"] == ["disconnected"], d.name
+    d.token = d.issue("write")
+    d.reconnect()
+    expect(d, "refused", False)
+
+
+@operation("careless")
+def go_live_with_an_old_list(a: Actor, d: Directory) -> None:
+    begin(a, d)
+    d.configure(live=False)
+    seen = int(d.ask("GET", "/users?claimed=false").headers["Raft-Index"])
+    add_unclaimed_user(a, d)
+    if has_connections(d):
+        refusal = d.ask("PATCH", "", {"live": True, "seen": seen}, (409,))
+        assert refusal.json["type"] == "/problems/list-changed", d.name
+    d.configure(live=True)

@@ -112,6 +112,8 @@ static void check_source(const struct state_view *view, const struct attention_m
     bool is_awaited = source.type != SOURCE_NONE && shown->rehearses == 0 &&
                       shown->active_users > shown->unclaimed_users;
     bool has_skipped = source.refused > 0, fails = source.error.len > 0 && !has_skipped;
+    bool is_blocked =
+        source.type == SOURCE_FILE && directory_connection(view, model->number).block != 0;
     if (is_owed)
         RULE(world_now,
              WARNING_STANDS(*shown, WARNING_SOURCE,
@@ -121,7 +123,7 @@ static void check_source(const struct state_view *view, const struct attention_m
         RULE(world_now,
              (model->until_ms[WARNING_SOURCE] != 0) == (is_connected || is_awaited) &&
                  (model->from_ms[WARNING_SOURCE] > source.run_ms) ==
-                     (is_connected && !fails && source.held.len == 0),
+                     (is_connected && !fails && !is_blocked && source.held.len == 0),
              "`source` is wrong");
     RULE(world_now, fails || (model->until_ms[WARNING_SKIPPED] != 0) == has_skipped,
          "`skipped` is wrong");

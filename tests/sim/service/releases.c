@@ -53,6 +53,13 @@ static unsigned check_release(const struct state_view *view, uint64_t directory,
     return had - left + (now.type != old.type);
 }
 
+/* Closing a directory leaves a record for each revoked token, and one for its source. */
+static unsigned count_closed(const struct state_view *view, uint64_t directory)
+{
+    return (unsigned)(view_count(BEFORE, TABLE_TOKENS) - view_count(view, TABLE_TOKENS)) +
+           (sources_get(BEFORE, directory).type != SOURCE_NONE);
+}
+
 /* Rules 2 and 3. */
 static void check_takeover(const struct users_command *command, const struct group_row *old,
                            const struct group_row *now)
@@ -132,6 +139,8 @@ unsigned releases_record(const struct state_view *view, const struct users_comma
     check_roles(view, directory_find(view, home.name, &left) ? left.number : UINT64_MAX);
     if (command->kind == USERS_ADMIN && command->admin.verb == ADMIN_RELEASE)
         return check_release(view, home.number, command, answer->kind == USERS_OBJECT);
+    if (command->kind == USERS_ADMIN && command->admin.verb == ADMIN_CLOSE)
+        return answer->kind == USERS_DONE ? count_closed(view, home.number) : 0;
     return (command->kind == USERS_SCIM || command->kind == USERS_FINISH) &&
            answer->kind == USERS_SCIM_DONE && ref_type(answer->scim_done.ref) == ITEM_GROUP &&
            directory_profile(view, home.number).match == MATCH_EXTERNAL_ID &&

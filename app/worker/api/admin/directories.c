@@ -53,6 +53,20 @@ void directories_get(struct exchange *x)
 
 /* --- writes ----------------------------------------------------------------------------------- */
 
+static void answer_unseen(struct exchange *x, struct users_answer answer)
+{
+    bool has_changed = answer.condition_failed.id == 0;
+    answer.kind = USERS_REJECTED; /* A directory has no ETag that the response could show. */
+    if (has_changed)
+        writes_answer_problem(x, &answer, PROBLEM_LIST_CHANGED,
+                              "seen: an unmatched user was added or changed since; read "
+                              "…/users?claimed=false again");
+    else
+        writes_answer_problem(x, &answer, PROBLEM_CREATION_REFUSED,
+                              "live: the provider's creation of an unmatched user was refused; see "
+                              "`people` in …/connection");
+}
+
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     uint8_t body[LISTING_ITEM_BYTES_MAX];
@@ -68,6 +82,8 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
         put_text(&out, " has it already");
         put_u8(&out, 0);
         writes_answer_problem(x, answer, PROBLEM_CONFLICT, (const char *)body);
+    } else if (answer->kind == USERS_CONDITION_FAILED) {
+        answer_unseen(x, *answer);
     } else if (answer->kind == USERS_ROLE_FAULT) {
         roles_answer_fault(x, answer, "default_role");
     } else if (answer->kind == USERS_NOT_FOUND) {
@@ -95,14 +111,31 @@ static void on_empty_patch(struct node_call *call, const struct node_answer *ans
         directories_get(exchange_of(call));
 }
 
+/* Makes the body's `seen` the condition of the command (protocol/command.h), which then borrows
+ * `tag`. */
+static void read_seen(const struct exchange *x, struct fields_request *r, uint8_t tag[static 8])
+{
+    struct bytes value = fields_find(x, "\"seen\"");
+    struct reader in = reader_of(value);
+    struct writer out = writer_of(tag, 8);
+    if (value.len == 0)
+        return;
+    put_u64(&out, json_get_u64(&in));
+    r->command.if_match = (struct condition){.kind = CONDITION_LIST, .tags = writer_bytes(&out)};
+    if (!reader_done(&in) && r->fault == NULL)
+        r->fault = "seen: it must be the `Raft-Index` of the list of unmatched users, as a number";
+}
+
 void directories_patch(struct exchange *x)
 {
     struct fields_request r;
+    uint8_t seen[8];
     /* A token with the role `support` may patch only some fields. Its permission for this route is
      * withdrawn here, and restored below if the body changes only those fields. */
     x->request.route.support = 0;
     if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_CHANGE, &r))
         return;
+    read_seen(x, &r, seen);
     unsigned others = admin_links_for(&r.command.admin.wanted);
     x->request.route.links = others & OR_LINKS;
     x->request.route.support = others & OR_SUPPORT;
@@ -153,13 +186,27 @@ static bool on_released(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
+static struct bytes name_in_prefix(const struct exchange *x)
+{
+    return x->request.route.prefix.len > 0
+               ? bytes_from(x->request.route.prefix, sizeof(PATH "/") - 1)
+               : bytes_of_text(DIRECTORY_DEFAULT);
+}
+
+void directories_close(struct exchange *x)
+{
+    struct fields_request r;
+    if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_CLOSE, &r))
+        return;
+    r.command.admin.wanted.directory.name = name_in_prefix(x);
+    objects_submit(x, &r, on_written);
+}
+
 void directories_release(struct exchange *x)
 {
     struct fields_request r;
     if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_RELEASE, &r))
         return;
-    r.command.admin.wanted.directory.name =
-        x->request.route.prefix.len > 0 ? bytes_from(x->request.route.prefix, sizeof(PATH "/") - 1)
-                                        : bytes_of_text(DIRECTORY_DEFAULT);
+    r.command.admin.wanted.directory.name = name_in_prefix(x);
     objects_submit(x, &r, on_released);
 }

@@ -173,18 +173,22 @@ static struct reader body_reader(const struct exchange *x)
     return reader_of(bytes_from(body, (size_t)(brace - body.at)));
 }
 
+struct bytes fields_find(const struct exchange *x, const char *quoted_label)
+{
+    struct reader in = body_reader(x);
+    struct json_member member;
+    for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);)
+        if (bytes_equal(member.key, bytes_of_text(quoted_label)))
+            return member.value;
+    return bytes_of_text("");
+}
+
 /* A client may GET a directory and send all of it back. Returns true if `value`, the body's
  * `manager_by`, only repeats what is shown after a reset, so that nobody has chosen it. */
 static bool repeats_reset(const struct exchange *x, struct bytes value)
 {
-    struct reader in = body_reader(x);
-    struct json_member member;
-    if (!bytes_begin(value, "\"externalId\""))
-        return false;
-    for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);)
-        if (bytes_equal(member.key, bytes_of_text("\"" RESET_LABEL "\"")))
-            return bytes_begin(member.value, "true");
-    return false;
+    return bytes_begin(value, "\"externalId\"") &&
+           bytes_begin(fields_find(x, "\"" RESET_LABEL "\""), "true");
 }
 
 /* If a field of the body looks like a misspelling of a name in `form` that the body lacks, sends
@@ -337,6 +341,27 @@ static void add_types(struct writer *out, const char *label, uint64_t types)
     json_end(out, ']');
 }
 
+static void add_choice(struct writer *out, const struct admin_field *field, uint64_t number)
+{
+    json_add_string(out, field->label, bytes_of_text(field->words[number % (field->max + 1)]));
+    if (is_manager_by(field) && number == MANAGER_BY_RESET)
+        json_add_bool(out, RESET_LABEL, true);
+}
+
+static void add_closed(struct writer *out, const char *label, uint64_t provider_state)
+{
+    if (provider_state == PROVIDER_CLOSED)
+        json_add_bool(out, label, true);
+}
+
+static void add_header_names(struct writer *out, const char *label, struct bytes headers)
+{
+    json_begin(out, label, '[');
+    for (struct webhook_header header; webhook_header_next(&headers, &header);)
+        json_add_string(out, NULL, header.name);
+    json_end(out, ']');
+}
+
 static void add_field(struct writer *out, const struct exchange *x,
                       const struct admin_object *object, const struct admin_field *field)
 {
@@ -366,9 +391,10 @@ static void add_field(struct writer *out, const struct exchange *x,
         json_add_bool(out, field->label, (number != 0) == (field->form == AS_FLAG));
         return;
     case AS_CHOICE:
-        json_add_string(out, field->label, bytes_of_text(field->words[number % (field->max + 1)]));
-        if (is_manager_by(field) && number == MANAGER_BY_RESET)
-            json_add_bool(out, RESET_LABEL, true);
+        add_choice(out, field, number);
+        return;
+    case AS_CLOSED:
+        add_closed(out, field->label, number);
         return;
     case AS_TIME:
         timestamp_add(out, field->label, number);
@@ -381,10 +407,7 @@ static void add_field(struct writer *out, const struct exchange *x,
         add_types(out, field->label, number);
         return;
     case AS_HEADERS:
-        json_begin(out, field->label, '[');
-        for (struct webhook_header header; webhook_header_next(&text, &header);)
-            json_add_string(out, NULL, header.name);
-        json_end(out, ']');
+        add_header_names(out, field->label, text);
         return;
     case AS_ROLES:
         role_list_json(out, field->label, text);

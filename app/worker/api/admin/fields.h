@@ -38,4 +38,7 @@ void warnings_add(struct writer *out, const char *label, const struct admin_dire
 /* Reads a JSON array of role names into the empty writer `list`, in the format of role.h. */
 bool fields_read_roles(struct bytes value, struct writer *list);
 
+/* Returns the JSON value of a field of the body that fields_read has accepted, or nothing. */
+struct bytes fields_find(const struct exchange *x, const char *quoted_label);
+
 #endif

@@ -12,10 +12,14 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
     uint8_t buffer[OVERVIEW_MARKS_BYTES_MAX];
     struct writer marks = writer_of(buffer, sizeof(buffer));
     struct admin_object object = get_admin_object(in);
-    overview_put_marks(&marks, get_u32(in));
+    uint32_t status = get_u32(in);
+    overview_put_marks(&marks, status);
     fields_put(out, x, &object);
-    if (object.type == ADMIN_DIRECTORY)
+    if (object.type == ADMIN_DIRECTORY) {
         role_list_json(out, "marks", writer_bytes(&marks));
+        json_add_string(out, "connection",
+                        bytes_of_text(connection_state_text(status >> OVERVIEW_STATE_SHIFT)));
+    }
     json_end(out, '}');
 }
 

@@ -20,8 +20,13 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
     json_add_string(out, "detail", refusal.detail);
     json_add_string(out, "token", refusal.token);
     json_add_string_or_null(out, "subject", refusal.subject);
-    uint64_t clue = refusal.ref >> REFUSAL_CLUE_SHIFT;
-    if (refusal.ref != clue << REFUSAL_CLUE_SHIFT)
+    struct refusal_summary summary = refusal_summary_unpack(refusal.ref);
+    enum refusal_clue clue = summary.clue;
+    if (summary.cause == REFUSED_OTHER) /* An earlier format may have stored the refusal. */
+        summary.cause = refusal_cause_of(&refusal);
+    json_add_string(out, "cause", bytes_of_text(refusal_cause_text(summary.cause)));
+    json_add_bool(out, "open", summary.is_open);
+    if (summary.has_changed)
         json_add_bool(out, "changed_since", true);
     if (clue != CLUE_NONE)
         json_add_string(out, "clue",

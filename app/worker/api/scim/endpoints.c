@@ -244,6 +244,7 @@ static void note_skipped(struct exchange *x, uint32_t count)
              count);
     unsigned status = x->request.method == METHOD_POST ? 201 : x->call.ask.write.shows ? 200 : 204;
     notes_explain(&x->noted, status, NULL, detail);
+    x->noted.cause = REFUSED_SKIPPED_MEMBERS;
 }
 
 /* Remembers the resource's name for the list of refusals, in case the write fails. If the provider
@@ -265,6 +266,21 @@ static void note_subject(struct exchange *x, struct bytes object)
         if (name.len > 0 && is_name)
             return;
     }
+}
+
+static enum refusal_cause cause_of(const struct users_scim_refused *refused)
+{
+    static const enum refusal_cause causes[] = {[SCIM_NAME_TAKEN] = REFUSED_NAME_TAKEN,
+                                                [SCIM_NAME_RESERVED] = REFUSED_NAME_RESERVED,
+                                                [SCIM_NAME_MISSING] = REFUSED_MISSING_NAME,
+                                                [SCIM_KEY_MISSING] = REFUSED_MISSING_KEY,
+                                                [SCIM_KEY_TAKEN] = REFUSED_KEY_TAKEN,
+                                                [SCIM_KEY_CHANGED] = REFUSED_KEY_CHANGED,
+                                                [SCIM_KEY_TOO_LATE] = REFUSED_INACTIVE_ACCOUNT,
+                                                [SCIM_OTHER_PROVIDER] = REFUSED_OTHER_PROVIDER,
+                                                [SCIM_GROUP_REPLACED] = REFUSED_GROUP_REPLACED,
+                                                [SCIM_GROUP_HELD] = REFUSED_GROUP_HELD};
+    return refused->refusal < ARRAY_LEN(causes) ? causes[refused->refusal] : REFUSED_OTHER;
 }
 
 /* Remembers the user whose userName or externalId a refused creation has, as a possible clue. */
@@ -301,6 +317,7 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     if (answer->kind == USERS_SCIM_REFUSED) {
         explain(x, &answer->scim_refused, &fault);
         note_holder(x, &answer->scim_refused);
+        x->noted.cause = cause_of(&answer->scim_refused);
     } else if (answer->kind == USERS_REJECTED) {
         scim_refuse(&fault, "invalidValue", "the directory refuses this resource");
     } else {

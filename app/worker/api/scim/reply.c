@@ -84,6 +84,8 @@ void reply_fault(struct exchange *x, const struct scim_fault *fault)
         .at_index = x->scim->index != 0,
         .raft_index = x->scim->index,
     };
+    if (fault->lacks_name)
+        x->noted.cause = REFUSED_MISSING_NAME;
     respond(x, &response);
 }
 
@@ -92,7 +94,8 @@ void reply_not_found(struct exchange *x)
     static const struct scim_fault fault = {
         404, NULL,
         "there is no resource with this id here; a user's id looks like \"7\", a group's "
-        "like \"g7\""};
+        "like \"g7\"",
+        false};
     reply_fault(x, &fault);
 }
 
@@ -182,6 +185,8 @@ static void note_ignored(struct exchange *x)
     if (r->replayed || r->is_leaver)
         return;
     pass_groups(r, UINT64_MAX);
+    if (r->unjoined > 0 || r->keeps_key)
+        x->noted.cause = r->keeps_key ? REFUSED_KEPT_KEY : REFUSED_IGNORED_GROUPS;
     if (r->unjoined > 0)
         notes_explain(&x->noted, r->status, NULL,
                       "groups: ignored, and the user is not in all of them; have the provider send "
@@ -411,7 +416,8 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
     static const struct scim_fault too_costly = {
         400, "tooMany",
         "filter: it takes too much work for one of the resources; use fewer terms, or split it "
-        "into several searches"};
+        "into several searches",
+        false};
     struct exchange *x = exchange_of(call);
     struct scim_reply *r = x->scim;
     if (answer->kind == NODE_USERS && answer->users->users.len <= sizeof(r->chunk_bytes)) {

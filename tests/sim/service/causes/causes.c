@@ -121,12 +121,16 @@ static void read_write(struct step *step, const struct users_command *command,
         step->patch = get_patch_operation(&in);
 }
 
-/* A link with `may_map` dismisses `sign_ins` and the warnings on roles, and no link any other. */
+/* A link with `may_map` dismisses `sign_ins` and the warnings on roles, and no link any other. It
+ * may send the dismissal of `refused` while that does not stand. */
 static void check_link(const struct step *step, unsigned kind, bool is_done)
 {
     bool may =
         step->token.may_map != 0 && (kind == WARNING_SIGN_INS || kind == WARNING_ROLES_LOST ||
                                      kind == WARNING_ROLES_KEPT || kind == WARNING_GROUP_REPLACED);
+    may |=
+        step->token.may_map != 0 && kind == WARNING_REFUSED && causes_has_connections(step) &&
+        WARNING_TIMES(directory_profile(step->before, step->directory.number), kind).since_ms == 0;
     RULE(world_now, is_done == may, "a link's dismissal of `%s` is wrongly %s",
          warning_traits(kind)->name, is_done ? "accepted" : "refused");
     COUNT(COUNT_LINK_DISMISSALS) += is_done;
@@ -141,17 +145,21 @@ static void read_command(struct step *step, const struct users_command *command,
         if (view_get(step->view, &row))
             step->token = row.token;
     }
+    step->is_of_provider =
+        command->scope.token.len > 0 && (step->token.id == 0 || step->token.role == TOKEN_WRITE);
     step->command = command;
     step->answer = answer;
     read_write(step, command, answer);
     if (!step->is_admin || command->admin.wanted.type != ADMIN_DIRECTORY)
         return;
     step->releases = command->admin.verb == ADMIN_RELEASE && answer->kind == USERS_OBJECT;
+    step->closes = command->admin.verb == ADMIN_CLOSE && answer->kind == USERS_DONE;
     if (command->admin.wanted.directory.warning == 0)
         return;
     unsigned kind = (unsigned)command->admin.wanted.directory.warning - 1;
     struct profile_row old = directory_profile(step->before, step->directory.number);
-    if (answer->kind == USERS_DONE && WARNING_TIMES(old, kind).until_ms > step->now_ms)
+    if (answer->kind == USERS_DONE && (WARNING_TIMES(old, kind).until_ms > step->now_ms ||
+                                       (kind == WARNING_REFUSED && causes_has_connections(step))))
         step->dismissed = kind;
     bool has_expired = step->token.expires_ms != 0 && step->token.expires_ms <= step->now_ms;
     if (step->token.role == TOKEN_SETUP && !has_expired && answer->kind != USERS_FROZEN)
@@ -194,6 +202,7 @@ static void check_directory(struct step step, const struct users_command *comman
         causes_check_withdrawals(&step, model);
     if (is_target || step.has_note || concerns_all) {
         causes_check_refused(&step, model);
+        causes_check_connection(&step, model);
         causes_check_kept_roles(&step, model);
         causes_check_lost_roles(&step, model);
         causes_check_replaced_groups(&step, model);

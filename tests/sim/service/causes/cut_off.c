@@ -5,12 +5,15 @@
  *     a provider or a source has succeeded.
  *  2. It begins an hour after the last working token is revoked, or the source is disconnected.
  *  3. It begins when a revoked token asks, or a bound one asks at a wrong URL, unless a valid token
- *     has succeeded within five minutes. A superseded token raises nothing.
+ *     has succeeded within five minutes. A superseded token raises nothing. From FORMAT_CONNECTION
+ *     on, such a success only delays the warning for a revoked token by an hour.
  *  4. A provider's success ends it, and a dismissal lasts until then.
+ *  5. Closing the directory ends it, and supersedes all tokens.
  *
  * The comments below mark where the model follows a choice that the manual leaves to the product.
  */
 #include "raft/base/siphash.h"
+#include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/sources.h"
 #include "tests/sim/service/causes/models.h"
 #include "tests/sim/service/identities.h"
@@ -72,6 +75,12 @@ static void begin(struct cause_model *model, enum warning_cut_cause cause, uint6
     COUNT(is_request ? COUNT_CUTS_BY_REQUEST : COUNT_CUTS_BY_CLOCK)++;
 }
 
+/* connection.c checks the stored block. */
+static bool is_blocked(const struct step *step)
+{
+    return directory_connection(step->view, step->directory.number).block != 0;
+}
+
 static void succeed(const struct step *step, struct cause_model *model, uint64_t token,
                     uint64_t time_ms)
 {
@@ -83,7 +92,8 @@ static void succeed(const struct step *step, struct cause_model *model, uint64_t
         return; /* The note is of a read from before the disconnection. */
     model->has_worked = true;
     model->is_cut_dismissed = false;
-    model->cut_ms = 0;
+    if (!is_blocked(step)) /* Otherwise the note of a later refusal has overtaken this one. */
+        model->cut_ms = 0;
 }
 
 static void follow_revocation(const struct step *step, struct cause_model *model, uint64_t token)
@@ -132,9 +142,13 @@ static void follow_administration(const struct step *step, struct cause_model *m
     if (source.type != SOURCE_NONE && sources_get(step->view, model->number).type == SOURCE_NONE)
         follow_disconnection(step, model, source.success_ms != 0);
     follow_tokens(step, model);
-    if (step->dismissed == WARNING_CUT_OFF) {
+    if (step->dismissed == WARNING_CUT_OFF || step->closes) {
         model->is_cut_dismissed = true;
         model->cut_ms = 0;
+    }
+    if (step->closes) {
+        model->writer = step->view->counters.tokens + 1;
+        model->has_worked = true;
     }
 }
 
@@ -162,12 +176,45 @@ static void follow_read(const struct step *step, struct cause_model *model, uint
     }
 }
 
+bool causes_is_provider_note(const struct step *step, const struct cause_model *model)
+{
+    struct revoked_row revoked;
+    if (!step->has_note || step->profile.provider_state == PROVIDER_CLOSED)
+        return false;
+    if (step->note.token != NOTE_DENIED_TOKEN)
+        return true;
+    if (is_revoked(step) && tokens_find_revoked(step->view, step->facts.secret, &revoked))
+        return !causes_is_superseded(step, model);
+    return step->facts.secret.len > 0 && (!is_revoked(step) || step->note.refusal.status != 401);
+}
+
+static void follow_block(const struct step *step, struct cause_model *model, uint64_t time_ms)
+{
+    bool is_excused = time_ms < last_success(step->view, step, model).value + TRUST_MS;
+    COUNT(COUNT_SUPERSEDED_TOKENS) += causes_is_superseded(step, model);
+    if (step->facts.secret.len == 0 || !causes_is_provider_note(step, model) || !may_stand(step) ||
+        !is_blocked(step))
+        return;
+    if (step->note.refusal.status != 401) {
+        if (!is_excused)
+            begin(model, CUT_WRONG_URL, step->clock_ms);
+    } else if (is_revoked(step)) {
+        begin(model, is_excused ? CUT_NO_TOKEN : CUT_REVOKED_TOKEN,
+              step->clock_ms + (is_excused ? WAIT_MS : 0));
+    }
+}
+
 static void follow_note(const struct step *step, struct cause_model *model)
 {
     uint64_t time_ms = step->note.refusal.time_us / 1000;
     time_ms = time_ms < step->clock_ms ? time_ms : step->clock_ms;
-    if ((step->facts.flags & NOTE_SUCCEEDED) != 0)
+    if ((step->facts.flags & NOTE_SUCCEEDED) != 0 &&
+        step->profile.provider_state != PROVIDER_CLOSED)
         follow_read(step, model, time_ms);
+    if (causes_has_connections(step)) {
+        follow_block(step, model, time_ms);
+        return;
+    }
     if (step->facts.secret.len == 0 || !may_stand(step) ||
         time_ms < last_success(step->view, step, model).value + TRUST_MS)
         return;

@@ -22,7 +22,8 @@ struct step {
     const struct users_command *command; /* NULL unless it is for this directory */
     const struct users_answer *answer;
 
-    bool is_admin, releases, is_of_google;
+    bool is_admin, releases, closes, is_of_google;
+    bool is_of_provider;          /* The command has a bound `write` token, or that of a run. */
     unsigned dismissed;           /* a kind of warning, or WARNING_KINDS */
     struct token_row token;       /* of the command; zeros unless it had a replicated one */
     uint64_t written;             /* the user or group that it has written, or 0 */
@@ -68,6 +69,11 @@ struct cause_model {
     struct report_row report; /* zeros without one */
 };
 
+static inline bool causes_has_connections(const struct step *step)
+{
+    return step->view->counters.format >= FORMAT_CONNECTION;
+}
+
 /* The result lasts until the next call. */
 struct item *causes_item(struct cause_model *model, uint64_t ref);
 bool causes_is_active(const struct row *user);
@@ -76,6 +82,10 @@ void causes_check_delivery(const struct step *step, struct cause_model *model);
 void causes_check_cut_off(const struct step *step, struct cause_model *model);
 /* Returns true if the step's note is of a revoked token that a newer one has superseded. */
 bool causes_is_superseded(const struct step *step, const struct cause_model *model);
+/* Returns true if the step's note is of the provider's request, with a token that still counts. */
+bool causes_is_provider_note(const struct step *step, const struct cause_model *model);
+/* Call this after causes_check_refused. */
+void causes_check_connection(const struct step *step, const struct cause_model *model);
 void causes_check_refused(const struct step *step, struct cause_model *model);
 void causes_check_kept_roles(const struct step *step, struct cause_model *model);
 void causes_check_lost_roles(const struct step *step, struct cause_model *model);

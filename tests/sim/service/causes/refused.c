@@ -6,6 +6,8 @@
  *  2. A write, a deactivation, a deletion or a dismissal settles a refusal. Another change may.
  *  3. A write settles a refused removal only if it names `active` or gives a key.
  *     The end of its mapping settles a group, and a superseded token does not count.
+ *  4. From FORMAT_CONNECTION on, only the provider's write settles a refusal that is no removal.
+ *     Closing the directory settles all.
  */
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
@@ -52,7 +54,9 @@ static void follow_note(const struct step *step, struct cause_model *model)
         note->token == NOTE_DENIED_TOKEN
             ? !causes_is_superseded(step, model)
             : view_get(step->view, &(struct row){TABLE_TOKENS, .token.id = note->token});
-    if (ref == 0 || !is_provider || !is_at_stake(step, ref))
+    if (causes_has_connections(step))
+        is_provider = causes_is_provider_note(step, model);
+    if (ref == 0 || !is_provider || !refusal_modifies(&note->refusal) || !is_at_stake(step, ref))
         return;
     struct item *item = causes_item(model, ref);
     bool removes =
@@ -84,11 +88,13 @@ static bool is_settled(const struct step *step, uint64_t ref, const struct item 
 {
     bool needs_stake = ref_type(ref) == ITEM_USER || is_mapped(step->before, step, ref);
     uint64_t version = version_of(step, ref);
-    if (step->dismissed == WARNING_REFUSED || version == 0 ||
+    if (step->dismissed == WARNING_REFUSED || step->closes || version == 0 ||
         (needs_stake && !is_at_stake(step, ref)))
         return true;
     if (item->is_removal)
         return ref == step->written && decides(step);
+    if (causes_has_connections(step) && !step->is_of_provider)
+        return false;
     return ref == step->written || (version == step->view->index && !stored(step, ref).is_refused);
 }
 
@@ -99,7 +105,7 @@ void causes_check_refused(const struct step *step, struct cause_model *model)
         follow_note(step, model);
     if (step->written != 0)
         causes_item(model, step->written)->written = step->view->index;
-    if (step->dismissed == WARNING_REFUSED)
+    if (step->dismissed == WARNING_REFUSED || step->closes)
         model->refusals_dismissed = step->view->index;
     for (size_t i = 0; i < model->places.count; i++) {
         uint64_t ref = model->places.at[i].ref;

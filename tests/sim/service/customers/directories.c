@@ -45,8 +45,14 @@ void customer_change_settings(struct customer *c)
         if (CHANCE(3))
             draw_manager_by(&wanted);
     }
+    uint8_t seen[8];
+    struct writer tag = writer_of(seen, sizeof(seen));
+    struct users_command command = COMMAND(USERS_ADMIN, .admin = {ADMIN_CHANGE, wanted});
+    put_u64(&tag, CHANCE(2) ? c->view->index : c->directory.created);
+    if (CHANCE(2))
+        command.if_match = (struct condition){.kind = CONDITION_LIST, .tags = writer_bytes(&tag)};
     if (c->name != 0)
-        customer_submit(c, COMMAND(USERS_ADMIN, .admin = {ADMIN_CHANGE, wanted}));
+        customer_submit(c, command);
 }
 
 static void finish_load(struct customer *c, const struct users_answer *answer)
@@ -210,13 +216,19 @@ static void renew_token(struct customer *c, const struct users_answer *answer)
     customer_change_token(c);
 }
 
+/* It sometimes closes the directory instead. A new token then reopens it. */
 void customer_release_keys(struct customer *c)
 {
     struct admin_object wanted = {ADMIN_DIRECTORY, .directory.name = service_name(c->name)};
     wanted.directory.source_choice = service_below(CHOICE_DISCONNECT + 1);
     wanted.directory.is_of_ctl = CHANCE(2);
     c->then = renew_token;
-    if (c->name != 0)
+    if (c->name != 0 && CHANCE(3))
+        customer_submit(
+            c, COMMAND(USERS_ADMIN,
+                       .admin = {ADMIN_CLOSE,
+                                 {ADMIN_DIRECTORY, .directory.name = service_name(c->name)}}));
+    else if (c->name != 0)
         customer_submit(c, COMMAND(USERS_ADMIN, .admin = {ADMIN_RELEASE, wanted}));
 }
 

@@ -31,7 +31,8 @@ static struct bytes any_revoked(const struct customer *c, struct map_cursor *cur
 /* The provider has read, was refused, or has asked with a revoked token or at a wrong URL. */
 static void put_request(struct customer *c, struct writer *out)
 {
-    static const char *const methods[] = {"PUT", "PATCH", "DELETE"};
+    static const char *const methods[] = {"PUT",   "PATCH",  "DELETE", "PUT",
+                                          "PATCH", "DELETE", "GET"};
     uint8_t text[32];
     struct map_cursor cursor;
     struct writer path = writer_of(text, sizeof(text));
@@ -40,16 +41,17 @@ static void put_request(struct customer *c, struct writer *out)
     put_text(&path, type == ITEM_GROUP ? "/Groups/g" : "/Users/");
     put_decimal(&path, id);
     struct note_facts facts = {.flags = CHANCE(3) ? NOTE_DEACTIVATES : 0};
-    struct note note = {.token = ALL->token[c->name],
-                        .directory = service_name(c->name),
-                        .index = c->view->index,
-                        .refusal = {.time_us = time_us,
-                                    .count = 1,
-                                    .status = 409,
-                                    .ref = ref_of(type, id),
-                                    .method = bytes_of_text(methods[service_below(3)]),
-                                    .path = writer_bytes(&path),
-                                    .subject = bytes_of_text(c->mark)}};
+    struct note note = {
+        .token = ALL->token[c->name],
+        .directory = service_name(c->name),
+        .index = c->view->index,
+        .refusal = {.time_us = time_us,
+                    .count = 1,
+                    .status = 409,
+                    .ref = ref_of(type, id),
+                    .method = bytes_of_text(methods[service_below(ARRAY_LEN(methods))]),
+                    .path = writer_bytes(&path),
+                    .subject = bytes_of_text(c->mark)}};
     struct row own = {TABLE_SECRETS, .secret.hash = bytes_of(ALL->hash[c->name], TOKEN_HASH_BYTES)};
     if (CHANCE(2) || !view_get(c->view, &own)) {
         note.token = NOTE_DENIED_TOKEN;
@@ -62,8 +64,9 @@ static void put_request(struct customer *c, struct writer *out)
         facts.secret = own.secret.hash;
     } else if (CHANCE(2)) {
         note.refusal = (struct refusal){.time_us = time_us, .count = 1};
-        facts.flags = NOTE_SUCCEEDED;
+        facts.flags = NOTE_SUCCEEDED | NOTE_PASSED;
     }
+    facts.flags |= NOTE_BOUND | (note.refusal.status != 401 ? NOTE_WRITER : 0u);
     note_put_with_facts(out, note, facts);
 }
 

@@ -55,11 +55,12 @@ Test(problems, that_are_kept_under_a_key_say_so)
     struct stage *stage = stage_start((struct stage_options){0});
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct reply *page = fcgi_get(stage, rows[i].path);
-        bool kept = rows[i].problem == PROBLEM_EMAIL_TAKEN ||
-                    rows[i].problem == PROBLEM_PRECONDITION_FAILED ||
-                    rows[i].problem == PROBLEM_CONFLICT || rows[i].problem == PROBLEM_OVER_QUOTA ||
-                    rows[i].problem == PROBLEM_NOT_FOUND ||
-                    rows[i].problem == PROBLEM_OTHER_APPLICATION;
+        bool kept =
+            rows[i].problem == PROBLEM_EMAIL_TAKEN ||
+            rows[i].problem == PROBLEM_PRECONDITION_FAILED || rows[i].problem == PROBLEM_CONFLICT ||
+            rows[i].problem == PROBLEM_OVER_QUOTA || rows[i].problem == PROBLEM_NOT_FOUND ||
+            rows[i].problem == PROBLEM_OTHER_APPLICATION ||
+            rows[i].problem == PROBLEM_LIST_CHANGED || rows[i].problem == PROBLEM_CREATION_REFUSED;
         cr_expect(eq(int, strstr(page->body, advice) != NULL, kept), "%s", page->body);
         free(page);
     }

@@ -32,7 +32,8 @@ static char *subjects(void)
 {
     struct writer page = room(8192), text = room(256);
     uint64_t given = 0;
-    must(refusals_list(s.view, directory_of(&s, "acme").number, &given, &page));
+    struct directory_row acme = directory_of(&s, "acme");
+    must(refusals_list(s.view, &acme, s.time_ms, &given, &page));
     for (struct reader in = reader_of(writer_bytes(&page)); !in.bad && reader_left(&in) > 0;) {
         put_u8(&text, '[');
         put_raw(&text, get_refusal(&in).subject);
