@@ -40,7 +40,11 @@ export const button = (text, onclick, more) => make('button', {type: 'button', o
 export const link = (href, ...children) => make('a', {href}, ...children);
 /** Isolates a user's text, so that its direction does not change the sentence around it. @param {string} text */
 export const named = text => make('bdi', null, text);
-/** @param {string} text @param {string} [kind] */
+/**
+ * @param {string} text
+ * @param {string} [kind] gives the colour: `bad` has failed, `warn` needs attention, `waiting` ends by itself, and `good` works.
+ *   A badge without a kind only states a fact.
+ */
 export const badge = (text, kind = '') => make('span', {class: `badge ${kind}`}, text);
 /** Returns a disclosure, which is closed at first. @param {string} summary @param {...Child} children */
 export const fold = (summary, ...children) => make('details', null, make('summary', null, summary), ...children);
