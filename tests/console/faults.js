@@ -37,7 +37,7 @@ export async function unanswered() {
     if (corrected)
       await field(page, 'User name').fill(corrected);
     await button(page, corrected ? 'Save' : 'Try again').click();
-    await (corrected ? has(dialog(page), 'What you sent first was done, not this.') : titled(page, typed));
+    await (corrected ? has(dialog(page), 'Your first try was saved after all') : titled(page, typed));
   }
   assert.deepEqual(await names(), ['Ann', 'Bob', 'cid', 'dra']);
 }

@@ -99,15 +99,22 @@ export async function send(path, options, bearer) {
 
 /** @param {string} path @param {Options} [options] @returns {Promise<Answer>} */
 export async function ask(path, options = {}) {
-  const bearer = token;
-  if (!bearer && isScim(path))
-    return askWithOwnToken(path, options);
-  const answer = await send(path, options, bearer);
-  if (answer.status === 401 && bearer === token) {
+  const bearer = token, needsOwn = !bearer && isScim(path);
+  const answer = await (needsOwn ? askWithOwnToken(path, options) : send(path, options, bearer));
+  if (answer.status === 401 && !needsOwn && bearer === token) {
     hold('token', true);
     on.unauthorized();
   }
+  // SCIM's errors have no `reason`, so only the directory can tell a freeze from too many requests.
+  if (answer.status === 429 && options.method && isScim(path) && await isFrozen(path))
+    return {...answer, body: {reason: 'frozen'}};
   return answer;
+}
+
+/** @param {string} path is one of SCIM. */
+async function isFrozen(path) {
+  const {body} = await send(path.split('/scim/v2/')[0] || '/directories/default', {}, token);
+  return body.frozen === true;
 }
 
 /** Returns the query of the page that follows this one, or null. @param {Answer} answer */
@@ -203,20 +210,38 @@ export function curl(path, options = {}) {
 /** Returns true if the same request may succeed later. @param {Answer} answer */
 export const mayRetry = ({status}) => [0, 429, 502, 503, 504].includes(status);
 
+/** Returns the last part of a problem's `type`, such as `list-changed`. SCIM's errors have none. @param {Answer} answer */
+export const problemOf = ({body}) => `${body?.type ?? ''}`.split('/').at(-1);
+
+/** Returns true if a write was refused because its Idempotency-Key belongs to an earlier one. @param {Answer} answer */
+export const isKeyReused = answer => answer.status === 422 && (isScim(answer.path) || problemOf(answer) === 'idempotency-key-reused');
+
+/** @param {string} text */
+const asSentence = text => text && `${text[0].toUpperCase()}${text.slice(1).replaceAll('`', '')}.`;
+
+/** The API writes a fault of one field as `field: reason`. Returns both parts, or no field. @param {Answer} answer */
+export function faultOf({body}) {
+  const [, field = '', reason = ''] = /^(?:([\w.[\]]+): )?(.*)/s.exec(body?.detail ?? '') ?? [];
+  return {field, reason: asSentence(reason)};
+}
+
 /** Says what a failed answer means, and what to do. @param {Answer} answer */
-export function explain({path, status, body}, writes = false) {
-  // The advice about the base URL is for a provider, not for a visitor of this page.
-  const said = `${body?.detail ?? ''}`.replace(/^Failed to deserialize[^:]*: |, or the token is for another;.*/, '');
-  const detail = said && `${/^\S+:/.test(said) ? said : said[0].toUpperCase() + said.slice(1)}.`;
+export function explain(answer, writes = false) {
+  const {path, status, body} = answer, {field, reason} = faultOf(answer);
   const perhaps = 'The change may have been saved. You can safely try again: it will not be applied twice.';
+  if (body?.reason === 'frozen')
+    return 'This directory is frozen, so nothing was changed. An administrator can thaw it on its Overview.';
+  if (body?.reason === 'format')
+    return 'This works once all of Rollcall’s hosts have been upgraded.';
   return {
     0: writes ? `No answer came. ${perhaps}` : 'No answer came.',
-    401: 'A token is needed.',
-    403: `Not allowed. ${detail}`,
-    404: detail || `${base}${path.split('?')[0]} is not found. Check the proxy.`,
-    // The console also writes by SCIM, whose errors have no `reason`.
-    429: /is frozen/.test(said) ? 'Not done: this directory is frozen. An administrator can thaw it on its page.'
-      : 'Not done: there are too many requests. Try again in a second.',
-    504: `No answer in time. ${writes ? perhaps : detail}`,
-  }[status] ?? `Not done. ${detail || `The status was ${status}.`}`;
+    401: 'Sign in first.',
+    403: `Not allowed. ${reason}`,
+    // What follows a semicolon is advice for a program, and not for a visitor of this page.
+    404: reason.replace(/;.*/, '.') || `${base}${path.split('?')[0]} is not found. Check the proxy.`,
+    429: 'There are too many requests. Try again in a second.',
+    503: `Rollcall is not available just now${writes ? ', so nothing was changed' : ''}. Try again soon.`,
+    504: `No answer came in time. ${writes ? perhaps : ''}`,
+    507: 'This directory is full. Delete users, or have an administrator raise its quota.',
+  }[status] ?? `Not done. ${field && `Check “${field.replaceAll('_', ' ')}”. `}${reason || `The status was ${status}.`}`;
 }

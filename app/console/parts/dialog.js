@@ -1,6 +1,6 @@
 // Modal dialogs. A write is made in one, which shows its command, its refusal and a way to try again.
 
-import {ask, curl, explain, mayRetry} from './api.js';
+import {ask, curl, explain, faultOf, isKeyReused, mayRetry} from './api.js';
 import {button, curlFooter, fill, make, showCurl, toast} from './page.js';
 
 /**
@@ -23,6 +23,22 @@ export function openDialog(title, ...children) {
 
 /** @param {string} label @param {HTMLElement} input */
 export const labelled = (label, input) => make('label', null, label, input);
+
+/**
+ * If the server has refused one of the form's fields, this marks the field, and returns the fault in the form's words.
+ * A field's `name` is that of the API. Its `data-rule` replaces the server's reason for an invalid value, and its `data-taken` that for a conflict.
+ * @param {HTMLFormElement} form @param {Answer} answer
+ */
+function blameField(form, answer) {
+  const {field, reason} = faultOf(answer);
+  const input = [...form.querySelectorAll('input, select, textarea')].find(element => element.getAttribute('name') === field);
+  const label = input?.closest('label')?.firstChild;
+  if (!(input instanceof HTMLElement && label instanceof Text))
+    return undefined;
+  input.ariaInvalid = 'true';
+  input.focus();
+  return `Check “${label.data}”. ${input.dataset[answer.status === 409 ? 'taken' : 'rule'] ?? reason}`;
+}
 
 /**
  * @typedef {object} Write
@@ -71,10 +87,10 @@ export function writeDialog({title, content, action, danger, call, done, conflic
       toast(why(answer));
     } else if (answer.status === 412 && conflict) {
       await conflict();
-    } else if (answer.status === 422 && wasInDoubt && /Idempotency-Key/i.test(answer.body?.detail)) {
-      warn('What you sent first was done, not this.');
+    } else if (wasInDoubt && isKeyReused(answer)) {
+      warn('Your first try was saved after all, without what you changed since.');
     } else {
-      warn(why(answer), mayRetry(answer) && button('Try again', submit));
+      warn(blameField(form, answer) ?? why(answer), mayRetry(answer) && button('Try again', submit));
     }
   }
 
@@ -89,6 +105,8 @@ export function writeDialog({title, content, action, danger, call, done, conflic
     submit();
   };
   form.oninput = () => {
+    for (const input of form.querySelectorAll('[aria-invalid]'))
+      input.ariaInvalid = null;
     warn();
     showCall();
   };
