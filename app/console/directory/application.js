@@ -13,6 +13,8 @@ import {capitalSenderOf, senderOf} from './providers.js';
  * @property {number | null} unmanaged
  * @property {string | null} received
  * @property {string | null} unconfirmed_since
+ * @property {{user: string, reason: string, name?: string | null}[] | null} [people] is missing for a link that may not see names.
+ * @property {Record<string, number> | null} [totals] counts the people by reason.
  * @property {number} newest is the directory's sequence when the report was read.
  */
 

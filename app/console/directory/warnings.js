@@ -268,11 +268,11 @@ export function remedyOf(warning, info) {
   return kind.remedy?.(warning) ?? kind;
 }
 
+/** Returns a lower number for a more urgent kind. @param {string} kind */
+export const rankOf = kind => Object.keys(KINDS).indexOf(kind);
+
 /** Returns the warnings by urgency. @param {{warnings: Warning[]}} info */
-export function warningsOf({warnings}) {
-  const order = Object.keys(KINDS);
-  return warnings.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
-}
+export const warningsOf = ({warnings}) => warnings.toSorted((a, b) => rankOf(a.kind) - rankOf(b.kind));
 
 /** @param {any} info @param {string} kind */
 export const warns = (info, kind) => warningsOf(info).some(warning => warning.kind === kind);
