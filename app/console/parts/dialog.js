@@ -49,11 +49,12 @@ function blameField(form, answer) {
  * @property {() => Call | string} call returns the request, or what is wrong with the form.
  * @property {(answer: Answer) => unknown} done
  * @property {() => Promise<void>} [conflict] is called after 412.
+ * @property {(answer: Answer) => boolean} [recover] returns true if it deals with a failure. The dialog then closes.
  * @property {(answer: Answer) => string} [explainPlainly] words a failure for a customer, who is shown no command either.
  */
 
 /** Opens a dialog for one write. @param {Write} write */
-export function writeDialog({title, content, action, danger, call, done, conflict, explainPlainly}) {
+export function writeDialog({title, content, action, danger, call, done, conflict, recover, explainPlainly}) {
   const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter();
   const warn = (/** @type {Child[]} */ ...children) => fill(notice, ...children).firstChild && notice.scrollIntoView({block: 'nearest'});
   const cancel = button('Cancel', () => dialog.close());
@@ -85,6 +86,8 @@ export function writeDialog({title, content, action, danger, call, done, conflic
       done(answer);
     } else if (!dialog.open) {
       toast(why(answer));
+    } else if (recover?.(answer)) {
+      dialog.close();
     } else if (answer.status === 412 && conflict) {
       await conflict();
     } else if (wasInDoubt && isKeyReused(answer)) {

@@ -10,6 +10,12 @@ const FREE_MAIL = new Set(`126.com 163.com att.net bk.ru btinternet.com comcast.
   uol.com.br verizon.net web.de wp.pl ymail.com zoho.com zohomail.com`.split(/\s+/));
 const FREE_MAIL_BY_COUNTRY = /^(aol|fastmail|gmx|hotmail|live|outlook|protonmail|tutanota|yahoo|yandex)\.(com|net|(com?\.)?[a-z]{2})$/;
 
+/** Companies register their domains below these. Only the registry could verify one, so an omission does no harm. */
+const SHARED_ENDINGS = new Set(`ac.at co.at or.at com.ar com.au edu.au gov.au net.au org.au com.bd com.br edu.br gov.br net.br org.br
+  com.cn edu.cn net.cn org.cn com.co com.eg com.es com.hk ac.id co.id ac.il co.il org.il ac.in co.in net.in org.in ac.jp co.jp ne.jp
+  or.jp co.ke ac.kr co.kr or.kr com.mx com.my com.ng ac.nz co.nz net.nz org.nz com.pe com.ph com.pk com.pl com.sa com.sg edu.sg ac.th
+  co.th com.tr com.tw com.ua ac.uk co.uk ltd.uk me.uk net.uk org.uk plc.uk sch.uk com.vn ac.za co.za org.za`.split(/\s+/));
+
 /** @param {string} name */
 export const isFreeMail = name => FREE_MAIL.has(name) || FREE_MAIL_BY_COUNTRY.test(name);
 
@@ -52,5 +58,7 @@ export function normalise(typed) {
     return {error: 'A wildcard is not possible. Add each subdomain by itself.'};
   if (name.length > NAME_BYTES_MAX)
     return {error: `A domain can have at most ${NAME_BYTES_MAX} characters.`};
+  if (SHARED_ENDINGS.has(name))
+    return {error: `${name} is only the ending of a domain. Enter all that follows the @ in an email, such as example.${name}.`};
   return isDomain(name) ? {name} : {error: 'That is not a domain. Enter what follows the @ in an email, such as example.com.'};
 }
