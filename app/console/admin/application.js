@@ -1,8 +1,9 @@
 // The application's report on a directory's page.
 
 import {writeDialog} from '../parts/dialog.js';
-import {button, count, counted, facts, make, toast, when} from '../parts/page.js';
+import {button, counted, facts, make, toast, when} from '../parts/page.js';
 import {maySupport} from '../session.js';
+import {reportedPeople} from '../directory/waiting.js';
 import {kindOf} from '../directory/warnings.js';
 
 /** @typedef {import('../directory/application.js').Report} Report */
@@ -22,13 +23,12 @@ const dismiss = (directory, {connected}, reload) => writeDialog({
 /** @param {Report} report */
 function summaryOf({connected, unconfirmed_since: since}) {
   if (connected === null)
-    return make('p', {class: 'quiet'}, 'No report has arrived, so removals are not watched. The library’s option ',
-      make('code', null, 'report'), ' sends one.');
+    return make('p', {class: 'quiet'}, 'No report has arrived, so nobody checks that leavers lose their access. Your developers can switch reports on in the application.');
   if (!connected)
-    return make('p', {class: 'marked'}, 'The application has disconnected this customer.');
+    return make('p', {class: 'marked'}, 'The application has disconnected this customer. That revokes no token, so the provider’s data keeps arriving until the directory is closed.');
   if (since)
     return make('p', {class: 'marked'}, 'Removals have been unconfirmed since ', when(since),
-      '. If this lasts, check that the reconciliation job runs, and read its errors.');
+      '. If this lasts, check that the application’s periodic job runs, and read its errors.');
   return make('p', null, 'The application has confirmed the removals that it could match.');
 }
 
@@ -39,16 +39,17 @@ function summaryOf({connected, unconfirmed_since: since}) {
 export function reportSection(directory, report, reload) {
   if (!report)
     return [];
-  const {connected, received, sequence, remaining, unmanaged} = report;
+  const {connected, received, remaining, unmanaged} = report, people = reportedPeople(report, {directory});
   return [
     make('div', {class: 'pager'}, make('h2', null, 'Application’s report'),
       received && maySupport() && button('Dismiss report', () => dismiss(directory, report, reload), {class: 'small'})),
     summaryOf(report),
     received && facts([
       ['Received', when(received)],
-      ['Up to event', connected && count(sequence ?? 0)],
-      ['Still members', connected && counted(remaining ?? 0, 'leaver')],
-      ['Unmanaged', connected && counted(unmanaged ?? 0, 'member')],
+      ['Still have access', connected && counted(remaining ?? 0, 'leaver')],
+      ['Outside the provider', connected && counted(unmanaged ?? 0, 'member')],
     ]),
+    people && make('h3', null, 'People who wait, or should be out'),
+    people,
   ];
 }

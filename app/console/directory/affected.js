@@ -18,6 +18,12 @@ const LOSSES = {
   unknown: 'is still active, and may have left. The provider asked about this person while it could not connect.',
 };
 
+/** Returns what failed for a user, to follow the name, or nothing. @param {Connection | undefined} connection @param {string | number} id */
+export function lossOf(connection, id) {
+  const person = connection?.people.find(it => `${it.id}` === `${id}`);
+  return person && (LOSSES[person.lost] ?? LOSSES.change);
+}
+
 /** Names the people, as far as the token may see them. @param {Pick<Host, 'directory' | 'isForCustomer'>} host @param {Connection} connection */
 export function affectedInWords({directory, isForCustomer}, {people, people_total: total}) {
   const more = total - people.length;

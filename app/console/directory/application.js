@@ -1,8 +1,8 @@
 // The application's report on whether leavers have lost their access, in words for a customer's administrator.
 
-import {ask, serverNow} from '../parts/api.js';
+import {ask} from '../parts/api.js';
 import {unclaimedOf} from './connection.js';
-import {counted, duration, make, when} from '../parts/page.js';
+import {counted, make, when} from '../parts/page.js';
 import {capitalSenderOf, senderOf} from './providers.js';
 
 /**
@@ -18,8 +18,6 @@ import {capitalSenderOf, senderOf} from './providers.js';
  * @property {number} newest is the directory's sequence when the report was read.
  */
 
-/** A job that runs each minute has served every customer within this time. */
-const CONFIRMATION_MS = 600e3;
 const WHO = 'owners, contractors or people whose email is not verified';
 
 /** @param {string | null} [time] */
@@ -55,11 +53,8 @@ export function unremovableInWords(report, info, contact, provider) {
 }
 
 /** @param {string | null} since */
-function delayInWords(since) {
-  const waitedMs = serverNow() - Date.parse(since ?? '');
-  return waitedMs > CONFIRMATION_MS ? `For ${duration(waitedMs)}, the application has not confirmed the latest removals. Tell support.`
-    : 'The application has not yet confirmed the latest removals. That can take ten minutes.';
-}
+const delayInWords = since => `The application has not yet confirmed the latest removals.${since ? ` They have waited since ${textOf(since)}.` : ''} ` +
+  'If that takes over ten minutes, tell support.';
 
 /**
  * Says what the report means. A missing report raises no doubt, because an application need not report.
@@ -74,7 +69,7 @@ export function reportInWords(report, lastRemoval = 0, provider = undefined) {
   const {connected, remaining, unmanaged} = report;
   const time = textOf(report.received);
   if (!connected)
-    return {text: `On ${time}, the application stopped following ${senderOf(provider)}. People who leave may keep their access.`, isInDoubt: true};
+    return {text: `On ${time}, the application stopped following ${senderOf(provider)}. People’s data keeps arriving here, but people who leave may keep their access.`, isInDoubt: true};
   if (remaining)
     return {text: `On ${time}, ${counted(remaining, 'person', 'people')} who had left still had access. If this lasts, tell support.`, isInDoubt: true};
   if (report.unconfirmed_since || lastRemoval > report.newest)
@@ -82,8 +77,8 @@ export function reportInWords(report, lastRemoval = 0, provider = undefined) {
   if (unmanaged)
     return {text: `On ${time}, the application had applied the removals that it could match. ` +
       `It has ${counted(unmanaged, 'member')} whom ${senderOf(provider)} does not manage, such as ${WHO}. ` +
-      'They keep their access, even if they are listed here as leavers. Review them there.', isPartial: true};
-  return {text: `On ${time}, the application had applied all removals listed here.`};
+      'They keep their access when they leave. Review them there.', isPartial: true};
+  return {text: `On ${time}, the application had applied all removals so far.`};
 }
 
 /** Says before going live that a removal has not taken effect in the application, or may not. @param {Report | undefined} report */

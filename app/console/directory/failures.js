@@ -97,8 +97,7 @@ export function inPlainWords(refusal) {
 const isPartial = ({status}) => status < 300;
 
 /** Returns a badge that tells an open failure from the others. @param {Refusal} refusal */
-export const standingOf = refusal => refusal.open ? badge('needs attention', 'bad')
-  : badge(isPartial(refusal) ? 'accepted in part' : 'solved or outdated', 'idle');
+export const standingOf = refusal => refusal.open ? badge('needs attention', 'bad') : badge(isPartial(refusal) ? 'accepted in part' : 'solved or outdated');
 
 /** Requests that differ only in what the customer does not see are one failure. @param {Refusal[]} refusals */
 function merged(refusals) {

@@ -31,7 +31,7 @@ function evidenceInWords(info, provider) {
     make('li', null, isFile(provider) ? 'Sign in with single sign-on, as somebody who is in your file.' : 'Sign in through your provider, as somebody who has been provisioned.'),
     make('li', null, 'Return here for the result.', !info.live && ' Until you go live, the application may let you in even with a wrong external ID.'));
   if (hasWrongKeys(info))
-    return [make('p', null, 'Follow the notice above, and then sign in once more.'), steps];
+    return [make('p', null, 'Follow the notice about the external IDs, and then sign in once more.'), steps];
   if (found)
     return [make('p', {class: missed > found ? 'result' : 'result good'}, 'A sign-in found its person on ', when(found), '.',
       missed > found && ' A later one did not. If that person should have access, check the assignment, ' +
@@ -61,6 +61,9 @@ export function signInsInWords({info, hasArrived, provider}, misses) {
   ];
 }
 
+/** @type {Record<string, string | undefined>} */
+const SOURCE_NAMES = {google: 'Google Workspace', ldap: 'the LDAP server', file: 'the CSV file'};
+
 /** @param {string} value @param {string} title @param {string} help */
 const sourceChoice = (value, title, help) => make('label', null,
   make('input', {type: 'radio', name: 'source', value}), make('span', null, title, ' ', make('small', null, help)));
@@ -72,10 +75,11 @@ export async function startAgain({directory, signal, explain, isForCustomer}, th
     return toast(explain(source));
   if (signal.aborted || document.querySelector('dialog[open]'))   // Another click may have come meanwhile.
     return;
-  const choices = make('fieldset', {class: 'choices', 'aria-label': 'The source that is connected'},
-    sourceChoice('keep', 'Keep reading the source', source.body.type === 'file' ? 'The next file sends the external IDs, and must be confirmed. A job needs a new token.'
+  const name = SOURCE_NAMES[source.body.type] ?? 'the connection';
+  const choices = make('fieldset', {class: 'choices', 'aria-label': 'What happens to the present connection'},
+    sourceChoice('keep', `Keep ${name}`, source.body.type === 'file' ? 'The next file sends the external IDs, and must be confirmed. A job needs a new token.'
       : 'Its next run sends the external IDs. An LDAP connector needs a new token.'),
-    sourceChoice('disconnect', 'Disconnect the source', 'Choose this if another provider takes its place.'));
+    sourceChoice('disconnect', `Disconnect ${name}`, 'Choose this if another provider takes its place.'));
   const explainPlainly = (/** @type {import('../parts/api.js').Answer} */ answer) =>
     [403, 409].includes(answer.status) ? `Not done: ${answer.body.detail}.` : explain(answer);
   writeDialog({
@@ -83,12 +87,12 @@ export async function startAgain({directory, signal, explain, isForCustomer}, th
     action: isForCustomer ? 'Start again' : 'Release external IDs',
     explainPlainly: isForCustomer ? explainPlainly : undefined,
     content: [make('p', null, 'This forgets the external IDs that the provider has sent, and revokes its tokens. Accounts, ' +
-      'groups and their roles stay, but roles no longer wait for deleted groups. Existing accounts stay active until you go live.'),
+      'groups and their roles stay, but a deleted group no longer gets its roles back when it returns. Existing accounts stay active until you go live.'),
     make('p', null, 'The provider must then provision everybody again, with a new token. Until it has, no leaver is ' +
       'deactivated, and no name or email may pass to another person.'), source.ok && choices],
     call() {
       const body = {source: choices.querySelector(':checked')?.getAttribute('value')};
-      return source.ok && !body.source ? 'Choose what happens to the source.'
+      return source.ok && !body.source ? `Choose what happens to ${name}.`
         : {path: `/directories/${directory}/release-keys`, method: 'POST', body};
     },
     done() {

@@ -85,7 +85,7 @@ async function review(host, held) {
 const LEFTOVERS = {
   google: 'Also delete the delegation in Google’s Admin console.',
   ldap: 'Stop the connector or revoke its token first, or its next run connects again.',
-  file: 'The settings are forgotten, and another file is accepted only after the external IDs are released. Also stop any job that sends files.',
+  file: 'The settings are forgotten, and another file is accepted only after you start again, or support has reset the external IDs. Also stop any job that sends files.',
 };
 
 /** @param {Host} host @param {Source} source */
@@ -98,7 +98,7 @@ const disconnect = (host, {type}) => sourceDialog(host, {
 /** @param {Source} source */
 const scheduleOf = ({type, paused, running, requested, every}) => paused ? 'Reading is paused after a restore.' : running ? 'Reading …'
   : type === 'file' ? 'A leaver keeps access until the next file.'
-  : !every && type === 'ldap' ? 'It is read only when the connector’s command is run.' : requested ? 'A run is waiting to begin.'
+  : !every && type === 'ldap' ? 'It is read only when somebody starts the connector.' : requested ? 'A run is waiting to begin.'
     : every ? `It is read every ${every % 60 ? counted(every, 'second') : counted(every / 60, 'minute')}.` : '';
 
 /** Returns when the last file came, and when the next is due. @param {Source} source @returns {[string, HTMLElement][]} */

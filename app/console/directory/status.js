@@ -122,13 +122,14 @@ function sourceOf(context) {
 
 /** @param {Context} context @returns {Words | undefined} */
 function waitOf(context) {
-  const {source, provider, connection: {state, passed}, your} = context;
-  if (state !== 'waiting')
+  const {source, provider, connection: {state, passed, wrote}, your} = context;
+  // A connector's dry run passes before there is a source, but brings nobody.
+  if (state !== 'waiting' && !(state === 'good' && provider?.isSource && !source && !wrote))
     return undefined;
   if (sendsFiles(context))
-    return {headline: 'Waiting for the first file', remark: 'A preview changes nothing. People arrive when you apply the file.'};
+    return {kind: 'waiting', headline: 'Waiting for the first file', remark: 'A preview changes nothing. People arrive when you apply the file.'};
   if (source || provider?.isSource)
-    return {headline: 'Waiting for the first run', remark: 'This page shows by itself when it ends. A dry run does not count.'};
+    return {kind: 'waiting', headline: 'Waiting for the first run', remark: 'This page shows by itself when it ends. A dry run does not count.'};
   return {headline: `Waiting for ${your} provider`, hint: CHECK_TOKEN,
     remark: passed ? 'It has not used a valid token yet. Enter one there, and test the connection.'
       : 'Follow the steps. This page shows by itself when the first request arrives.'};
@@ -139,7 +140,8 @@ function failureOf({info, connection: {people}, refusals = []}) {
   const subjects = refusals.flatMap(({open, subject}) => open && subject ? [subject] : []);
   const names = [...new Set(subjects.length > 0 ? subjects : people.map(({name}) => name))].map(quoted);
   const who = names.length > 0 ? ` Nothing has arrived since for ${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ' and others' : ''}.` : '';
-  return {headline: 'Connected, but a request failed', remark: `So far: ${totalsOf(info)}.${who} The reason is below.`};
+  const isChange = warns(info, 'refused') || refusals.some(({open, method}) => open && method !== 'GET');
+  return {headline: `Connected, but a ${isChange ? 'change' : 'request'} failed`, remark: `So far: ${totalsOf(info)}.${who} The reason is below.`};
 }
 
 /** Returns the words for the most important cause of the state `attention`. @param {Context} context @returns {Words | undefined} */

@@ -42,9 +42,9 @@ const REASONS = {
     customer: 'Verify the domain, or invite the person in the application.', staff: 'Ask the customer to verify the domain, or to invite the person.'},
 };
 
-/** A newer library may report a reason that this table lacks. @param {string} name @returns {Reason} */
+/** The server stores a reason that it does not know as `other`. @param {string} name @returns {Reason} */
 const reasonOf = name => REASONS[name] ??
-  {label: 'Another reason', why: `The application gives the reason “${name}”.`, customer: ASK_SUPPORT, staff: 'The application’s own status has more.'};
+  {label: 'Another reason', why: 'The application has a reason that this page does not know.', customer: ASK_SUPPORT, staff: 'The application’s own status has it.'};
 
 /** @param {string} name @param {boolean} [isForCustomer] */
 function explained(name, isForCustomer) {
@@ -54,15 +54,18 @@ function explained(name, isForCustomer) {
 
 /** Returns the reasons that somebody has, each with its number of people. @param {Report} [report] @returns {[string, number][]} */
 function totalsOf(report) {
-  const order = Object.keys(REASONS), totals = report?.connected ? Object.entries(report.totals ?? {}) : [];
-  return totals.filter(([, total]) => total > 0).toSorted(([a], [b]) => order.indexOf(a) - order.indexOf(b));
+  const totals = report?.connected && report.totals || {};
+  return [...new Set([...Object.keys(REASONS), ...Object.keys(totals)])].flatMap(reason => totals[reason] > 0 ? [[reason, totals[reason]]] : []);
 }
 
-/** Returns the number of active people whom the application has not let in. @param {Report} [report] */
-export const waitingTotal = report => totalsOf(report).reduce((sum, [reason, total]) => sum + (reason === LEAVER || reason === 'pending' ? 0 : total), 0);
+/** A pending person may be a member already, or a leaver. @param {string} reason */
+const isWaiting = reason => reason !== LEAVER && reason !== 'pending';
 
-/** Returns true if the report counts more people than it names. @param {Report} [report] */
-export const namesOnlySome = report => totalsOf(report).reduce((sum, [, total]) => sum + total, 0) > (report?.people?.length ?? 0);
+/** Returns the number of active people whom the application has not let in. @param {Report} [report] */
+export const waitingTotal = report => totalsOf(report).reduce((sum, [reason, total]) => isWaiting(reason) ? sum + total : sum, 0);
+
+/** Returns true if the report counts waiting people whom it does not name. @param {Report} [report] */
+export const namesOnlySome = report => waitingTotal(report) > (report?.people ?? []).filter(({reason}) => isWaiting(reason)).length;
 
 /**
  * Returns the report's reason for a user, unless the user's state has outdated it.
@@ -79,8 +82,8 @@ export function reasonFor(report, {id, active = true}) {
  */
 export function reportedPerson(report, user, isForCustomer) {
   const reason = reasonFor(report, user);
-  const finding = user.active === false ? 'May still have access in the application.' : 'Waiting to get into the application.';
-  return reason !== undefined && make('p', {class: 'marked'}, make('b', null, reason === 'pending' ? 'Not up to date in the application.' : finding),
+  const finding = user.active === false ? 'This person still has access to the application.' : 'This person is waiting to get into the application.';
+  return reason !== undefined && make('p', {class: 'marked'}, make('b', null, reason === 'pending' ? 'This person is not up to date in the application.' : finding),
     ` ${explained(reason, isForCustomer)}`);
 }
 

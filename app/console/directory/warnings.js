@@ -8,7 +8,7 @@ import {reasonOf} from './reports.js';
  * @typedef {{kind: string, since: string} & Record<string, any>} Warning
  * @typedef {Pick<Kind, 'steps' | 'advice' | 'forSource' | 'forFile'>} Remedy
  * @typedef {object} Kind
- * @property {string} mark is for lists.
+ * @property {string} mark names the warning in the history.
  * @property {string} state continues "Connected, but".
  * @property {string} title
  * @property {(warning: Warning, titleOf: (role: string) => string, isFile: boolean) => import('../parts/page.js').Child[]} what
@@ -45,13 +45,13 @@ const FILE_CAUSES = {held: 'changes of a file have waited for a confirmation', f
 /** @type {Record<string, string | undefined>} */
 const CUT_OFF_CAUSES = {
   no_token: 'The provider’s last working token was revoked over an hour ago',
-  no_source: 'The source was disconnected over an hour ago',
+  no_source: 'Google Workspace, the LDAP server or the file was disconnected over an hour ago',
   revoked_token: 'The provider uses a token that was revoked',
   wrong_url: 'The provider uses a wrong URL',
 };
 const SEND_IDS = remediesFor('send_ids');
-const START_AGAIN = 'Only if you have changed externalId, choose “Start again”, because an ID that has arrived cannot be ' +
-  'replaced. Ask support if that button is missing.';
+const START_AGAIN = 'An external ID that has arrived cannot be replaced. So if you have changed which ID is sent, choose “Start again”, ' +
+  'or ask support if that button is missing.';
 
 /** @param {string[]} roles @param {(role: string) => string} titleOf */
 const quoted = (roles, titleOf) => roles.map(role => `“\u2068${titleOf(role)}\u2069”`).join(', ');
@@ -64,12 +64,12 @@ const KINDS = {
       'People who leave may keep their access, and newcomers are not provisioned.'],
     steps: remediesFor('cut_off'),
     advice: 'This notice ends with the provider’s next successful request. If you stopped provisioning on purpose, support can dismiss it.',
-    forSource: 'Connect the source again. If you stopped provisioning on purpose, support can dismiss this notice.',
+    forSource: 'Connect again. If you stopped provisioning on purpose, support can dismiss this notice.',
     forFile: 'Send a file again. If you stopped on purpose, support can dismiss this notice.',
     dismissal: 'People who leave are still not deactivated. The notice does not return until a provider has worked again.',
   },
   keys: {
-    mark: 'keys', state: 'the external IDs look wrong', title: 'The external IDs look wrong',
+    mark: 'external IDs', state: 'the external IDs look wrong', title: 'The external IDs look wrong',
     what: ({cause, users}) => [cause === 'names'
       ? `For ${counted(users, 'person', 'people')}, the external ID is just the name. ` +
         'A newcomer with a leaver’s name would get the leaver’s account.'
@@ -81,7 +81,7 @@ const KINDS = {
       'Support can tell you in which claim. Then sign in once more.',
     forFile: 'The ID in your file must never pass to another person, and the sign-in must send the same ID. ' +
       'If it cannot, tell support.',
-    dismissal: 'The customer can then go live. First check that the users’ externalId is the right ID.',
+    dismissal: 'The customer can then go live. First check that the users have the right external IDs.',
     withoutSignIns: {
       steps: SEND_IDS,
       advice: `${START_AGAIN} If the external IDs never pass to another person, ask support to dismiss this notice.`,
@@ -100,23 +100,23 @@ const KINDS = {
   },
   token: {
     mark: 'token', state: 'the token must be replaced', title: 'The provider’s token must be replaced',
-    what: ({expires}) => ['Its expiry is on ', when(expires), '. From then on, people who leave may keep their access.'],
+    what: ({expires}) => ['It is valid until ', when(expires), '. From then on, people who leave may keep their access.'],
     advice: 'Under “Tokens”, choose “Rotate”. Enter the new token in your provider or connector, retry what has ' +
       'failed there, and revoke the old token.',
     forFile: 'Under “Tokens”, choose “Rotate”. Give the new token to the job that sends your file, and revoke the old token.',
   },
   refused: {
-    mark: 'refused write', state: 'a change failed', title: 'Some changes failed',
+    mark: 'failed change', state: 'a change failed', title: 'Some changes failed',
     what: ({users, groups}) => ['The provider could not change or remove ',
       [users && counted(users, 'active user'), groups && `${counted(groups, 'group')} with roles`]
         .filter(Boolean).join(' and '), '. People who left or lost a role may still have their access.'],
     steps: remediesFor('refused'),
-    advice: 'The failures on this page, and your provider’s log, have the names and the causes. This notice ends ' +
-      'when a change has arrived for each. A failed deactivation must itself be repeated. ' +
+    advice: 'The failed requests on this page, and your provider’s log, have the causes. This notice ends ' +
+      'when each of these changes has arrived. After a failed deactivation, another change of that person is not enough. ' +
       'If no change is needed any more, support can dismiss it.',
     forSource: 'Correct the last run’s error, and read again. If no change is needed, support can dismiss this notice.',
     forFile: 'Choose the file under “Send a file” to see the refused rows, and correct them. If no change is needed, support can dismiss this notice.',
-    dismissal: 'It deactivates nobody. First check that the people in the failed requests should keep their access.',
+    dismissal: 'It also dismisses all failed requests so far, and deactivates nobody. First check that the people who are named should keep their access.',
   },
   application: {
     mark: 'unconfirmed', state: 'removals are not confirmed', title: 'Removals are not confirmed',
@@ -187,7 +187,7 @@ const KINDS = {
   },
   group_replaced: {
     mark: 'group replaced', state: 'a group with roles was sent with another ID', title: 'A group with roles was sent with another ID',
-    what: ({groups, group_name: name, roles = []}, titleOf) => [`The provider has sent another external ID for the group “\u2068${name}\u2069”`,
+    what: ({groups, group_name: name, roles = []}, titleOf) => [`Another external ID was sent for the group “\u2068${name}\u2069”`,
       groups > 1 ? ` and for ${counted(groups - 1, 'other group')}. They give` : '. It gives',
       ` the role${roles.length > 1 ? 's' : ''} ${quoted(roles, titleOf)}. The provider may be confusing two groups of the same name.`,
       ' If the ID was refused, the provider can add no members until this notice is dismissed.'],
@@ -200,13 +200,12 @@ const KINDS = {
   },
   roles_lost: {
     mark: 'roles lost', state: 'roles were lost', title: 'Roles were lost',
-    what: ({since, roles = [], users}, titleOf, isFile) => ['Since ', when(since),
-      `, ${isFile ? 'files have' : 'the provider has'} deleted groups that gave roles, ` +
-      'removed their members, or changed attributes that rules read.',
+    what: ({since, roles = [], users}, titleOf) => ['Since ', when(since),
+      ', groups that gave roles were deleted or lost members, or attributes that give roles were changed.',
       users > 0 && ` ${counted(users, 'person', 'people')} lost a role.`,
       roles.length > 0 && ` No group is left that gives anybody ${quoted(roles, titleOf)}.`],
     steps: remediesFor('roles_lost'),
-    advice: 'A group under “Deleted groups” gets its roles back when it returns. Any other deleted group does not: ' +
+    advice: 'If your provider did not make this change, ask support who did. A group under “Deleted groups” gets its roles back when it returns. Any other deleted group does not: ' +
       'give them again in the step “Give roles”, or ask support for a link with that step. ' +
       'If the change was intended, dismiss this notice, or ask support to. After a small loss, it ends within a week.',
     forSource: 'Check the groups’ members, and that the groups are selected or pass the connector’s filter. A deleted group returns with the next run, ' +
@@ -221,7 +220,7 @@ const KINDS = {
   },
   roles_kept: {
     mark: 'roles kept', state: 'app roles are never taken away', title: 'App roles are never taken away',
-    what: ({since}) => ['Since ', when(since), ', the provider has sent app roles in a form that only adds them. ' +
+    what: ({since}) => ['Since ', when(since), ', app roles have arrived in a form that only adds them. ' +
       'People who lose an app role there keep what its rule gives here.'],
     advice: `In Entra ID, map the attribute roles with the expression ${ENTRA_ROLES}, and check that the tenant URL ` +
       'ends in ?aadOptscim062020. Then restart provisioning, and check the access review. ' +
@@ -234,12 +233,12 @@ const KINDS = {
     mark: 'nearly full', state: 'room is running out', title: 'Room is running out',
     what: ({bytes, quota_bytes}) => [`Users and groups take ${size(bytes)} of ${size(quota_bytes)}. At the limit, new people and memberships are refused.`],
     steps: remediesFor('quota'),
-    advice: 'Or ask support for a larger quota. Deactivated users still take room. This notice ends when a fifth of the room is free.',
-    forFile: 'Use fewer columns or groups, or ask support for a larger quota. Deactivated users still take room. This notice ends when a fifth of the room is free.',
-    forSource: 'Select fewer groups, or ask support for a larger quota. Deactivated users still take room. This notice ends when a fifth of the room is free.',
+    advice: 'Or ask support for more room. Deactivated users still take room. This notice ends when a fifth of the room is free.',
+    forFile: 'Use fewer columns or groups, or ask support for more room. Deactivated users still take room. This notice ends when a fifth of the room is free.',
+    forSource: 'Select fewer groups, or ask support for more room. Deactivated users still take room. This notice ends when a fifth of the room is free.',
   },
   unclaimed: {
-    mark: 'unclaimed users', state: 'some accounts are not managed', title: 'Some accounts are not managed by the provider',
+    mark: 'unmatched users', state: 'some accounts are unmatched', title: 'Some accounts are unmatched',
     what: ({users}, _titleOf, isFile) => [`The ${isFile ? 'file' : 'provider'} has not provisioned ${counted(users, 'active account')}. ` +
       'Such accounts stay active when their owners leave.'],
     steps: ASSIGN,
@@ -253,7 +252,7 @@ const KINDS = {
 /** During an upgrade, a newer node may report a kind that this table lacks. @param {string} kind @returns {Kind} */
 export const kindOf = kind => KINDS[kind] ?? {
   mark: kind.replaceAll('_', ' '), state: 'something needs attention', title: 'Something needs attention',
-  what: ({since, message}) => message ? [message] : [`There is a warning “${kind}” since `, when(since), '.'],
+  what: ({since, message}) => message ? [message] : [`There has been a warning “${kind}” since `, when(since), '.'],
   advice: 'Ask support what to do.',
 };
 

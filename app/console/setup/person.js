@@ -1,9 +1,11 @@
-// The set-up page's check of one person: whether the person has arrived, and with which roles.
+// The set-up page's check of one person: whether the person has arrived, with which roles, and what keeps the person out.
 // The application may decline an active user or keep a deactivated one, so the page never says who can sign in.
 
+import {lossOf} from '../directory/affected.js';
 import {ask} from '../parts/api.js';
 import {titleOf} from '../directory/roles/catalogue.js';
 import {labelled} from '../parts/dialog.js';
+import {inPlainWords} from '../directory/failures.js';
 import {asksForSignIn, lacksEvidence} from '../directory/keys.js';
 import {ownsOf} from '../directory/logins.js';
 import {askChoices, givesRoles} from '../directory/roles/mappings.js';
@@ -12,6 +14,8 @@ import {isManager, shortened} from '../directory/profiles/profiles.js';
 import {isFile, senderOf} from '../directory/providers.js';
 import {rolesOf, sourcesOf} from '../directory/roles/review.js';
 import {isFound, MANAGER_BY} from '../directory/profiles/survey.js';
+import {namesOnlySome, reportedPerson} from '../directory/waiting.js';
+import {RANK, ranked} from '../parts/ranked.js';
 
 /**
  * @typedef {import('../directory/roles/mappings.js').Choices} Choices
@@ -67,23 +71,46 @@ function valueInWords(attribute, info, profile) {
   return `\u2068${manager.name || manager.userName}\u2069${manager.email ? ` (\u2068${manager.email}\u2069)` : ''}`;
 }
 
+/** Returns what keeps a person out, or keeps a leaver in. @param {Access} access @param {boolean} enters @param {Progress} progress */
+function obstaclesOf({user, allowed}, enters, {connection, domains, report}) {
+  const amber = (/** @type {string} */ text) => make('p', {class: 'marked'}, text);
+  const reported = reportedPerson(report, {id: user.id, active: allowed}, true), loss = lossOf(connection, user.id);
+  return ranked([
+    {rank: RANK.harms, element: loss && amber(`This person ${loss} Retry that in your provider.`)},
+    {rank: RANK.harms, element: reported},
+    {rank: RANK.doubts, element: !reported && !allowed && mayKeepAccess(report) &&
+      amber('This person may still have access, because the application has not confirmed that all leavers are out. Check that there.')},
+    {rank: RANK.doubts, element: !reported && enters && domains && !ownsOf(domains)(user.email) &&
+      amber('This person’s email is in no verified domain, so no new login is created.')},
+    {rank: RANK.informs, element: !reported && enters && namesOnlySome(report) &&
+      make('p', {class: 'quiet'}, 'The application names only some of the people whom it has not let in, so this person may be waiting too.')},
+  ]);
+}
+
+/** Says why the provider could not add somebody, if its failed request is still open. @param {string} directory @param {string} name */
+async function askFailure(directory, name) {
+  const {ok, body} = await ask(`/directories/${directory}/refusals`);
+  /** @type {import('../directory/connection.js').Refusal | undefined} */
+  const refusal = (ok ? body : []).find((/** @type {any} */ {open, subject}) => open && subject?.toLowerCase() === name.toLowerCase());
+  const words = refusal && inPlainWords(refusal);
+  return words && `${words.what}. ${words.advice}`;
+}
+
 /** @param {Access} access @param {Choices} choices @param {Progress} progress @param {Profile} [profile] */
-function verdict(access, choices, {hasArrived, delivery, domains, report, provider, declared = []}, profile) {
+function verdict(access, choices, progress, profile) {
+  const {hasArrived, delivery, provider, declared = []} = progress;
   const {user, allowed, groups, more_groups} = access, {match, live = true} = choices.info;
-  const isUnclaimed = match === 'externalId' && !user.externalId, enters = allowed && !isUnclaimed;
+  const isUnmatched = match === 'externalId' && !user.externalId, enters = allowed && !isUnmatched;
   const delay = delivery?.oldest_waiting ? ', but the application may not know that yet' : '';
   const verb = isFile(provider) ? 'List' : 'Assign', sender = senderOf(provider);
   const text = enters ? arrivalOf(choices.info, hasArrived)
-    : !allowed ? `is deactivated${delay}.${isUnclaimed ? ` Ask support to reactivate the account, and then ${verb.toLowerCase()} the person in ${sender}.` : ''}`
+    : !allowed ? `is deactivated${delay}.${isUnmatched ? ` Ask support to reactivate the account, and then ${verb.toLowerCase()} the person in ${sender}.` : ''}`
       : `has an account that ${sender} has not provisioned${live ? '' : ', and would be deactivated'}. ${verb} the person there.`;
   const names = groups.slice(0, GROUPS_SHOWN).map(({displayName}) => `\u2068${displayName}\u2069`).join(', ');
   /** @type {[string, string][]} */
   const values = enters ? declared.map(attribute => [attribute.label, valueInWords(attribute, choices.info, profile)]) : [];
   return [make('p', {class: !enters && 'marked'}, make('b', null, named(user.name || `${user.userName}`)), ` ${text}`),
-    !allowed && mayKeepAccess(report) &&
-      make('p', {class: 'marked'}, 'This person may still have access, because the application has not confirmed that all leavers are out. Check that there.'),
-    enters && domains && !ownsOf(domains)(user.email) &&
-      make('p', {class: 'marked'}, 'This person’s email is in no verified domain, so no new login is created.'),
+    ...obstaclesOf(access, enters, progress),
     facts([['User name', user.userName], ['External ID', user.externalId],
       ['Groups', enters && (groups.length > GROUPS_SHOWN ? `${names} and ${more_groups ? 'over ' : ''}${count(groups.length - GROUPS_SHOWN)} more` : names || 'none')],
       ['Roles', enters && rolesInWords(access, choices)], ...values])];
@@ -109,10 +136,11 @@ export function personCheck({directory, explain}, progress) {
     const byEmail = byName.status === 404 || byName.body.allowed === false ? await askBy('email') : byName;
     const answer = byEmail.ok || !byName.ok ? byEmail : byName;
     const profiles = answer.ok && progress().declared?.length ? await ask(`/directories/${directory}/profiles?user=${answer.body.user.id}`) : null;
+    const failure = answer.status === 404 && await askFailure(directory, asked);
     if (own !== checks)
       return;
     if ('ok' in choices || !answer.ok)
-      return void fill(result, make('p', {class: 'marked'}, 'ok' in choices ? explain(choices) : notFoundInWords(answer.status, progress()) ?? explain(answer)));
+      return void fill(result, make('p', {class: 'marked'}, 'ok' in choices ? explain(choices) : failure || (notFoundInWords(answer.status, progress()) ?? explain(answer))));
     const next = make('div', null, ...verdict(answer.body, choices, progress(), profiles?.body.users?.[0]));
     if (!next.isEqualNode(result.firstChild))   // Otherwise a screen reader would repeat it.
       fill(result, next);
