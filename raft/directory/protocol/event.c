@@ -26,9 +26,16 @@ static bool packs_roles(const struct event *event)
     return event->type == EVENT_USER_ROLES_CHANGED || event->type == SYNC_PAGE;
 }
 
+static bool packs_cause(const struct event *event)
+{
+    return event->type == EVENT_USER_ROLES_CHANGED || event->type == EVENT_USER_DEACTIVATED;
+}
+
 void put_event(struct writer *out, struct event event)
 {
     const struct event *value = &event;
+    if (packs_cause(value))
+        event.first = event.cause_group << 8 | event.cause;
     event_put(out, value);
     if (packs_roles(value)) {
         EVENT_ROLE_FIELDS(SCHEMA_PUT)
@@ -39,6 +46,11 @@ struct event get_event(struct reader *in)
 {
     struct event event = {0}, *value = &event;
     event_get(in, value);
+    if (packs_cause(value)) {
+        event.cause = (uint8_t)event.first;
+        event.cause_group = event.first >> 8;
+        event.first = 0;
+    }
     if (packs_roles(value)) {
         EVENT_ROLE_FIELDS(SCHEMA_GET)
     }
@@ -51,6 +63,17 @@ const char *event_type_name(uint64_t type)
 {
     static const char *const names[] = {EVENT_TYPES(NAME_OF)};
     return type < ARRAY_LEN(names) ? names[type] : NULL;
+}
+
+const char *event_cause_name(uint64_t cause)
+{
+    static const char *const names[] = {[CAUSE_GOING_LIVE] = "going_live",
+                                        [CAUSE_MAPPING] = "mapping",
+                                        [CAUSE_DEFAULT_ROLE] = "default_role",
+                                        [CAUSE_RULES] = "rules",
+                                        [CAUSE_ROLE_DELETED] = "role_deleted"};
+    _Static_assert(ARRAY_LEN(names) == EVENT_CAUSES, "every cause has a name");
+    return cause < ARRAY_LEN(names) ? names[cause] : NULL;
 }
 
 unsigned event_type_named(struct bytes name)

@@ -59,6 +59,10 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
  * Only an EVENT_USER_ROLES_CHANGED and an item of a SYNC_PAGE pack the fields of roles, so other
  * events are as in release 0.4.0. `had_roles` is 0 if the directory had no roles before it.
  *
+ * `cause` is an enum event_cause. With CAUSE_MAPPING, `cause_group` is the reference of the mapped
+ * group, and `other` has the attributes that name it. Both numbers are packed in place of `first`,
+ * which the programs of release 0.14.0 ignore in these events.
+ *
  * This struct also carries a user in a SYNC_PAGE and in the answer to a login. There is no log
  * index to report then, so `index` is reused as a flag: EVENT_UNCONFIRMED if JSON is to show
  * `confirmed` as false, and otherwise 0.
@@ -71,7 +75,8 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
     F(resource, subject) F(bytes, name) F(bytes, email) F(u8, inactive) F(number, group) \
     F(bytes, other) F(bytes, customer_id)
 #define EVENT_ROLE_FIELDS(F) F(bytes, roles) F(bytes, previous_roles) F(u8, had_roles)
-#define EVENT_ALL_FIELDS(F)  EVENT_FIELDS(F) EVENT_ROLE_FIELDS(F)
+#define EVENT_ALL_FIELDS(F) \
+    EVENT_FIELDS(F) EVENT_ROLE_FIELDS(F) F(u8, cause) F(number, cause_group)
 /* clang-format on */
 
 /* Selects the events of one actor in the interval [`from_ms`, `until_ms`). Zeros select all. The
@@ -86,6 +91,18 @@ SCHEMA_STRUCT(event_choice, EVENT_CHOICE_MEMBERS)
 SCHEMA_STRUCT(event, EVENT_ALL_FIELDS)
 
 enum event_deletion { DELETION_PLAIN, DELETION_ERASED, DELETION_WITHDRAWN };
+
+/* Why a user was deactivated or got other roles, if the write was about the directory's settings.
+ * The numbers are stored, so they must never change. */
+enum event_cause {
+    CAUSE_NONE,
+    CAUSE_GOING_LIVE,
+    CAUSE_MAPPING,
+    CAUSE_DEFAULT_ROLE,
+    CAUSE_RULES,
+    CAUSE_ROLE_DELETED,
+    EVENT_CAUSES
+};
 
 /* Which events a reader gets, and in which order. The value 0 means that it asks for no events. */
 enum event_order {
@@ -106,6 +123,8 @@ void print_event_choice(struct writer *out, const char *name, struct event_choic
 
 /* Returns NULL if there is no such type. */
 const char *event_type_name(uint64_t type);
+/* Returns NULL for CAUSE_NONE, and if there is no such cause. */
+const char *event_cause_name(uint64_t cause);
 /* Returns 0 if no type has this name. */
 unsigned event_type_named(struct bytes name);
 

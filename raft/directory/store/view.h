@@ -149,6 +149,8 @@ enum view_index {
     INDEX_LEAVERS,  /* See store/leaver_index.h. */
     INDEX_WRITERS,  /* as INDEX_TOKENS: of bound `write` tokens */
     INDEX_AWAITED,  /* directory, target, time, kind: of refusals that have a `target` */
+
+    INDEX_DELETIONS, /* See store/identifiers.h. */
 };
 
 /* view_store does not update the indexes, so a caller that changes roles with it must do that
