@@ -43,16 +43,14 @@ const historyLink = (directory, text) => link(`${href(directory, 'history')}?${n
 export function refusalList(view) {
   const {directory} = view;
   const dismiss = button('Dismiss failed requests', () => settle({directory, explain}), {class: 'small', hidden: true});
-  let searched = '';
   const {element} = list(view, {
     name: 'Failed requests', one: 'failed request', search: 'Any part of a name or reason', everyMs: 2000, empty: ['No request has failed.'],
-    notFound: () => ['No failed request has this name. The person may not be assigned in the provider, or may have been deleted. ', historyLink(directory, searched)],
+    notFound: text => ['No failed request has this name. The person may not be assigned in the provider, or may have been deleted. ', historyLink(directory, text)],
     async find(text, skip, limit) {
       const [answer, {body: {state}}] = await Promise.all([ask(`${pathOf(directory)}/refusals`), askConnection(directory)]);
       /** @type {Listed[]} */
       const all = (answer.ok ? answer.body : []).map((/** @type {Listed} */ it) => ({...it, isKnown: Boolean(state) && state !== 'unknown'}));
       const items = all.filter(refusal => hasWords(`${inPlainWords(refusal).what} ${refusal.subject ?? ''} ${refusal.detail}`, text));
-      searched = text;
       dismiss.hidden = !maySupport() || state === 'blocked' || !all.some(({open}) => open);
       return {answer, items: items.slice(skip, skip + limit), total: items.length};
     },

@@ -8,7 +8,7 @@ import {reasonOf} from './reports.js';
  * @typedef {{kind: string, since: string} & Record<string, any>} Warning
  * @typedef {Pick<Kind, 'steps' | 'advice' | 'forSource' | 'forFile'>} Remedy
  * @typedef {object} Kind
- * @property {string} mark names the warning in the history.
+ * @property {string} mark names the warning in lists and in the history.
  * @property {string} state continues "Connected, but".
  * @property {string} title
  * @property {(warning: Warning, titleOf: (role: string) => string, isFile: boolean) => import('../parts/page.js').Child[]} what
@@ -69,7 +69,7 @@ const KINDS = {
     dismissal: 'People who leave are still not deactivated. The notice does not return until a provider has worked again.',
   },
   keys: {
-    mark: 'external IDs', state: 'the external IDs look wrong', title: 'The external IDs look wrong',
+    mark: 'wrong external IDs', state: 'the external IDs look wrong', title: 'The external IDs look wrong',
     what: ({cause, users}) => [cause === 'names'
       ? `For ${counted(users, 'person', 'people')}, the external ID is just the name. ` +
         'A newcomer with a leaver’s name would get the leaver’s account.'
@@ -91,7 +91,7 @@ const KINDS = {
     },
   },
   sign_ins: {
-    mark: 'sign-ins', state: 'people cannot sign in', title: 'People cannot sign in',
+    mark: 'failing sign-ins', state: 'people cannot sign in', title: 'People cannot sign in',
     what: ({users, reason}) => [`The application has refused ${counted(users, 'person', 'people')}. ` +
       `The last sign-in ${reasonOf(reason).cause}.`],
     remedy: ({reason}) => reasonOf(reason),
@@ -99,14 +99,14 @@ const KINDS = {
     linksMayDismiss: true,
   },
   token: {
-    mark: 'token', state: 'the token must be replaced', title: 'The provider’s token must be replaced',
+    mark: 'token expiry', state: 'the token must be replaced', title: 'The provider’s token must be replaced',
     what: ({expires}) => ['It is valid until ', when(expires), '. From then on, people who leave may keep their access.'],
     advice: 'Under “Tokens”, choose “Rotate”. Enter the new token in your provider or connector, retry what has ' +
       'failed there, and revoke the old token.',
     forFile: 'Under “Tokens”, choose “Rotate”. Give the new token to the job that sends your file, and revoke the old token.',
   },
   refused: {
-    mark: 'failed change', state: 'a change failed', title: 'Some changes failed',
+    mark: 'failed changes', state: 'a change failed', title: 'Some changes failed',
     what: ({users, groups}) => ['The provider could not change or remove ',
       [users && counted(users, 'active user'), groups && `${counted(groups, 'group')} with roles`]
         .filter(Boolean).join(' and '), '. People who left or lost a role may still have their access.'],
@@ -119,7 +119,7 @@ const KINDS = {
     dismissal: 'It also dismisses all failed requests so far, and deactivates nobody. First check that the people who are named should keep their access.',
   },
   application: {
-    mark: 'unconfirmed', state: 'removals are not confirmed', title: 'Removals are not confirmed',
+    mark: 'removals not confirmed', state: 'removals are not confirmed', title: 'Removals are not confirmed',
     what: () => ['For over an hour, the application has not confirmed that people who left have lost their access.'],
     advice: 'Your provider is not the cause. Tell support, and name anybody whose access must end now. ' +
       'This notice ends when the application confirms the removals.',
@@ -138,7 +138,7 @@ const KINDS = {
       'This notice ends when the application accepts changes again.',
   },
   restored: {
-    mark: 'restored', state: 'recent changes may be lost', title: 'Users and groups were restored from a backup',
+    mark: 'restored from a backup', state: 'recent changes may be lost', title: 'Users and groups were restored from a backup',
     what: ({since, backup}) => ['On ', when(since), ', they were set back to ', when(backup) ? 'their state of ' : 'an earlier state', when(backup),
       '. People who left or lost a role in between may have their access back, and newcomers may be missing.'],
     steps: {...RESEND, ...remediesFor('restored')},
@@ -154,7 +154,7 @@ const KINDS = {
     dismissal: 'Wait until the customer has checked for removals. The list of people not provisioned again ends with the notice.',
   },
   source: {
-    mark: 'source', state: 'changes do not arrive', title: 'Some changes do not arrive',
+    mark: 'reading held up', state: 'changes do not arrive', title: 'Some changes do not arrive',
     what: ({since, state}, _titleOf, isFile) => ['Since ', when(since),
       `, ${isFile ? FILE_CAUSES[state] ?? 'a file has been overdue' : SOURCE_CAUSES[state] ?? 'a run has been overdue'}. `,
       'People who left may still have access.'],
@@ -164,7 +164,7 @@ const KINDS = {
     forFile: 'Choose a current file under “Send a file”, answer its questions, and apply it. If a job sends your files, check that it runs.',
   },
   skipped: {
-    mark: 'skipped', state: 'some people were left out', title: 'Some people were left out',
+    mark: 'people left out', state: 'some people were left out', title: 'Some people were left out',
     what: ({users}, _titleOf, isFile) => [isFile ? `${counted(users, 'row')} of the last file could not be used, and changed nothing.`
       : `The last run left out ${counted(users, 'person', 'people')}, whose changes do not arrive.`],
     advice: 'The last run’s message says why. Correct those entries in your provider, such as a name that two ' +
@@ -219,7 +219,7 @@ const KINDS = {
     linksMayDismiss: true,
   },
   roles_kept: {
-    mark: 'roles kept', state: 'app roles are never taken away', title: 'App roles are never taken away',
+    mark: 'roles never taken away', state: 'app roles are never taken away', title: 'App roles are never taken away',
     what: ({since}) => ['Since ', when(since), ', app roles have arrived in a form that only adds them. ' +
       'People who lose an app role there keep what its rule gives here.'],
     advice: `In Entra ID, map the attribute roles with the expression ${ENTRA_ROLES}, and check that the tenant URL ` +
@@ -238,7 +238,7 @@ const KINDS = {
     forSource: 'Select fewer groups, or ask support for more room. Deactivated users still take room. This notice ends when a fifth of the room is free.',
   },
   unclaimed: {
-    mark: 'unmatched users', state: 'some accounts are unmatched', title: 'Some accounts are unmatched',
+    mark: 'unmatched accounts', state: 'some accounts are unmatched', title: 'Some accounts are unmatched',
     what: ({users}, _titleOf, isFile) => [`The ${isFile ? 'file' : 'provider'} has not provisioned ${counted(users, 'active account')}. ` +
       'Such accounts stay active when their owners leave.'],
     steps: ASSIGN,
