@@ -195,7 +195,7 @@ export async function credentials() {
 
 export async function annIsMissing() {
   const page = await open({hash: 'directories'}), row = name => rows(page).getByRole('row').filter({hasText: name});
-  await act(page, 'Create directory', {Name: 'acme', 'Display name': 'Acme Mills', 'Customer id': 'org_17'}, 'Create the directory');
+  await act(page, 'Create directory', {Name: 'acme', 'Display name': 'Acme Mills', 'Customer ID': 'org_17'}, 'Create the directory');
   await isIn(page, 'Acme Mills');
   const url = await copy(page, 'the SCIM URL'), token = await copy(page, 'the token');
   await act(page, 'Create set-up link', {}, 'Create the link');
@@ -210,9 +210,9 @@ export async function annIsMissing() {
   const late = await send('POST', '/tokens', {name: 'idp', role: 'write', directory: 'late', expires: inSeconds(86400)});
   await send('GET', '/directories/late/scim/v2/Users', undefined, late.token);
   await showMoreActions(page);
-  await act(page, 'Edit', {'Customer id': 'org_18'}, 'Save');
+  await act(page, 'Edit', {'Customer ID': 'org_18'}, 'Save');
   await has(dialog(page), 'the directory idle has it already');
-  await field(page, 'Customer id').fill('org_19');
+  await field(page, 'Customer ID').fill('org_19');
   await page.keyboard.press('Enter');
   await has(page.locator('dl'), 'org_19');
   assert.equal((await get('/directories/acme')).display_name, 'Acme Mills');

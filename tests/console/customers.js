@@ -39,11 +39,11 @@ export async function tabs() {
   await lookUp('birch', {externalId: 'WRONG', hint: email});
 
   const page = await open();
-  await rows(page).getByRole('row', {name: /^Birch Health birch Okta Live keys 2 1 0 \d/}).waitFor();
-  await rows(page).getByRole('row', {name: 'cedar none yet Rehearsal never connected'}).waitFor();
+  await rows(page).getByRole('row', {name: /^Birch Health birch Okta Needs attention Live .+ 2 1 0 \d/}).waitFor();
+  await rows(page).getByRole('row', {name: 'cedar none yet Waiting Rehearsal never connected'}).waitFor();
   await isAccessible(page, 'customers');
   await link(page, 'Birch Health').click();
-  await has(page, /Okta · Live · Last request: \d/);
+  await has(page, /Okta · Live · Last request from the provider: \d/);
   await has(page, 'Ann Lee was looked up as “WRONG”');
   await isAccessible(page, 'customer-overview');
   await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
@@ -61,9 +61,9 @@ export async function tabs() {
 }
 
 export async function byUserName() {
-  const page = await open({hash: 'directories'}), notice = page.getByRole('region', {name: 'People are matched by userName'});
+  const page = await open({hash: 'directories'}), notice = page.getByRole('region', {name: 'People are matched by user name'});
   await button(page, 'Create directory').click();
-  await page.getByLabel('Match people by externalId').uncheck();
+  await page.getByLabel('Match people by external ID').uncheck();
   await page.getByLabel('Begin with a rehearsal').uncheck();
   await field(page, 'Name').fill('birch');
   await button(page, 'Create the directory').click();
@@ -81,7 +81,7 @@ export async function byUserName() {
   await isAccessible(page, 'by-user-name');
 
   const reader = await openAs('read');
-  await has(rows(reader), 'by userName');
+  await has(rows(reader), 'matched by user name');
   await link(reader, 'birch').click();
   await has(reader, 'can inherit the leaver’s account');
   await reader.close();
@@ -90,7 +90,7 @@ export async function byUserName() {
   await act(page, 'Rehearse', {}, 'Go back');
   await button(page, 'Go live').waitFor();
   await button(page, 'Matching').click();
-  await page.getByLabel('Match people by externalId').check();
+  await page.getByLabel('Match people by external ID').check();
   await button(page, 'Save').click();
   await notice.waitFor({state: 'hidden'});
   await has(page.locator('.identity'), 'How to move to external IDs');

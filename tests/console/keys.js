@@ -122,7 +122,7 @@ export async function uncheckedSignIns() {
   await has(dialog(admin), 'Correct the external IDs first');
   await asksForNoSignIn(dialog(admin));
   await asksForNoSignIn(admin.locator('.warning:visible'));
-  await lacks(admin, 'Sign-in found');
+  await lacks(admin, 'Last good sign-in');
   await admin.close();
 
   await button(page, 'Start again').click();

@@ -44,15 +44,15 @@ async function browse(page) {
   await has(page, '1 to 25 of 60 directories');
   await has(rows(page), 'no token');
   const filter = page.getByLabel('Which directories');
-  assert.deepEqual(await rows(page).getByRole('row').first().locator('.badge').allTextContents(),
-    ['events held up', 'frozen', 'no request yet', 'nearly full', 'unclaimed users', 'token expires soon']);
+  assert.equal(await rows(page).getByRole('row').first().locator('.state small').textContent(),
+    'frozen, events held up, nearly full, unmatched accounts, token expires soon, no request yet');
   await button(page, 'Last').click();
   await has(page, '51 to 60 of 60');
   await filter.selectOption('With warnings');
   await has(page, /^1 found/);
   await filter.selectOption('Need attention');
   await has(page, 'of 59 found');
-  await search(page, 'ZOË expires soon');
+  await search(page, 'ZOË unmatched accounts expires soon');
   await has(page, /^1 found/);
   await link(page, 'Zoë Works').click();
   await has(page, 'write in zeta');

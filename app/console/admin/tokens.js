@@ -1,15 +1,16 @@
 // The page Tokens: creating, rotating and revoking replicated tokens.
 
-import {OWN_TOKEN, serverNow} from '../parts/api.js';
+import {ask, askAll, OWN_TOKEN, serverNow} from '../parts/api.js';
 import {DAY_MS, expiresSoon, hasExpired, renewedExpiry} from '../directory/connection.js';
 import {labelled, openDialog, writeDialog} from '../parts/dialog.js';
+import {DIRECTORY_FIELD} from './names.js';
 import {findInAll, findInOverview, list} from '../parts/list.js';
-import {about, badge, button, copyable, fill, heading, link, make, toast, when} from '../parts/page.js';
-import {isAdmin} from '../session.js';
+import {about, badge, button, copyable, fill, heading, link, make, named, toast, when} from '../parts/page.js';
+import {isAdmin, who} from '../session.js';
 
 /** @typedef {import('../directory/connection.js').Token} Token */
 
-export const SHOWN_ONCE = 'Copy the token now. It is stored nowhere, and cannot be shown again.';
+export const SHOWN_ONCE = 'Copy the token now. It cannot be shown again.';
 
 /** @param {Token} token */
 const nounOf = ({role}) => role === 'setup' ? 'link' : 'token';
@@ -19,13 +20,39 @@ const titleOf = token => `${nounOf(token)} ${token.id}, ${token.name}`;
 /** @param {string} verb @param {Token} token @param {() => void} action */
 const tokenButton = (verb, token, action) => button(verb, action, {class: 'small', 'aria-label': `${verb} ${titleOf(token)}`});
 
+/** Says what a customer loses with a token that may be its provider's. @param {Token} token */
+async function askLoss({id, directory}) {
+  const loss = 'no changes arrive, and people who leave will keep their access.';
+  if (!directory)
+    return make('p', null, `If a provider uses it, ${loss}`);
+  const [info, all] = await Promise.all([ask(`/directories/${directory}`), askAll(`/tokens?directory=${directory}`)]);
+  const customer = named(info.body.display_name ?? directory);
+  /** @type {Token[] | false} */
+  const others = all.ok && all.body.filter((/** @type {Token} */ token) =>
+    token.directory === directory && token.role === 'write' && token.id !== id && !hasExpired(token, serverNow()));
+  if (!others || others.some(token => token.last_used))
+    return make('p', null, 'If the provider of ', customer, ` still uses it, ${loss}`);
+  return make('p', {class: 'marked'}, others.length === 0 ? make('b', null, 'This is the only token that the provider of ', customer, ' can use.')
+    : make('b', null, 'The provider of ', customer, ' has not used another token yet.'), ` Until it has a working one, ${loss}`);
+}
+
+/** The API tells only the name and the rights of the token that is signed in, and a replacement shares those. @param {Token} token */
+const mayBeOwn = ({name, role, directory}) => name === who.name && role === who.role && (directory ?? null) === who.directory;
+
+let isAsking = false;
+
 /** @param {Token} token @param {() => void} reload */
-function revoke(token, reload) {
-  const isLink = token.role === 'setup';
+async function revoke(token, reload) {
+  if (isAsking)   // This is the second click of a double click.
+    return;
+  isAsking = true;
+  const isLink = token.role === 'setup', loss = token.role === 'write' && await askLoss(token);
+  isAsking = false;
   writeDialog({
     title: [`Revoke ${titleOf(token)}?`], action: `Revoke the ${nounOf(token)}`, danger: true,
-    content: [make('p', null, 'Whoever uses it is refused from now on. This cannot be undone.',
-      isLink && ' The tokens that it may have created are listed next.')],
+    content: [make('p', null, 'It stops working at once. This cannot be undone.', isLink && ' The tokens that it may have created are listed next.'),
+      loss, mayBeOwn(token) && make('p', {class: 'marked'}, make('b', null, 'You are signed in with a token of this name.'),
+        ' If it is this one, you will be signed out, and will need another token to sign in again.')],
     call: () => ({path: `/tokens/${token.id}`, method: 'DELETE'}),
     done() {
       toast(`Revoked ${titleOf(token)}.`);
@@ -45,7 +72,7 @@ function offerTokensOf({id, name, directory = '', may_map}, reload) {
   const root = make('div'), closed = new AbortController();
   const isNewer = (/** @type {Token} */ token) => token.directory === directory && token.role === 'write' && token.id > id;
   const tokens = list({root, directory, id: '', query: new URLSearchParams(), signal: closed.signal}, {
-    name: 'Newer write tokens', one: 'newer write token', empty: ['No token is left that the link may have created.'],
+    name: 'Newer tokens', one: 'newer token', empty: ['No token is left that the link may have created.'],
     find: findInAll(`/tokens?directory=${directory}`, token => token.name, isNewer),
     columns: [
       {title: 'Tokens that it may have created', cell: token => make('div', {class: 'two'}, make('div', null, token.name),
@@ -110,12 +137,14 @@ function createLink(directory, reload) {
   const days = select(['1', 'In a day'], ['7', 'In 7 days'], ['30', 'In 30 days']), now = serverNow();
   const life = select(['', 'For ever'], ['90', '90 days'], ['366', 'A year'], ['731', 'Two years']);
   const maps = make('input', {type: 'checkbox'}), domains = domainsChoice();
-  const back = make('input', {inputmode: 'url', placeholder: 'Optional: https://…'}), contact = make('input', {placeholder: 'Optional: an email or a URL'});
+  const back = make('input', {name: 'return_url', inputmode: 'url', placeholder: 'Optional: https://…',
+    'data-rule': 'Enter a whole address that begins with https:// or http://, and has no spaces.'});
+  const contact = make('input', {name: 'contact', placeholder: 'Optional: an email or a URL', 'data-rule': 'It is too long.'});
   days.value = '7';
   writeDialog({
     title: ['Create a set-up link'], action: 'Create the link',
     content: [make('p', null, 'With it, the customer’s administrator connects a provider and sees why requests fail. ' +
-      'Whoever has it can create and revoke this directory’s write tokens.'),
+      'Whoever has it can create and revoke the provider’s tokens.'),
     make('div', {class: 'fields'}, labelled('Expires', days), labelled('Its tokens last', life), labelled('Return URL', back), labelled('Support contact', contact)),
     make('label', null, maps, 'It may also list the groups and give them roles, look up people, and go live'), domains.element],
     call: () => ({path: '/tokens', method: 'POST', body: {
@@ -127,7 +156,8 @@ function createLink(directory, reload) {
 
 /** @param {string} directory is empty if the user chooses it. @param {() => void} reload */
 function create(directory, reload) {
-  const name = make('input', {required: true}), bound = make('input', {placeholder: 'All directories', value: directory});
+  const name = make('input', {name: 'name', required: true, 'data-rule': 'Use up to 64 letters, digits and the signs - _ . @, without spaces.'});
+  const bound = make('input', {...DIRECTORY_FIELD, placeholder: 'All directories', value: directory});
   const role = select(['read', 'read: for an application'], ['write', 'write: for a provider'],
     ...directory ? [] : [['support', 'support: for helping customers'], ['admin', 'admin: for everything']]);
   const days = select(['', 'Never'], ['1', 'In a day'], ['30', 'In 30 days'], ['365', 'In a year']), now = Date.now();
@@ -136,10 +166,16 @@ function create(directory, reload) {
     title: ['Create a token'], action: 'Create the token',
     content: [make('div', {class: 'fields'}, labelled('Name', name), labelled('Role', role),
       !directory && labelled('Directory', bound), labelled('Expires', days))],
-    call: () => !name.value.trim() ? 'Name must not be empty.' : {path: '/tokens', method: 'POST', body: {
-      name: name.value.trim(), role: role.value, directory: bound.value.trim() || undefined,
-      expires: days.value ? new Date(now + Number(days.value) * DAY_MS) : undefined,
-    }},
+    call() {
+      if (!name.value.trim())
+        return 'Enter a name.';
+      if (bound.value.trim() && ['support', 'admin'].includes(role.value))
+        return 'This role is always for all directories. Leave “Directory” empty.';
+      return {path: '/tokens', method: 'POST', body: {
+        name: name.value.trim(), role: role.value, directory: bound.value.trim() || undefined,
+        expires: days.value ? new Date(now + Number(days.value) * DAY_MS) : undefined,
+      }};
+    },
     done: answer => showSecret(answer.body, reload),
   });
 }
@@ -159,14 +195,14 @@ export function tokenList(view, directory) {
     everyMs: 5000,
     columns: [
       {title: 'Name', cell: token => make('div', {class: 'two'},
-        make('div', null, token.name, hasExpired(token, serverNow()) ? badge('expired')
-          : token.role !== 'setup' && token.name !== OWN_TOKEN && expiresSoon(token, serverNow()) && badge('expires soon')),
-        make('small', null, token.name === OWN_TOKEN ? 'lets a console without a token use SCIM'
-          : `${token.role} in ${token.directory ?? 'all directories'}${token.may_map ? ', may give roles and go live' : ''}`))},
+        make('div', null, token.name, hasExpired(token, serverNow()) ? badge('expired', 'bad')
+          : token.role !== 'setup' && token.name !== OWN_TOKEN && expiresSoon(token, serverNow()) && badge('expires soon', 'warn')),
+        make('small', null, token.name === OWN_TOKEN ? 'used by a console where nobody has signed in'
+          : `${token.role === 'setup' ? 'set-up link' : token.role} in ${token.directory ?? 'all directories'}${token.may_map ? ', may give roles and go live' : ''}`))},
       {title: 'Created', cell: token => when(token.created), kind: 'number wider'},
       {title: 'Last used', cell: token => about(token.last_used) || 'never', kind: 'number wide'},
       {title: 'Expires', cell: token => when(token.expires) || 'never', kind: 'number wide'},
-      {title: 'Id', cell: token => `${token.id}`, kind: 'number'},
+      {title: 'ID', cell: token => `${token.id}`, kind: 'number'},
       {title: 'Actions', kind: 'buttons', cell: token => (isAdmin() || token.role === 'setup') && make('div', null,
         token.name !== OWN_TOKEN && act('Rotate', rotate, token), ' ', act('Revoke', revoke, token))},
     ],
@@ -180,5 +216,5 @@ export function tokenList(view, directory) {
 /** @param {import('../parts/page.js').View} view */
 export function tokensPage(view) {
   const {element, add} = tokenList(view, '');
-  fill(view.root, heading('Tokens', ['Tokens of the token file are not listed.'], add), element);
+  fill(view.root, heading('Tokens', ['Tokens that are kept in a file on the hosts are not listed.'], add), element);
 }

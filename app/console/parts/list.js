@@ -26,8 +26,8 @@ export function keepInUrl(signal, parameters) {
     history.replaceState(null, '', `${location.hash.split('?')[0]}${query.size > 0 ? '?' : ''}${query}`);
 }
 
-/** Returns true if each word of a search is somewhere in the text. @param {string} text @param {string} search */
-export const hasWords = (text, search) => search.toLowerCase().split(/\s+/).every(word => text.toLowerCase().includes(word));
+/** Returns true if each word of a search is somewhere in the text. Commas and apostrophes separate words too. @param {string} text @param {string} search */
+export const hasWords = (text, search) => search.toLowerCase().split(/[\s,'’ʼ]+/).every(word => text.toLowerCase().includes(word));
 
 /**
  * Searches in the browser, for lists that the API cannot search.
@@ -74,12 +74,14 @@ function showRows(body, columns, items) {
 /**
  * @param {import('./page.js').View} view
  * @param {{name: string, one: string, search?: string, columns: Column[], find: Find, empty: Child[], notFound?: (text: string) => Child[],
- *   everyMs?: number, filter?: HTMLSelectElement}} options `search` is the label of the search field, if there is one. `everyMs` is
- *   that of keepLoaded. `filter` stands beside the search, and is `show` in the URL; `find` reads it. `one` is the singular of `name`.
+ *   everyMs?: number, filter?: HTMLSelectElement, above?: HTMLElement, lettersMax?: number}} options
+ *   `search` is the label of the search field, if there is one. `everyMs` is that of keepLoaded. `filter` stands beside the search,
+ *   and is `show` in the URL; `find` reads it. `above` stands between the search and the table. `one` is the singular of `name`.
  */
-export function list({query, signal}, {name, one, search, columns, find, empty, notFound = () => ['Nothing is found.'], everyMs, filter}) {
+export function list({query, signal}, options) {
+  const {name, one, search, columns, find, empty, notFound = () => ['Nothing is found.'], everyMs, filter, above, lettersMax = 64} = options;
   let page = Math.max(1, Math.floor(Number(query.get('page'))) || 1), pages = 1, typing = 0;
-  const input = make('input', {type: 'search', 'aria-label': search, placeholder: search, maxlength: 64, value: query.get('q')});
+  const input = make('input', {type: 'search', 'aria-label': search, placeholder: search, maxlength: lettersMax, value: query.get('q')});
   const rows = make('tbody'), note = make('span', {role: 'status'}, 'Loading …'), none = make('p', {class: 'empty', hidden: true});
   const table = make('table', {class: 'list', 'aria-label': name, hidden: true}, make('thead', null, make('tr', null,
     ...columns.map(({title, kind}) => make('th', {scope: 'col', class: kind}, make('span', null, title))))), rows);
@@ -124,7 +126,7 @@ export function list({query, signal}, {name, one, search, columns, find, empty, 
   };
   filter?.addEventListener('change', () => go(1));
   const reload = keepLoaded(signal, load, everyMs);
-  const element = make('div', null, search && make('div', {role: 'search', class: 'filters'}, input, filter), notice, table, none,
+  const element = make('div', null, search && make('div', {role: 'search', class: 'filters'}, input, filter), above, notice, table, none,
     make('div', {class: 'pager'}, note, pager), footer);
   return {element, reload};
 }
