@@ -1,6 +1,6 @@
 // Who uses the console, and so what it offers.
 
-import {ask, hasToken, useToken} from './parts/api.js';
+import {ask, base, hasToken, useToken} from './parts/api.js';
 import {labelled, openDialog} from './parts/dialog.js';
 import {$, button, make, setText} from './parts/page.js';
 
@@ -16,11 +16,33 @@ export const seesCluster = () => isAdmin() || !hasToken();
 export const hasScim = () => hasToken() || isAdmin();
 export const seesDirectories = () => hasScim() && !who.directory;
 
+const STORED = 'rollcall-token';
+
+/**
+ * Returns the tab's storage, if the token may outlast a reload there. Under a sub-path, the console shares its origin
+ * with another application, whose scripts could read the token. A browser that blocks cookies also refuses the storage.
+ */
+function tabStorage() {
+  try {
+    return base === location.origin ? sessionStorage : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Signs in again after a reload. */
+export const resumeSession = () => useToken(tabStorage()?.getItem(STORED) ?? '');
+
+export function signOut() {
+  tabStorage()?.removeItem(STORED);
+  useToken('');
+}
+
 export async function identify() {
   const answer = await ask('/whoami');
   Object.assign(who, answer.ok ? answer.body : {name: null, role: '', directory: null});
-  setText($('who'), who.name === null ? '' : `Token ${who.name}: ${who.role}${who.directory ? ` in ${who.directory}` : ''}`);
-  setText($('token-open'), hasToken() ? 'Change sign-in' : 'Sign in');
+  setText($('who'), who.name === null ? '' : `Signed in as ${who.name} (${who.role}${who.directory ? ` in ${who.directory}` : ''})`);
+  setText($('token-open'), hasToken() ? 'Sign out' : 'Sign in');
   return answer;
 }
 
@@ -28,20 +50,27 @@ export async function identify() {
 export function askForToken(why, then) {
   if ($('token'))
     return;
+  const storage = tabStorage(), stays = make('input', {type: 'checkbox', checked: true});
   const input = make('input', {id: 'token', type: 'password', autocomplete: 'off'});
-  const take = (/** @type {string} */ text) => {
+  const form = make('form', null, make('p', null, why), labelled('Token', input),
+    storage ? make('label', null, stays, 'Stay signed in while this tab is open')
+      : make('p', {class: 'quiet'}, 'Reloading the page signs you out.'),
+    make('div', {class: 'actions'}, button('Cancel', () => dialog.close()), make('button', {class: 'primary'}, 'Sign in')));
+  form.onsubmit = event => {
+    const token = input.value.replace(/[^!-~]/g, '').replace(/^Bearer(?=rc)/i, '');
+    event.preventDefault();
     dialog.close();
     dialog.remove();
-    useToken(text.replace(/[^!-~]/g, '').replace(/^Bearer(?=rc)/i, ''));
+    if (stays.checked && token)
+      storage?.setItem(STORED, token);
+    useToken(token);
     then();
   };
-  const form = make('form', null, make('p', null, why), labelled('Token', input),
-    make('p', {class: 'quiet'}, 'It stays in the memory of this page, so reloading forgets it.'),
-    make('div', {class: 'actions'}, hasToken() && button('Forget it', () => take(''), {class: 'aside'}),
-      button('Cancel', () => dialog.close()), make('button', {class: 'primary'}, 'Use it')));
-  form.onsubmit = event => {
-    event.preventDefault();
-    take(input.value);
-  };
   const dialog = openDialog(['Sign in to the console'], form);
+}
+
+/** Asks for another token after a 401, and keeps the refused one from returning with a reload. @param {() => void} then */
+export function askAgain(then) {
+  tabStorage()?.removeItem(STORED);
+  askForToken(hasToken() ? 'That token is wrong, has expired, or was revoked.' : 'Enter your token to continue.', then);
 }

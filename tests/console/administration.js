@@ -17,7 +17,7 @@ export async function empty() {
   for (const [name, text] of Object.entries(pages)) {
     await go(page, name);
     await has(page, text);
-    await has(page.getByRole('banner'), 'Serving, on one host alone.');
+    await has(page.getByRole('banner'), 'Running');
     await isAccessible(page, `empty-${name.toLowerCase()}`);
   }
   await page.goBack();
@@ -28,7 +28,7 @@ export async function empty() {
   await go(page, 'Tokens');
   while ((await get('/tokens')).length > 0)
     await page.waitForTimeout(50);
-  for (const [hash, text] of [['nowhere', 'There is no such page'], ['directories/none/users', 'There is no such directory.'],
+  for (const [hash, text] of [['nowhere', 'There is no such page'], ['directories/none/users', 'There is no such directory'],
     ['directories/default/users/7', /There is no .*user/i]]) {
     await page.goto(`${at}/console/#/${hash}`);
     await has(page, text);
@@ -78,7 +78,7 @@ export async function connect() {
   await field(page, 'Name').fill('my app');
   await page.getByLabel('Expires').selectOption('In 30 days');
   await page.keyboard.press('Enter');
-  await has(dialog(page), 'name: it must be');
+  await has(dialog(page), 'Check “Name”. Use up to 64 letters');
   await field(page, 'Name').fill('app');
   await page.keyboard.press('Enter');
   await button(page, 'Done').click();
@@ -98,7 +98,7 @@ export async function connect() {
   await isAccessible(page, 'frozen');
   await link(page, '1 user').click();
   await act(page, 'Add user', {'User name': 'bob'}, 'Save');
-  await has(dialog(page), 'Not done: this directory is frozen.');
+  await has(dialog(page), 'This directory is frozen, so nothing was changed.');
   await button(dialog(page), 'Cancel').click();
   await go(page, 'Directories');
   await has(rows(page), 'frozen');
@@ -110,8 +110,8 @@ export async function connect() {
   shell('"$ROLLCALL_BIN/rollcallctl" backup $D/acme.backup --directory acme --socket $D/node-1/raft.sock');
   await showMoreActions(page);
   await act(page, 'Delete', {}, 'Delete the directory');
-  await has(dialog(page), 'Only a backup brings them back.');
-  await has(dialog(page), /removes all provisioned members.*call disconnect/);
+  await has(dialog(page), /deletes 1 user and 1 group.*Only a backup brings them back/);
+  await has(dialog(page), /If your application receives webhooks.*removes this customer’s provisioned members/);
   await has(dialog(page), 'The name does not match.');
   await field(page, 'Type its name to confirm').fill('acme');
   await page.keyboard.press('Enter');
@@ -134,7 +134,7 @@ export async function token() {
   const page = await open(), offered = () => page.locator('#view button:visible').allTextContents();
   const type = async (text, opens = true) => {
     if (opens)
-      await button(page, 'Change sign-in').click();
+      await button(page, 'Sign out').click();
     await field(page, 'Token').fill(text);
     await page.keyboard.press('Enter');
   };
@@ -155,15 +155,15 @@ export async function token() {
     assert.deepEqual(await offered(), ['Export']);
     await go(page, 'History');
     await has(page, 'ann was added to Sales by idp');
-    await has(page.getByRole('banner'), 'Serving.');
+    await has(page.getByRole('banner'), 'Running');
     await page.goto(`${at}/console/#/tokens`);
     await titled(page, 'This page needs another token');
   }
 
-  await has(dialog(page), 'This cluster answers only those who have a token.');
+  await has(dialog(page), 'Enter your token to continue.');
   await isAccessible(page, 'dialog-token');
   await type('rc_wrong', false);
-  await has(dialog(page), 'This cluster does not know that token.');
+  await has(dialog(page), 'That token is wrong, has expired, or was revoked.');
   await type(read, false);
   await titled(page, 'Directories');
   assert.deepEqual(await menu(page), ['Directories']);
@@ -173,7 +173,7 @@ export async function token() {
   await onlyReads();
 
   await type((await bound('read')).token);
-  await has(page, 'Token acme-read: read in acme');
+  await has(page, 'Signed in as acme-read (read in acme)');
   await onlyReads();
   await link(page, 'Directory').click();
   await titled(page, 'Users');
@@ -181,9 +181,9 @@ export async function token() {
 
   const writer = await bound('write');
   await type(writer.token);
-  await has(page, 'Token acme-write');
+  await has(page, 'Signed in as acme-write');
   await act(page, 'Add user', {'User name': 'bob'}, 'Save');
-  await has(dialog(page), 'externalId');   // Rollcall takes this token for a provider's.
+  await has(dialog(page), /external ?ID/i);   // Rollcall takes this token for a provider's.
   await send('PATCH', '/directories/acme', {match: 'userName'}, admin);
   await button(dialog(page), 'Save').click();
   await titled(page, 'bob');
@@ -191,10 +191,21 @@ export async function token() {
   await page.goto(`${at}/console/#/directories/default/users`);
   await titled(page, 'This page needs another token');
   await send('DELETE', `/tokens/${writer.id}`, undefined, admin);
-  await has(dialog(page), 'This cluster does not know that token.');
+  await has(dialog(page), 'That token is wrong, has expired, or was revoked.');
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
 
   await type(admin, false);
-  await has(page, 'Serving, on one host alone.');
+  await has(page, 'Signed in as admin');
   assert.equal((await menu(page)).length, 11);
-  assert.deepEqual(await page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]), ['', 0, 0]);
+  const stored = () => page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]);
+  assert.deepEqual(await stored(), ['', 0, 1]);
+  await page.reload();
+  await has(page, 'Signed in as admin');
+  await button(page, 'Sign out').click();
+  await page.getByLabel('Stay signed in').uncheck();
+  await type(admin, false);
+  await has(page, 'Signed in as admin');
+  assert.deepEqual(await stored(), ['', 0, 0]);
+  await page.reload();
+  await has(dialog(page), 'Enter your token to continue.');
 }

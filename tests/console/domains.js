@@ -164,8 +164,8 @@ async function buttonsFor(role, directory) {
   const {token} = await send('POST', '/tokens', {name: role, role, directory}), page = await open({hash: 'directories/acme'});
   await button(page, 'Sign in').click();
   await dialog(page).getByLabel('Token').fill(token);
-  await button(page, 'Use it').click();
-  await has(page, `Token ${role}: ${role}`);
+  await button(dialog(page), 'Sign in').click();
+  await has(page, `Signed in as ${role} (${role}`);
   await go(page, 'Users');
   await go(page, 'Overview');
   await has(page.locator('#domains'), 'acme.test');

@@ -46,10 +46,10 @@ export async function unanswered() {
 export async function leader() {
   await add({name: 'Ann'});
   const page = await open({hash: 'cluster'});
-  await has(page, 'Serving. One host may fail.');
+  await has(page, 'Rollcall keeps running if one host fails.');
   const {leader: first} = await get('/cluster');
   shell(`kill -9 $(cat $D/node-${first}/raft.pid)`);
-  await has(page, 'Serving. No further host may fail.');
+  await has(page, 'stops if one more host fails');
   await has(page, `Node ${first} does not answer.`);
   await page.locator('.leads').waitFor();
   assert.notEqual(await page.locator('.leads').textContent(), `${first}`);
@@ -59,21 +59,21 @@ export async function leader() {
   for (const [name, text] of Object.entries(pages)) {
     await (['Groups', 'History'].includes(name) ? goInto(page, 'default', name) : go(page, name));
     await has(page, text);
-    await has(page, 'Serving. No further host may fail.');
+    await has(page, 'stops if one more host fails');
   }
   await add({name: 'Bob'});
   await has(rows(page), 'Bob');
 
   const {leader: second} = await get('/cluster');
   shell(`kill -9 $(cat $D/node-${second}/raft.pid)`);
-  await has(page, 'Not serving');
+  await has(page, 'Rollcall is down');
   await act(page, 'Add user', {'User name': 'cid'}, 'Save');
   await button(dialog(page), 'Try again').waitFor();
   await isAccessible(page, 'dialog-not-serving');
   shell('"$ROOT/deploy/local" up --dir $D --port $P');
   await button(dialog(page), 'Try again').click();
   await titled(page, 'cid');
-  await has(page, 'Serving. One host may fail.');
+  await has(page.locator('#sentence.good'), 'Running');
   assert.deepEqual(await names(), ['Ann', 'Bob', 'cid']);
 }
 
@@ -81,8 +81,9 @@ export async function leader() {
 export async function singleHost() {
   const backUp = () => shell('ROLLCALL_DIR=$D/node-1/wal ROLLCALL_SOCKET=$D/node-1/raft.sock "$ROOT/deploy/backup" --if-due');
   const page = await open({hash: 'cluster'});
-  const shows = mood => page.locator(`#sentence.${mood}`, {hasText: 'Serving, on one host alone.'}).waitFor();
+  const shows = mood => page.locator(`#sentence.${mood}`, {hasText: 'running'}).waitFor();
   await shows('good');
+  await has(page, 'Rollcall runs on a single host');
   backUp();
   shell('touch -d "-25 hours" $D/node-1/wal/backed-up');
   await shows('warn');
@@ -113,7 +114,7 @@ export async function limits() {
   shell(`until curl -sI ${at}/cluster | grep -q ' 403 '; do sleep 0.05; done`);
   const page = await open({hash: 'cluster'});
   await has(page, 'ROLLCALL_WATCHERS');
-  await has(page, 'Serving.');
+  await has(page, 'Running');
   await lacks(page, 'Disk free');
   await goInto(page, 'default', 'Users');
   await page.route('**/Users', route => route.fulfill({status: 429, ...PROBLEM}), {times: 1});

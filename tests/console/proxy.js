@@ -50,7 +50,7 @@ async function useConsole(base, hasScim) {
   for (let i = 1; i <= 26; i++)
     await add({name: i === 26 ? '2nd floor' : `User ${i}`});
   const page = await open({base});
-  await has(page, 'Serving, on one host alone.');
+  await has(page, /^Running$/);
   await button(page, 'Last').click();
   await has(page, '26 to 26 of 26');
   await has(rows(page), '2nd floor');

@@ -31,7 +31,7 @@ async function users() {
   await page.setViewportSize({width: 1100, height: 580});
   await has(page, 'Alder Mills');
   await has(page, 'of 180 users');
-  await has(page, 'Serving. One host may fail.');
+  await has(page, /^Running$/);
   await save(page, 'console');
 }
 

@@ -95,14 +95,17 @@ function spare({members, leader}) {
   return Math.min(alive, gauge(leader, 'failures_tolerated') ?? alive);
 }
 
-const MAY_FAIL = ['No further host', 'One host', 'Two hosts', 'Three hosts'];
+const SPARE_HOSTS = ['', 'one host fails', 'two hosts fail', 'three hosts fail'];
 
-function sentence(view) {
+// Returns the mood, the sentence for the header, and the one for the page Cluster.
+function stateOf(view, hasProblems) {
   if (view.leader === null || spare(view) < 0)
-    return ['bad', 'Not serving: no majority of nodes is connected.'];
-  if (view.members.length === 1)
-    return ['good', 'Serving, on one host alone.'];
-  return [spare(view) > 0 ? 'good' : 'warn', `Serving. ${MAY_FAIL[spare(view)]} may fail.`];
+    return ['bad', 'Rollcall is down: too few of its hosts are connected.', 'It works again once more than half of its hosts are connected.'];
+  const isAlone = view.members.length === 1;
+  if (!isAlone && spare(view) === 0)
+    return ['warn', 'Rollcall is running, but stops if one more host fails.', ''];
+  const outlook = isAlone ? 'Rollcall runs on a single host, and stops if that fails.' : `Rollcall keeps running if ${SPARE_HOSTS[spare(view)]}.`;
+  return hasProblems ? ['warn', 'Rollcall is running, but needs attention. See Cluster.', outlook] : ['good', 'Running', outlook];
 }
 
 // Returns the entries that a node lacks, or undefined if the leader has not heard from it, or the page from the leader.
@@ -139,9 +142,10 @@ function showNodes(view) {
     : `Node ${view.leader} leads, and knows how far behind the others are: open this page there.`);
 }
 
-function tell(mood, text, why) {
+function tell(mood, text, why, outlook = '') {
   $('sentence').className = mood;
   setText($('sentence'), text);
+  setText($('outlook'), outlook);
   if ($('reasons').textContent !== why.join(''))
     $('reasons').replaceChildren(...why.map(line => make('li', null, line)));
 }
@@ -154,20 +158,20 @@ function show(answers) {
   const view = views.get(answer.node);
   plotWrites(view);
   setText($('cluster-name'), view.cluster);
-  const [mood, text] = sentence(view);
   const reasons = problems();
   if (view.trial)
-    reasons.unshift('This is a trial of a restore. It delivers no webhook, runs no source, and copies no backup.');
-  tell(mood === 'good' && reasons.length > 0 ? 'warn' : mood, text, reasons);
+    reasons.unshift('This is a trial of a restore. It sends no webhooks, reads no Google Workspace, and copies no backups.');
+  const [mood, text, outlook] = stateOf(view, reasons.length > 0);
+  tell(mood, text, reasons, outlook);
   showNodes(view);
   from($('nodes'), answer);
 }
 
 function showRefusal(answer) {
   const [text, why] = {
-    0: [`No answer from ${location.host}.`, 'It is down, or the network between is. This page keeps trying.'],
-    401: ['This cluster answers only those who have a token.', ''],
-  }[answer.status] ?? ['Not serving.', explain(answer)];
+    0: [`No answer from ${location.host}.`, 'Either Rollcall or your network is down. This page keeps trying.'],
+    401: ['Not signed in', ''],
+  }[answer.status] ?? ['Rollcall is down.', explain(answer)];
   tell(answer.status === 401 ? '' : 'bad', text, [why].filter(Boolean));
 }
 
@@ -177,7 +181,7 @@ function showRefusal(answer) {
 async function probe(directory) {
   const answer = await ask(`${pathOf(directory)}/users?limit=1`);
   if (answer.ok)
-    tell('good', 'Serving.', ['The nodes are shown to administrators, on their own hosts and at addresses in ROLLCALL_WATCHERS.']);
+    tell('good', 'Running', ['The hosts are shown only to administrators who connect from one of them, or from an address in the setting ROLLCALL_WATCHERS.']);
   else
     showRefusal(answer);
 }

@@ -1,13 +1,14 @@
 // Tells the page that is open when its directory has changed. It follows the change feed.
 
-import {allowed, ask, held, pathOf, sleep} from './api.js';
+import {allowed, ask, held, pathOf, problemOf, sleep} from './api.js';
 
 export const ALL = '-';         // stands for all directories
 const WAIT_S = 4, TOGETHER_MS = 250;
 
 export const feed = {
   directory: '',
-  events: new EventTarget(),    // sends `change`
+  isMissing: false,             // The directory does not exist.
+  events: new EventTarget(),    // sends `change`, and `existence` when `isMissing` changes
 };
 let generation = 0;
 
@@ -16,13 +17,19 @@ export async function follow(directory) {
   if (directory === feed.directory)
     return;
   feed.directory = directory;
+  feed.isMissing = false;
   const own = ++generation;
   for (let cursor = 'now', failures = 0; directory;) {
     await allowed();
     const begins = cursor === 'now' || failures > 0;   // What the page read before may lack a change.
-    const {ok, status, body} = await ask(`${pathOf(directory)}/changes?view=scim&limit=1&since=${cursor}&wait=${begins ? 0 : WAIT_S}`);
+    const answer = await ask(`${pathOf(directory)}/changes?view=scim&limit=1&since=${cursor}&wait=${begins ? 0 : WAIT_S}`);
     if (own !== generation)
       return;
+    const {ok, status, body} = answer;
+    if (feed.isMissing ? ok : problemOf(answer) === 'not-found') {
+      feed.isMissing = !ok;
+      feed.events.dispatchEvent(new Event('existence'));
+    }
     if (begins || !ok || body.changes.length > 0)
       feed.events.dispatchEvent(new Event('change'));
     cursor = status === 410 || body?.more ? 'now' : ok ? body.next : cursor;
