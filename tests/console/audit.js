@@ -2,6 +2,22 @@
 
 import {at, button, go, has, isAccessible, lacks, open, send, shell} from './browser.js';
 
+// The filter takes any part of a customer's name, and the whole name of a directory that is gone.
+async function findsDirectories(page) {
+  const filter = page.getByLabel('Customer or directory');
+  await send('POST', '/directories', {name: 'acorn'});
+  await send('POST', '/directories', {name: 'gone'});
+  await send('DELETE', '/directories/gone?confirm=gone');
+  for (const [text, said] of [['Nobody Ltd', 'No directory has this name.'], ['Acme <b>Mills', 'Records of Acme'], ['gone', 'Records of gone'],
+    ['ac', 'Which directory do you mean?']]) {
+    await filter.fill(text);
+    await has(page, said);
+  }
+  await isAccessible(page, 'audit-choices');
+  await button(page, 'Acme <b>Mills</b> (acme)').click();
+  await has(page, 'The directory acme was created');
+}
+
 export async function audit() {
   const page = await open({hash: 'audit'});
   await has(page, 'There are no records.');
@@ -17,12 +33,13 @@ export async function audit() {
   await has(page, 'The display name changed from Acme to Acme <b>Mills</b>.');
   await send('PATCH', '/directories/acme', {match: 'externalId', live: false});
   shell('"$ROLLCALL_BIN/rollcallctl" directory reclaim acme --socket $D/node-1/raft.sock');
-  await has(page, 'The attribute that matches people changed from userName to externalId. It began a rehearsal.');
+  await has(page, 'The attribute that matches people changed from user name to external ID. It began a rehearsal.');
   await has(page, 'The directory acme was reclaimed for this cluster by rollcallctl.');
   await lacks(page, 'hush');
   await isAccessible(page, 'audit');
 
-  await page.getByLabel('The whole name of a directory').fill('acme');
+  await has(page, 'Made with token 1, “ann”.');
+  await findsDirectories(page);
   await lacks(page, 'was deleted');
   await page.waitForURL(/directory=acme/);   // A periodic load may apply the filter before the URL has it.
   await page.reload();

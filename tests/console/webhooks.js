@@ -47,7 +47,7 @@ export async function webhooks() {
   }
 
   await act(page, 'Create endpoint', {URL: receiver.url, Directory: 'default', 'Most events in a request': 'many'}, 'Create the endpoint');
-  await has(dialog(page), 'batch: it must be');
+  await has(dialog(page), 'Check “Most events in a request”. Enter a whole number');
   await field(page, 'Most events in a request').fill('1');
   await page.getByLabel('user.created').check();
   await isAccessible(page, 'dialog-endpoint');
@@ -76,7 +76,7 @@ export async function webhooks() {
 
   // The replayed event is refused again, and accepted at a retry. A question that was open meanwhile skips nothing.
   await button(card, 'Replay').click();
-  await field(page, 'Sequence').fill(`${sequence}`);
+  await field(page, 'Event number').fill(`${sequence}`);
   await button(page, 'Replay from there').click();
   const other = await open({hash: 'webhooks'});
   await button(other, `Skip event ${sequence} of default`).click();
@@ -225,7 +225,7 @@ export async function headers() {
   await button(page, 'Create endpoint').click();
   await field(page, 'URL').fill(receiver.url);
   await page.getByLabel('Sync: also').uncheck();
-  for (const [lines, said] of [['walnut', 'as Name: value'], ['a: 1\nA: 2', 'only once'], ['Host: a', 'Not done.'], ['a:', 'not empty'],
+  for (const [lines, said] of [['walnut', 'as Name: value'], ['a: 1\nA: 2', 'only once'], ['Host: a', 'Check “Headers”.'], ['a:', 'not empty'],
     ['X-Key: walnut:42\n\nX-Zone:eu', 'Copy the secret now']]) {
     await field(page, 'Headers').fill(lines);
     await button(page, 'Create the endpoint').click();

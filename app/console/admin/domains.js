@@ -21,7 +21,7 @@ function holdersInWords(holders) {
   const links = holders.slice(0, HOLDERS_NAMED).flatMap(({directory}, i) => [i > 0 && ', ', link(href(directory), directory)]);
   return make('p', {class: 'marked'}, make('b', null, 'It is already verified for '), ...links,
     holders.length > HOLDERS_NAMED && ' and others',
-    '. Each holder can take over logins of the others, so share a domain only within one company.');
+    '. Each of them can take over the others’ logins, so share a domain only within one company.');
 }
 
 /** @param {View} view @param {string} name @param {() => unknown} reload */
@@ -30,7 +30,7 @@ async function verify({directory, signal}, name, reload) {
   if (signal.aborted || document.querySelector('dialog'))   // A second click may have come meanwhile.
     return;
   if (!holders.ok)
-    return toast(`The other holders cannot be read. ${explain(holders)}`);
+    return toast(`It is not known who else has verified this domain. ${explain(holders)}`);
   const isRisky = holders.body.length > 0 || isFreeMail(name), agrees = make('input', {type: 'checkbox'});
   writeDialog({
     title: [`Verify ${name} without DNS?`], action: 'Verify the domain', danger: true,

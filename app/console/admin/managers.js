@@ -20,7 +20,7 @@ export async function editManagerBy(info, reload) {
   const options = Object.fromEntries(Object.keys(MANAGER_BY).map(by => [by, option(by, by === current)]));
   writeDialog({
     title: [`Managers in ${name}`], action: 'Save',
-    content: [make('p', null, 'Choose how the provider names a manager. Entra ID sends the SCIM ID. All managers change at once, without an event.'),
+    content: [make('p', null, 'Choose how the provider names a manager. Entra ID sends the SCIM ID. All managers change at once, and no webhook reports it.'),
       status, make('fieldset', {class: 'choices', 'aria-label': 'Ways to find a manager'}, ...Object.values(options).map(({element}) => element))],
     call() {
       const chosen = Object.keys(options).find(by => options[by].input.checked);

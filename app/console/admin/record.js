@@ -2,6 +2,7 @@
 
 import {conditionOf} from '../directory/roles/attributes.js';
 import {moment} from '../events/event.js';
+import {MANAGER_BY} from '../directory/profiles/survey.js';
 import {make, named, size, when} from '../parts/page.js';
 import {heldInWords} from '../directory/source.js';
 import {kindOf} from '../directory/warnings.js';
@@ -42,6 +43,7 @@ const VERBS = {
 /** The sentences for a flag that is set, and for one that is cleared. @type {Record<string, [string, string]>} */
 const FLAGS = {
   live: ['It went live.', 'It began a rehearsal.'],
+  closed: ['Its provider can send nothing more.', 'It was reopened.'],
   frozen: ['It was frozen.', 'It was thawed.'],
   leavers_lose_groups: ['Leavers lose their groups.', 'Leavers no longer lose all their groups.'],
   checks_sign_ins: ['The application checks sign-ins.', 'The application checks no sign-ins.'],
@@ -55,14 +57,18 @@ const TRUE_BY_DEFAULT = ['live', 'checks_sign_ins'];
 /** Other settings are called by their own names. @type {Record<string, string>} */
 const NOUNS = {
   match: 'attribute that matches people', quota_bytes: 'quota', history_days: 'history’s length in days', token_days: 'lifetime of its tokens in days',
-  expires: 'expiry', url: 'URL', return_url: 'return URL', batch: 'batch size', paused_by: 'cause of the pause', sequence: 'next event',
-  externalId: 'external ID', roles: 'list of roles', types: 'list of types', headers: 'list of headers',
+  expires: 'expiry', url: 'URL', return_url: 'return URL', batch: 'limit of events in a request', paused_by: 'cause of the pause', sequence: 'next event',
+  externalId: 'external ID', customer_id: 'customer ID', contact: 'support contact', types: 'choice of events', headers: 'list of headers',
   admin: 'administrator', groups: 'list of groups', dns: 'result of the DNS lookup', manager_by: 'attribute that identifies managers',
 };
 
 /** @param {string} name @param {any} value @returns {string} */
-const textOf = (name, value) => value == null ? '' : name === 'quota_bytes' ? size(value) : name === 'expires' ? `${(when(value) || null)?.textContent}`
+const textOf = (name, value) => value == null ? '' : name === 'match' || name === 'manager_by' ? MANAGER_BY[value] ?? value
+  : name === 'quota_bytes' ? size(value) : name === 'expires' ? `${(when(value) || null)?.textContent}`
   : Array.isArray(value) ? value.join(', ') : value instanceof Object ? JSON.stringify(value) : `${value}`;
+
+/** @param {string[]} [roles] */
+const rolesInWords = (roles = []) => roles.length === 0 ? ['no role'] : [roles.length === 1 ? 'the role ' : 'the roles ', named(roles.join(', '))];
 
 /** Returns a sentence if the setting changed, or was set at a creation or a deletion. @param {AuditRecord} record @param {string} name @returns {Child[]} */
 function settingInWords({before, after}, name) {
@@ -71,11 +77,13 @@ function settingInWords({before, after}, name) {
     return [`${noun} was set to `, named(now), '. '];
   if (old === now && !(now && name === 'externalId'))   // That id tells groups of one name apart.
     return [];
+  if (name === 'roles')
+    return [...after ? ['It now gives ', ...rolesInWords(after.roles), '. '] : [], ...old ? ['Until then, it gave ', ...rolesInWords(before?.roles), '. '] : []];
   if (name === 'mass_removal')
-    return before && after && !now ? ['The warning “mass removal” was dismissed. '] : [];
+    return before && after && !now ? [`The warning “${kindOf(name).mark}” was dismissed. `] : [];
   if (name === 'dns' && (now || old) === 'unchecked')
     return [];
-  if (name === 'manager_by' && !(old && now) && (now || old) === 'externalId')
+  if (name === 'manager_by' && !(old && now) && (after ?? before)?.[name] === 'externalId')
     return [];
   if (name === 'manager_by_reset')
     return now ? ['No manager is named until somebody chooses how to find them. '] : [];
@@ -96,6 +104,6 @@ export function recordRow(record) {
   return make('li', null, moment(record.timestamp), make('div', null,
     make('span', null, make('b', null, ...SUBJECTS[noun]?.({name: directory, ...object}) ?? [`A ${noun}`]),
       ` was ${VERBS[action] ?? VERBS[verb] ?? verb}`, noun !== 'directory' && directory && ` in ${directory}`, actor && ` by ${actor}`, '. '),
-    token !== null && make('small', null, `Token ${token} was used. `),
+    token !== null && make('small', null, `Made with token ${token}, “${actor}”. `),
     make('p', null, ...Object.keys(object).filter(name => !IN_SUBJECT.includes(name)).flatMap(name => settingInWords(record, name)))));
 }

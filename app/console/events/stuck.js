@@ -91,7 +91,7 @@ export function pausedNotes(signal) {
     const webhooks = await askWebhooks('default');   // Without a name, the server would count every directory's backlog.
     const ids = webhooks.filter(({paused, directory}) => paused && !directory).map(({id}) => id);
     update(element, ids, () => ids.map(id => make('p', {class: 'marked'}, link('#/webhooks', `Endpoint ${id}`),
-      ' is paused, so it gets no events of any directory, not even of leavers. Customers’ set-up pages show the delay, unless another endpoint serves them.')));
+      ' is paused, so it gets no events from any directory, not even about people who have left. Customers see the delay on their set-up pages, unless another endpoint serves them.')));
   }, 5000);
   return element;
 }

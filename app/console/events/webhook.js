@@ -3,6 +3,7 @@
 import {ask, explain} from '../parts/api.js';
 import {labelled, openDialog, writeDialog} from '../parts/dialog.js';
 import {TYPES} from './event.js';
+import {DIRECTORY_FIELD} from '../admin/names.js';
 import {button, copyable, make, toast} from '../parts/page.js';
 
 /**
@@ -60,7 +61,7 @@ function headersIn(text) {
 
 /** Returns the fields for headers, and a function that returns their change, or what is wrong. @param {string[]} names are set now. */
 function headerFields(names) {
-  const lines = make('textarea', {rows: 2, spellcheck: 'false', autocapitalize: 'none', placeholder: 'X-Api-Key: …'});
+  const lines = make('textarea', {name: 'headers', rows: 2, spellcheck: 'false', autocapitalize: 'none', placeholder: 'X-Api-Key: …'});
   const removes = make('input', {type: 'checkbox'}), hasSome = names.length > 0;
   return {
     content: [labelled('Headers', lines), make('p', {class: 'quiet'}, 'Optional, for a gateway: one on each line. Values are not shown again.',
@@ -76,8 +77,9 @@ function headerFields(names) {
  * @param {Pick<Webhook, 'batch' | 'sync'>} shown is what these two fields begin with.
  */
 function settings(old, more, shown = old) {
-  const url = make('input', {value: old.url, inputmode: 'url', placeholder: 'https://app.example/hooks/rollcall'});
-  const batch = make('input', {value: shown.batch, inputmode: 'numeric'}), own = headerFields(old.headers ?? []);
+  const url = make('input', {name: 'url', value: old.url, inputmode: 'url', placeholder: 'https://app.example/hooks/rollcall'});
+  const batch = make('input', {name: 'batch', value: shown.batch, inputmode: 'numeric', 'data-rule': 'Enter a whole number from 1 to 1,000.'});
+  const own = headerFields(old.headers ?? []);
   const boxes = [...new Set([...Object.keys(TYPES), ...old.types ?? []])].map(
     value => make('input', {type: 'checkbox', value, checked: old.types?.includes(value)}));
   const syncs = make('input', {type: 'checkbox', checked: shown.sync});
@@ -87,12 +89,12 @@ function settings(old, more, shown = old) {
   const content = [labelled('URL', url), make('div', {class: 'fields'}, more, labelled('Most events in a request', batch)),
     make('label', null, syncs, 'Sync: also send the present state'),
     make('p', {class: 'quiet'}, 'The receiver gets all users, groups and members now, and again whenever it has missed events. This needs all types.'),
-    make('fieldset', {class: 'fields'}, make('legend', null, 'Types', make('small', null, 'With none chosen, all are sent. Other directory.* types are always sent.')),
+    make('fieldset', {class: 'fields'}, make('legend', null, 'Types', make('small', null, 'With none chosen, all are sent. Events such as a directory’s deletion are always sent.')),
       ...boxes.map(box => make('label', null, box, box.value))), ...own.content];
   /** @param {string} method @param {string} path @param {object} [members] are added to the body. */
   function request(method, path, members) {
     const types = boxes.filter(box => box.checked).map(box => box.value), headers = own.read();
-    return !url.value.trim() ? 'URL must not be empty.' : typeof headers === 'string' ? headers : {method, path, body: {
+    return !url.value.trim() ? 'Enter a URL.' : typeof headers === 'string' ? headers : {method, path, body: {
       ...url.value.trim() !== old.url && {url: url.value.trim()},
       ...boxes.some(box => box.checked !== box.defaultChecked) && {types: types.length > 0 ? types : null},
       ...numberIn(batch) !== old.batch && {batch: numberIn(batch)},
@@ -105,7 +107,7 @@ function settings(old, more, shown = old) {
 
 /** @param {() => void} reload */
 export function create(reload) {
-  const directory = make('input', {placeholder: 'All directories'});
+  const directory = make('input', {...DIRECTORY_FIELD, placeholder: 'All directories'});
   const {content, request} = settings({url: '', types: null, batch: 1}, labelled('Directory', directory), PROPOSED);
   writeDialog({
     title: ['Create an endpoint'], action: 'Create the endpoint', content,
@@ -151,11 +153,12 @@ export const pauseOrResume = ({id, paused, paused_by: cause}, reload) => writeDi
 
 /** @type {Action} */
 export function replay({id, directory: bound}, reload) {
-  const directory = make('input', {value: bound, readonly: bound !== null}), sequence = make('input', {inputmode: 'numeric'});
+  const directory = make('input', {...DIRECTORY_FIELD, value: bound, readonly: bound !== null});
+  const sequence = make('input', {name: 'sequence', inputmode: 'numeric', 'data-rule': 'Enter the number of an event, as the directory’s History shows it.'});
   writeDialog({
     title: [`Replay events to endpoint ${id}`], action: 'Replay from there',
-    content: [paragraph('Delivery goes on with this event of the directory; History shows the numbers. Earlier events that still wait are never sent.'),
-      make('div', {class: 'fields'}, labelled('Directory', directory), labelled('Sequence', sequence))],
+    content: [paragraph('Delivery goes on with this event. The directory’s History shows the numbers. Earlier events that still wait are never sent.'),
+      make('div', {class: 'fields'}, labelled('Directory', directory), labelled('Event number', sequence))],
     call: () => ({path: `/webhooks/${id}/seek`, method: 'POST', body: {directory: directory.value.trim(), sequence: numberIn(sequence)}}),
     done: report(`Endpoint ${id} goes on from there.`, reload),
   });
@@ -163,10 +166,10 @@ export function replay({id, directory: bound}, reload) {
 
 /** @type {Action} */
 export function sync({id, directory: bound}, reload) {
-  const directory = make('input', {value: bound, readonly: bound !== null, placeholder: 'All directories'});
+  const directory = make('input', {...DIRECTORY_FIELD, value: bound, readonly: bound !== null, placeholder: 'All directories'});
   writeDialog({
     title: [`Sync endpoint ${id}`], action: 'Start the sync',
-    content: [paragraph('The receiver gets all users, groups and members again, and then deletes what it has beyond them. Events go on meanwhile.'),
+    content: [paragraph('The receiver gets all users, groups and members again, and can then delete any others that it has. Events go on meanwhile.'),
       labelled('Directory', directory)],
     call: () => ({path: `/webhooks/${id}/sync`, method: 'POST', body: {directory: directory.value.trim() || undefined}}),
     done: report(`Started a sync of endpoint ${id}.`, reload),

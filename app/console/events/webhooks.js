@@ -20,7 +20,7 @@ const PERIOD_MS = 1000;
 const WHY_PAUSED = {
   request: 'An administrator paused it.',
   410: 'The receiver answered 410 Gone.',
-  restore: 'The cluster was restored from a backup.',
+  restore: 'Rollcall was restored from a backup.',
   name_reused: 'Its directory was deleted, and another one got the name. Resume it only if this receiver may have that customer’s data.',
 };
 
@@ -42,7 +42,7 @@ function failureRow(webhook, failed, {now, reload, fails, stuck}) {
       make('div', null, outcome(failed)),
       make('p', null, 'Failing since ', moment(since),
         webhook.paused ? '. No next try while paused.' : wait < 1000 ? '. Next try now.' : `. Next try in ${duration(wait)}.`,
-        isOfSync(failed) ? ' It cannot be skipped.' : isAdmin() && !isKnown(failed) && ' Skip is offered once it is known which event is refused.')),
+        isOfSync(failed) ? ' It cannot be skipped.' : isAdmin() && !isKnown(failed) && ' You can skip the failing event once Rollcall has found out which it is.')),
     isAdmin() && isKnown(failed) && button('Skip', askToSkip, {class: 'small warns', 'aria-label': `Skip event ${sequence} of ${directory}`}));
 }
 
@@ -53,8 +53,8 @@ function card(webhook, context) {
   /** @param {string} text @param {import('./webhook.js').Action} action */
   const act = (text, action, kind = '') => (isAdmin() || action === sync) && button(text, () => action(webhook, context.reload), {class: `small ${kind}`});
   return make('section', {class: 'endpoint', 'aria-label': `Endpoint ${id}`},
-    make('h2', null, url, make('small', null, `Endpoint ${id}`), paused ? badge('paused') : failing.length > 0 && badge('failing'),
-      Boolean(webhook.syncing) && badge('syncing')),
+    make('h2', null, url, make('small', null, `Endpoint ${id}`), paused ? badge('paused', 'warn') : failing.length > 0 && badge('failing', 'bad'),
+      Boolean(webhook.syncing) && badge('syncing', 'waiting')),
     facts([
       ['Gets', `${types?.join(', ') ?? 'All events'} of ${directory ?? 'all directories'}${batch > 1 ? `, up to ${count(batch)} in a request` : ''}`],
       ['Headers', webhook.headers?.join(', ')],
