@@ -21,9 +21,12 @@ const MARKS = {
   never_connected: 'never connected', no_request_yet: 'no request yet',
 };
 
-/** The mark `application` says that `unconfirmed` has lasted for an hour, so it replaces that one. @param {string[]} marks */
+/** A mark is left out beside one of these, which says the same more exactly. @type {Record<string, string[] | undefined>} */
+const IMPLIED_BY = {unconfirmed: ['application'], cut_off: ['blocked', 'no_token'], refused_recently: ['blocked', 'refused_write']};
+
+/** @param {string[]} marks */
 function marksInWords(marks) {
-  const shown = marks.filter(mark => mark !== 'unconfirmed' || !marks.includes('application'));
+  const shown = marks.filter(mark => !IMPLIED_BY[mark]?.some(other => marks.includes(other)));
   return [...Object.keys(MARKS).filter(mark => shown.includes(mark)).map(mark => MARKS[mark]),
     ...shown.filter(mark => !(mark in MARKS)).map(mark => mark.replaceAll('_', ' '))];
 }
@@ -39,6 +42,6 @@ export const stateBadge = ({closed, connection}) => closed ? badge('Closed') : b
 export function stateCell(info) {
   const remarks = info.closed ? []
     : [...marksInWords(info.marks), ...info.match === 'userName' && info.last_request ? ['matched by user name'] : []];
-  return make('div', {class: 'wraps'}, stateBadge(info), !info.closed && (info.live === false ? 'Rehearsal' : 'Live'),
+  return make('div', {class: 'wraps'}, stateBadge(info), !info.closed && make('span', {class: 'quiet'}, info.live === false ? 'Rehearsal' : 'Live'),
     remarks.length > 0 && make('small', null, remarks.join(', ')));
 }
