@@ -9,14 +9,14 @@ import {openAs} from './warnings.js';
 const ACME = '/directories/acme';
 const SENTENCES = {
   none: 'The application has not reported whether people who left have lost their access. Check that there.',
-  disconnected: 'On TIME, the application stopped following your provider. People who leave may keep their access.',
+  disconnected: 'On TIME, the application stopped following your provider. People’s data keeps arriving here, but people who leave may keep their access.',
   remaining: 'On TIME, 1 person who had left still had access. If this lasts, tell support.',
-  unconfirmed: 'The application has not yet confirmed the latest removals. That can take ten minutes.',
+  unconfirmed: 'The application has not yet confirmed the latest removals.( They have waited since TIME.)? If that takes over ten minutes, tell support.',
   unmanaged: 'On TIME, the application had applied the removals that it could match. ' +
     'It has 1 member whom your provider does not manage, such as owners, contractors or people whose email is not verified. ' +
-    'They keep their access, even if they are listed here as leavers. Review them there.',
-  overdue: 'For 6\\d minutes, the application has not confirmed the latest removals. Tell support.',
-  confirmed: 'On TIME, the application had applied all removals listed here.',
+    'They keep their access when they leave. Review them there.',
+  overdue: 'The application has not yet confirmed the latest removals. They have waited since TIME. If that takes over ten minutes, tell support.',
+  confirmed: 'On TIME, the application had applied all removals so far.',
 };
 
 async function newCustomer(name = 'acme', settings = {}) {
@@ -41,12 +41,6 @@ async function letMinutesPass(minutes) {
   process.stdin.unref();
 }
 
-/** A page takes the time from the header `Date`, which nginx sends. Its clock does not move with the cluster's. */
-const shiftDates = (page, minutes) => page.route(`**${ACME}/report`, async route => {
-  const response = await route.fetch(), date = new Date(Date.now() + minutes * 60e3).toUTCString();
-  await route.fulfill({response, headers: {...response.headers(), date}});
-});
-
 async function says(page, state) {
   const sentence = SENTENCES[state].replace('TIME', String.raw`\d+ \w+ \d{4}, \d\d:\d\d`);
   await has(page.locator('#report'), new RegExp(`^${sentence}$`));
@@ -69,7 +63,7 @@ async function confirmsNoLaterLeaver(page, scim) {
   await page.route('**/report', route => route.fulfill({json}));
   await scim('DELETE', '/Users/3');
   await has(page, 'cy@acme.example was deleted');
-  assert.equal(await page.locator('#report').textContent(), SENTENCES.unconfirmed);
+  assert.match(await page.locator('#report').textContent(), /has not yet confirmed/);
   await page.unroute('**/report');
 }
 
@@ -152,12 +146,10 @@ export async function unconfirmedRemovals() {
     await has(it.locator('.health'), /^Connected, but removals are not confirmed$/);
     await has(it, 'For over an hour, the application has not confirmed that people who left have lost their access.');
   }
-  await shiftDates(page, 61);
   await says(page, 'overdue');
   await isForCustomers(page, 'report-warning');
   await isAccessible(staff, 'staff-warning');
   await button(staff, 'Dismiss').click();
   await button(staff, 'Dismiss the notice').click();
   await says(page, 'none');
-  await page.unrouteAll({behavior: 'ignoreErrors'});
 }

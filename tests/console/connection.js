@@ -67,16 +67,17 @@ export async function setupLink() {
   assert.equal((await send('GET', '/directories/acme', undefined, admin)).last_request, null);
   await refused(404, `${url}/Users/Users`, {userName: 'bob@acme.example'}, token);
   await has(status(page), 'Check the URL in your provider');
-  await has(page, 'Your provider uses a wrong URL');
+  await has(page, 'Copy the URL from the steps again');
   await send('POST', `${url}/Users`, withKey({userName: 'bob@acme.example'}), token);
   await send('POST', `${url}/Groups`, {displayName: 'Sales', members: [{value: '1'}, {value: '99'}]}, token);
   await has(status(page), 'Connected: 1 user, 1 group');
-  await has(page, /The group “.Sales.” lacks some of its members/);
+  await page.getByText('Earlier failed requests').click();
+  await has(page, /The group “.Sales.” arrived before some of its members/);
 
   await refused(400, `${url}/Users`, {displayName: 'Ann Lee'}, token);
   await refused(400, `${url}/Users`, {userName: 'cy@acme.example', active: 'perhaps'}, token);
   await has(status(page), 'a change failed');
-  await has(page, /Ann Lee.” could not be added: userName is missing/);
+  await has(page, /Ann Lee.” could not be added: the user name is missing/);
   await has(page, /cy@acme.example.” could not be added: an attribute is mapped wrongly/);
   await has(page, 'active must be true or false');
   await isForCustomers(page, 'setup-mapping');
@@ -226,7 +227,7 @@ export async function annIsMissing() {
   await isAccessible(page, 'refusals');
 
   await go(page, 'Directories');
-  await has(row('Acme Mills'), 'refused recently');
+  await has(row('Acme Mills'), 'failed request');
   await has(row('idle'), 'never connected');
   await has(row('late'), 'token expires soon');
   await row('calm').locator('.badge').waitFor({state: 'hidden'});
@@ -238,11 +239,11 @@ export async function annIsMissing() {
   await titled(page, 'Users');
   await search(page, 'Ann Berg');
   await link(page, 'Search the failed requests').click();
-  await has(page, /Ann Berg.” could not be added: userName is missing/);
+  await has(page, /Ann Berg.” could not be added: the user name is missing/);
   await has(page, '1 found');
   await has(page, 'write in acme');
   await search(page, 'Zoe');
-  await has(page, 'It may not be provisioned');
+  await has(page, 'may not be assigned in the provider, or may have been deleted');
   await search(page, 'lee');
   await has(page, /A.Lee@acme.example.” could not be added: the name is taken/);
   await link(page, 'Open Adam Lee').click();

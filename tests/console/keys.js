@@ -158,7 +158,7 @@ export async function importedKeys() {
   const support = await openAs('support');
   await link(support, 'Acme Mills').click();
   await has(support.getByRole('list', {name: 'Missed sign-ins'}), `ann was looked up as “${objectId('ann')}”`);
-  await has(support, 'The warning “keys” began');
+  await has(support, 'The warning “wrong external IDs” began');
   await isAccessible(support, 'support-keys');
   await link(support.getByRole('list', {name: 'Missed sign-ins'}), 'ann').click();
   await has(support, 'old-0');
@@ -167,7 +167,7 @@ export async function importedKeys() {
   await button(support, 'Release external IDs').waitFor();
   assert.equal((await get(ACME)).sign_ins.last_found, null);
   await act(support, 'Release external IDs', {}, 'Release external IDs');
-  await has(support, 'The warning “keys” ended');
+  await has(support, 'The warning “wrong external IDs” ended');
   await lacks(support, 'Missed sign-ins');
   assert.equal((await get(ACME)).unclaimed_users, 3);
   await assert.rejects(scim('GET', '/Users'), /revoked/);

@@ -91,7 +91,7 @@ export async function otherIssuer() {
   await link(support, 'acme').click();
   await has(support.getByRole('region', {name: 'People cannot sign in'}), 'In Okta, copy');
   for (const who of ['ann', 'An unknown person'])
-    await has(support.getByRole('list', {name: 'Missed sign-ins'}), `${who} was reported with other_issuer`);
+    await has(support.getByRole('list', {name: 'Missed sign-ins'}), `${who} could not be looked up: unknown issuer`);
   await isAccessible(support, 'support-other-issuer');
   await support.close();
 

@@ -148,8 +148,8 @@ async function ldap({fields, password}) {
   await showMoreActions(admin);
   await button(admin, 'Release external IDs').click();
   await button(dialog(admin), 'Release external IDs').click();
-  await has(dialog(admin), 'Choose what happens to the source');
-  await admin.getByLabel('Disconnect the source').check();
+  await has(dialog(admin), 'Choose what happens to the LDAP server');
+  await admin.getByLabel('Disconnect the LDAP server').check();
   await isAccessible(admin, 'dialog-release-source');
   await button(dialog(admin), 'Release external IDs').click();
   await admin.locator('#source').waitFor({state: 'hidden'});

@@ -18,7 +18,7 @@ async function sender(name, settings = {role: 'write', directory: 'acme'}) {
 
 /** Creates a customer whose provider has sent Ann and Bob. */
 async function newCustomer(name, live) {
-  await send('POST', '/directories', {name: 'acme', match: 'externalId', checks_sign_ins: false, provider: name, live});
+  await send('POST', '/directories', {name: 'acme', match: 'externalId', checks_sign_ins: false, provider: name, live, leavers_lose_groups: name === 'okta'});
   const scim = await sender(name);
   for (const who of ['ann', 'bob'])
     await scim('POST', '/Users', person(who));
@@ -39,9 +39,10 @@ async function revokedToken() {
   await old('POST', '/Users', person('cy'));
   await has(status(page, 'good'), 'Connected: 3 users');
   await old.revoke();
-  await assert.rejects(old('PATCH', '/Users/1', replace('active', false)), /revoked/);
+  await assert.rejects(old('GET', '/Users/1'), /revoked/);
   await has(status(page, 'bad'), 'Your provider uses a revoked token');
   assert.ok(!(await ticks(page)).includes('Connect'));
+  await assert.rejects(old('PATCH', '/Users/1', replace('active', false)), /revoked/);
   await has(page.getByRole('list', {name: 'People to check'}), /ann@acme.example is still active, because the deactivation or deletion failed/);
   await isForCustomers(page, 'state-revoked');
 
@@ -98,7 +99,9 @@ async function missedLeaver() {
   await isForCustomers(page, 'dialog-state-dismiss');
   await button(dialog(page), 'Dismiss them').click();
   await has(status(page, 'good'), 'Connected: 2 users');
+  await has(status(page), 'A mistyped token leaves no trace');
   await lacks(page, 'Check these people');
+  await has(page, 'You are done');
 }
 
 /** Sends a group whose member is unknown, and waits until that is listed. Workers have then had time to report earlier requests. */
@@ -153,7 +156,7 @@ async function solvedFailures() {
   await isForCustomers(page, 'state-waiting');
   await scim('POST', '/Users', person('ann'));
   await sendEarlyGroup(scim);
-  await has(status(page, 'good'), 'A mistyped token leaves no trace');
+  await has(status(page, 'good'), 'Connected: 1 user, 1 group');
   await has(earlier, 'Earlier failed requests');
   assert.doesNotMatch(await page.locator('main').innerText(), /some of its members/);
 
