@@ -24,7 +24,7 @@ const NAMED = 3;
 const KINDS = {unknown: 'unknown', blocked: 'bad', waiting: 'waiting', attention: 'warn', good: 'good'};
 const NEW_TOKEN = 'No changes arrive. Save a valid token in your provider, test the connection, and retry what has failed.';
 /** A request with an unknown token cannot be attributed to a directory. */
-const CHECK_TOKEN = 'If your provider reports an error that is not shown here, enter its token and the URL again. A mistyped token leaves no trace on this page.';
+const CHECK_TOKEN = 'If your provider reports an error, check its token. A mistyped token leaves no trace here.';
 
 /** @param {string | null} [time] */
 const textOf = time => (when(time ?? '') || null)?.textContent;
@@ -58,7 +58,7 @@ const sendsFiles = ({source, provider}) => source ? source.type === 'file' : isF
 function haltOf(context) {
   const {info, connection: {state}} = context;
   if (info.closed)
-    return {headline: 'This connection is closed', remark: 'Nothing arrives any more. To connect again, ask support.',
+    return {headline: 'This connection is closed', remark: 'Nothing arrives any more. To open it again, connect your provider with a new token.',
       forStaff: 'The provider’s tokens and the set-up links were revoked, so nothing arrives any more. Users and groups stay. A new token for the provider reopens the directory.'};
   if (info.frozen)
     return {kind: 'warn', headline: 'Paused for maintenance', remark: 'For now, users, groups and tokens cannot be changed. ' +
@@ -172,12 +172,12 @@ function doubtOf(context) {
 /** @param {Context} context @returns {Words} */
 function successOf(context) {
   const {info, source, connection: {wrote}} = context, unmatched = unclaimedOf(info), sender = sendsFiles(context) ? 'file' : 'provider';
-  const headline = hasSentPeople(context) ? `Connected: ${totalsOf(info)}` : 'Connected', hint = source ? '' : CHECK_TOKEN;
+  const headline = hasSentPeople(context) ? `Connected: ${totalsOf(info)}` : 'Connected', hint = !source && info.live ? CHECK_TOKEN : '';
   if (wrote && info.users + info.groups > unmatched)
     return {headline, hint, remark: (unmatched > 0 ? `Your ${sender} has not provisioned ${counted(unmatched, 'older account')}. ` : '') +
       `The last change arrived on ${textOf(wrote)}.`};
   if (!source)
-    return {headline, hint, remark: 'Your provider has used its token. Now assign people to the application.'};
+    return {headline, hint, remark: 'Your provider has used its token. Now assign people to the application. If its test failed, check the URL.'};
   return {headline, remark: sendsFiles(context) ? 'The last file had nobody who is active. Check its statuses and dates.'
     : 'The last run found nobody. Check which people are selected.'};
 }
