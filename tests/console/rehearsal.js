@@ -59,7 +59,7 @@ export async function path() {
 
   await page.getByLabel('Okta').click();
   await askToGoLive(page);
-  for (const text of ['This deactivates 4 accounts', 'nobody would be active', /No group with members has the roles “.Admin.”, “.Billing.”\./])
+  for (const text of ['This deactivates 4 accounts', 'nobody would be active', /No group with active members has the roles “.Admin.”, “.Billing.”\./])
     await has(dialog(page), text);
   await lacks(dialog(page), 'would regain old roles');
   await button(page, 'Cancel').click();
@@ -86,7 +86,7 @@ export async function path() {
   await lookUp('acme', {externalId: '00u-Ann'});
   await isAt(page, 'Give roles');
   await giveRole(page, 'Owners', 'Admin');
-  await has(page, /No group with members has the role “.Billing.”\./);
+  await has(page, /No group with active members has the role “.Billing.”\./);
   await check(page, 'zoe&id=1', 'Nobody with this user name or email');
   await check(page, 'bob+it@acme.example', 'e1041', /^Member: .default role.$/);
   await check(page, ' ANN@acme.example ', 'Ann Lee has arrived.',

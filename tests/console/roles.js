@@ -55,7 +55,7 @@ export async function roles() {
   await button(support, 'Done').click();
 
   await button(page, 'Change roles').click();
-  await has(groups(page, 'Groups without roles'), '1 person, and everybody in 1 subgroup');
+  await has(groups(page, 'Groups without roles'), '1 member, and everybody in 1 subgroup');
   await button(page, 'Choose roles of Engineering').click();
   await box(page, 'Manages billing, settings and <all> projects.').check();
   await has(dialog(page), 'Everybody outside it will have no role');
@@ -86,7 +86,7 @@ export async function roles() {
     await link(support, name).click();
     await has(support, text);
   }
-  await has(support, 'Given the role admin by setup-link');
+  await has(support, 'Given the role Admin by setup-link');
   await isAccessible(support, 'user-roles');
 
   await button(page, 'Change roles of Engineering').click();
@@ -97,11 +97,11 @@ export async function roles() {
   await send('PUT', '/directories/acme/mappings/g3', {roles: ['admin']});
   await button(page, 'Change roles of Engineering').click();
   await box(page, 'Admin').uncheck();
-  await has(dialog(page), /All other groups with the role “.Admin.” are empty/);
+  await has(dialog(page), /No other group with the role “.Admin.” has an active member/);
   await save(page);
   await hears('ann: member', 'bob: member');
   await has(support, 'Member, by default');
-  await has(support, 'before: admin');
+  await has(support, 'Before: Admin');
 
   await page.getByRole('searchbox').fill('&d <b>+</b> 100%');
   await has(page, '1 found');
@@ -126,7 +126,7 @@ export async function manyGroups() {
   const page = await newLink({may_map: true}), search = text => page.getByRole('searchbox').fill(text);
   await page.setViewportSize({width: 400, height: 800});
   await openStep(page, 'Give roles');
-  await has(groups(page, 'Groups with roles'), '1 person');
+  await has(groups(page, 'Groups with roles'), '1 active person');
   await button(page, 'Show more of the groups without roles').click();
   await groups(page, 'Groups without roles').nth(59).waitFor();
   for (const [text, result] of [['team', '714 found'], ['nowhere', 'No such group'], ['LES 4997', /^1 found/], ['sales', '4,286 found']]) {
@@ -142,6 +142,7 @@ export async function manyGroups() {
   assert.deepEqual((await get('/directories/acme/mappings/g5000')).roles, ['role-9']);
   await button(page, 'Change roles of Sales').click();
   await box(page, 'role-9').uncheck();
+  await lacks(dialog(page), 'Checking who would lose a role');
   assert.equal(await dialog(page).locator('.marked').count(), 0);
 }
 

@@ -1,12 +1,13 @@
 // The pages for the catalogue of roles, and for the roles of one directory.
 
 import {ask, askAll, explain} from '../parts/api.js';
-import {rolePicker} from '../directory/roles/catalogue.js';
+import {quotedTitle, rolePicker} from '../directory/roles/catalogue.js';
 import {labelled, writeDialog} from '../parts/dialog.js';
 import {findInAll, list} from '../parts/list.js';
+import {lossNotice} from '../directory/roles/losses.js';
 import {mappingEditor, rehearsalInWords} from '../directory/roles/mappings.js';
 import {button, fill, heading, make, named, toast} from '../parts/page.js';
-import {reviewButton} from '../directory/roles/review.js';
+import {askOverview, reviewButton} from '../directory/roles/review.js';
 import {ruleEditor} from '../directory/roles/rules.js';
 import {isAdmin} from '../session.js';
 
@@ -23,8 +24,9 @@ const COMMON = '/roles';
  */
 function edit(path, old, reload) {
   const isOwn = path !== COMMON;
-  const name = make('input', {required: true, placeholder: isOwn ? '_team:admin' : 'admin', autocapitalize: 'none'});
-  const title = make('input', {placeholder: 'Administrator', value: old?.display_name}), description = make('input', {value: old?.description});
+  const name = make('input', {name: 'name', required: true, 'data-taken': 'Another role has this name.', placeholder: isOwn ? '_team:admin' : 'admin', autocapitalize: 'none'});
+  const title = make('input', {name: 'display_name', placeholder: 'Administrator', value: old?.display_name});
+  const description = make('input', {name: 'description', value: old?.description});
   writeDialog({
     title: [old ? `Edit the role ${old.name}` : 'Create a role'], action: old ? 'Save' : 'Create the role',
     content: [make('div', {class: 'fields'}, !old && labelled('Name', name), labelled('Display name', title)), labelled('Description', description),
@@ -46,14 +48,22 @@ function edit(path, old, reload) {
   });
 }
 
-/** @param {string} path is that of the catalogue. @param {Role} role @param {() => void} reload */
-function remove(path, {name}, reload) {
+/** Says who loses a custom role that is deleted. @param {string} directory @param {string} name */
+const roleLosses = (directory, name) => lossNotice(directory, async () => {
+  const {info, roles} = await askOverview(directory);
+  /** @template {{roles: string[]}} S @param {S} source */
+  const strip = source => ({...source, roles: source.roles.filter(role => role !== name)});
+  return roles.ok ? {info, roles: roles.body, atStake: [name], change: ({groups, rules}) => ({groups: groups.map(strip), rules: rules?.map(strip)})} : null;
+});
+
+/** @param {string} path is that of the catalogue. @param {Role} role @param {() => void} reload @param {string} directory */
+function remove(path, {name}, reload, directory) {
   const unmaps = make('input', {type: 'checkbox'});
   writeDialog({
     title: [`Delete the role ${name}?`], action: 'Delete the role', danger: true,
     content: path === COMMON
       ? [make('p', null, 'Customers can no longer choose it. A role that a directory uses cannot be deleted.')]
-      : [make('p', null, 'The customer can no longer choose it. A role in use is deleted only if you tick the box.'),
+      : [make('p', null, 'The customer can no longer choose it. A role in use is deleted only if you tick the box.'), roleLosses(directory, name).element,
         make('label', null, unmaps, 'Also take it from all groups and rules, so that people lose it')],
     call: () => ({path: `${path}/${name}${unmaps.checked ? '?unmap=true' : ''}`, method: 'DELETE'}),
     done() {
@@ -75,7 +85,7 @@ function roleList(view, path, empty, onChange) {
   }
   /** @param {string} verb @param {typeof remove} action @param {Role} role */
   const act = (verb, action, role) =>
-    button(verb, () => action(path, role, reload), {class: 'small', 'aria-label': `${verb} ${role.name}`});
+    button(verb, () => action(path, role, reload, view.directory), {class: 'small', 'aria-label': `${verb} ${role.name}`});
   const roles = list(view, {
     name: 'Roles', one: 'role', search: 'Any part of a role’s name or description', empty: [empty], everyMs: 5000,
     find: findInAll(path, role => [role.name, role.display_name, role.description].join(' ')),
@@ -94,7 +104,7 @@ function roleList(view, path, empty, onChange) {
 export function rolesPage(view) {
   const {element, create} = roleList(view, COMMON,
     'There are no roles yet. Create those of your application, so that customers can give them to their groups.');
-  fill(view.root, heading('Shared roles', ['The catalogue from which every customer can give roles'], create), element);
+  fill(view.root, heading('Shared roles', ['Every customer can give these roles to its people'], create), element);
 }
 
 /** @param {View} view @param {() => void} reload */
@@ -106,10 +116,17 @@ async function chooseDefault({directory, signal}, reload) {
     return;
   const picker = rolePicker([{name: '', display_name: 'No role'}, ...roles.body], [info.body.default_role ?? ''],
     'radio');
+  const old = info.body.default_role, effect = make('div');
+  picker.element.onchange = () => {
+    const nextDefault = picker.chosen()[0] || null, isLost = old && old !== nextDefault;
+    const scope = {info: info.body, roles: roles.body, atStake: [old], nextDefault, change: () => ({})};
+    fill(effect, isLost && lossNotice(directory, async () => scope).element,
+      isLost && nextDefault && make('p', null, `Whoever has no other role gets ${quotedTitle(roles.body, nextDefault)} instead.`));
+  };
   writeDialog({
     title: [`Default role of ${directory}`], action: 'Save',
     content: [make('p', null, 'Active users get it if no group or rule gives them a role. ',
-      info.body.live === false ? rehearsalInWords(info.body) : 'So give the administrators’ group its role first.'), picker.element],
+      info.body.live === false ? rehearsalInWords(info.body) : 'So give the administrators’ group its role first.'), picker.element, effect],
     call: () => ({path, method: 'PATCH', body: {default_role: picker.chosen()[0] || null}}),
     done() {
       toast('Saved.');

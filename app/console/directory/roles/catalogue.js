@@ -6,7 +6,7 @@ import {badge, count, make, named, setText} from '../../parts/page.js';
 
 /** @typedef {{name: string, display_name?: string | null, description?: string | null}} Role */
 
-const CHOSEN_MAX = 64, SEARCHED_FROM = 9, BADGES_SHOWN = 6;
+const CHOSEN_MAX = 64, SEARCHED_FROM = 9, BADGES_SHOWN = 6, NAMED = 5;
 
 /** Reads the common and the own roles into one answer. @param {string} directory @param {boolean} withOwn */
 export async function askRoles(directory, withOwn) {
@@ -35,6 +35,15 @@ export function titleOf(roles, name) {
     return title || name;
   return `${title} (${prefix && twins.every(twin => prefixOf(twin.name) !== prefix) ? prefix : name})`;
 }
+
+/** Quotes a user's text, and isolates its direction. @param {string} text */
+export const quoted = text => `“\u2068${text}\u2069”`;
+/** @param {Role[]} roles @param {string} name */
+export const quotedTitle = (roles, name) => quoted(titleOf(roles, name));
+
+/** Returns the first texts as in `A, B and C`, and counts the others. @param {string[]} texts */
+export const inWords = (texts, most = NAMED) => new Intl.ListFormat('en-GB').format(
+  texts.length > most ? [...texts.slice(0, most), `${count(texts.length - most)} more`] : texts);
 
 /** Returns the roles by prefix, first those without one. @param {Role[]} roles */
 export function byPrefix(roles) {

@@ -2,10 +2,11 @@
 
 import {ask, askAll, nextQuery} from '../../parts/api.js';
 import {withUsers} from './attributes.js';
-import {askRoles, faultOf, rolePicker, titleOf} from './catalogue.js';
+import {askRoles, faultOf, inWords, quotedTitle, rolePicker, titleOf} from './catalogue.js';
 import {writeDialog} from '../../parts/dialog.js';
 import {keepLoaded} from '../../parts/feed.js';
 import {TYPING_MS} from '../../parts/list.js';
+import {editNotice} from './losses.js';
 import {badge, button, count, counted, fill, make, named, setText, toast, update, when} from '../../parts/page.js';
 
 /**
@@ -13,10 +14,10 @@ import {badge, button, count, counted, fill, make, named, setText, toast, update
  * @typedef {import('./catalogue.js').Role} Role
  * @typedef {import('./attributes.js').Rule} Rule
  * @typedef {{id: string, displayName: string, externalId?: string | null, members: number, users: number, groups: number, roles: string[],
- *   replaced?: boolean}} Group
+ *   replaced?: boolean, version?: string, active_users?: number, active_users_partial?: boolean}} Group Only a group with roles has the last four.
  * @typedef {{roles: Role[], mapped: Group[], rules: Rule[], rulesTag: string, defaultRole: string | null,
  *   info: any}} Choices `rulesTag` is the ETag of the rules.
- * @typedef {{group: string, displayName: string, externalId: string, roles: string[], expires: string}} Waiting
+ * @typedef {{group: string, displayName: string, externalId: string, roles: string[], expires: string, version: string}} Waiting
  * @typedef {object} Host is the page that shows the editor.
  * @property {string} directory
  * @property {AbortSignal} signal
@@ -32,7 +33,7 @@ const POLL_MS = 5000, SHOWN_FIRST = 10, SHOWN_MORE = 50, PAGE_MAX = 1000, GAPS_N
 const RANKED = 5000;
 
 /** @param {{was_live: boolean}} info */
-export const rehearsalInWords = ({was_live}) => was_live ? 'The connection has been live, so roles change at once, even in this rehearsal.'
+export const rehearsalInWords = ({was_live}) => was_live ? 'The connection has been live before, so a change of roles takes effect at once.'
   : 'Roles take effect once the connection has gone live.';
 
 /** @param {Choices} choices */
@@ -41,13 +42,20 @@ export const effectOf = ({info}) => info.live === false ? rehearsalInWords(info)
 /** @param {Choices} choices */
 export const givesRoles = ({mapped, rules, defaultRole}) => mapped.length + rules.length > 0 || Boolean(defaultRole);
 
-/** Returns the mapped groups that have members, and the rules that apply to somebody. @param {Choices} choices */
-export const sourcesInUse = ({mapped, rules}) =>
-  [...mapped.filter(({members}) => members > 0), ...rules.filter(({users}) => users)];
+/** A host that still runs 0.14.0 counts only the members. @param {Group} group */
+const hasActive = ({members, active_users = members, active_users_partial}) => active_users > 0 || Boolean(active_users_partial);
+
+/** Returns the groups and rules that give their roles to somebody. @param {Choices} choices */
+export const sourcesInUse = ({mapped, rules}) => [...mapped.filter(hasActive), ...rules.filter(({users}) => users)];
 
 /** @param {Group} group */
-const sizeOf = ({users, groups}) =>
-  [(users || !groups) && counted(users, 'person', 'people'), groups && `everybody in ${counted(groups, 'subgroup')}`].filter(Boolean).join(', and ');
+function sizeOf({users, groups, active_users, active_users_partial}) {
+  const subgroups = counted(groups, 'subgroup');
+  if (active_users === undefined)
+    return [(users || !groups) && counted(users, 'member'), groups && `everybody in ${subgroups}`].filter(Boolean).join(', and ');
+  const active = `${active_users_partial ? 'at least ' : ''}${active_users === 0 ? 'no active person' : counted(active_users, 'active person', 'active people')}`;
+  return groups ? `${active}, including those of ${subgroups}` : users > active_users ? `${active}, and ${count(users - active_users)} deactivated` : active;
+}
 
 /** Groups of one name differ in the provider's ID. @param {Group} group */
 const keyOf = ({externalId}) => externalId && `External ID: \u2068${externalId}\u2069`;
@@ -57,16 +65,16 @@ const keyOf = ({externalId}) => externalId && `External ID: \u2068${externalId}\
  * @param {Choices} choices @param {'group' | 'rule'} noun
  * @param {Group | Rule | undefined} old is its entry in the choices. @param {string[]} wanted
  */
-export function warningsOf(choices, noun, old, wanted) {
+function warningsOf(choices, noun, old, wanted) {
   const {roles, mapped, rules, defaultRole} = choices;
   if (!givesRoles(choices) && wanted.length > 0)
     return [`This is the first ${noun} with a role. ` +
       'Everybody outside it will have no role, so begin with your administrators.'];
   return (old?.roles ?? []).filter(name => !wanted.includes(name)).flatMap(name => {
     const alsoGives = (/** @type {Group | Rule} */ other) => other !== old && other.roles.includes(name);
-    const title = `“\u2068${titleOf(roles, name)}\u2069”`;
+    const title = quotedTitle(roles, name);
     const cause = rules.some(alsoGives) ? `No other group or rule gives anybody the role ${title}`
-      : mapped.some(alsoGives) ? `All other groups with the role ${title} are empty`
+      : mapped.some(alsoGives) ? `No other group with the role ${title} has an active member`
         : `This is the last ${noun} with the role ${title}`;
     return sourcesInUse(choices).some(alsoGives) ? []
       : `${cause}. If you save, ${name === defaultRole ? 'only people without another role' : 'nobody'} will have it.`;
@@ -76,29 +84,66 @@ export function warningsOf(choices, noun, old, wanted) {
 /** Returns a sentence about the roles that nobody gets, if there are any. @param {Choices} choices */
 export function gapsOf(choices) {
   const {roles, rules, defaultRole} = choices, given = new Set(sourcesInUse(choices).flatMap(source => source.roles));
-  const start = rules.length > 0 ? 'No group or rule gives anybody' : 'No group with members has';
-  const titles = roles.filter(({name}) => !given.has(name) && name !== defaultRole).map(({name}) => `“\u2068${titleOf(roles, name)}\u2069”`);
+  const start = rules.length > 0 ? 'No group or rule gives anybody' : 'No group with active members has';
+  const titles = roles.filter(({name}) => !given.has(name) && name !== defaultRole).map(({name}) => quotedTitle(roles, name));
   return titles.length === 0 ? [] : [`${start} the role${titles.length > 1 ? 's' : ''} ${
     titles.slice(0, GAPS_NAMED).join(', ')}${
     titles.length > GAPS_NAMED ? ` and ${titles.length - GAPS_NAMED} more` : ''}.`];
 }
 
+/**
+ * Returns the part of a dialog that says what other roles for a group or a rule would mean, and a function that shows it for some roles.
+ * @param {string} directory @param {Choices} choices @param {'group' | 'rule'} noun @param {Group | Rule | undefined} old
+ */
+export function effectNotice(directory, choices, noun, old) {
+  const notice = editNotice(directory, {info: choices.info, roles: choices.roles, atStake: old?.roles ?? []});
+  /** @param {string[]} wanted @param {import('./losses.js').Change} change @param {boolean} [isMoved] is true if a rule gets another condition. */
+  const show = (wanted, change, isMoved) =>
+    notice.show(warningsOf(choices, noun, old, wanted), isMoved || old?.roles.some(role => !wanted.includes(role)) ? change : null, !isMoved);
+  return {element: notice.element, show};
+}
+
+/** Returns the sentence that follows a conflict. @param {Role[]} roles @param {string[]} stored */
+export const storedInWords = (roles, stored) => stored.length === 0 ? 'It now gives no role.'
+  : `It now gives ${inWords(stored.map(name => quotedTitle(roles, name)))}.`;
+
+/** A write applies only to the roles that were shown. @param {{version?: string}} [mapping] @returns {Record<string, string>} */
+const conditionOn = mapping => !mapping ? {'If-None-Match': '*'} : mapping.version ? {'If-Match': mapping.version} : {};
+
 /** @param {Host} host @param {Choices} choices @param {Group} group @param {() => void} then */
 function chooseRoles({directory, explain, isForCustomer}, choices, group, then) {
-  const old = choices.mapped.find(({id}) => id === group.id), warnings = make('div', {role: 'alert'});
-  const picker = rolePicker(choices.roles, old?.roles ?? []);
-  picker.element.onchange = () => fill(warnings,
-    ...warningsOf(choices, 'group', old, picker.chosen()).map(text => make('p', {class: 'marked'}, text)));
-  writeDialog({
+  const path = `/directories/${directory}/mappings/${group.id}`, form = make('div');
+  let {old, picker} = showStored();
+
+  function showStored() {
+    const old = choices.mapped.find(({id}) => id === group.id), picker = rolePicker(choices.roles, old?.roles ?? []);
+    const effect = effectNotice(directory, choices, 'group', old);
+    picker.element.onchange = () => {
+      const roles = picker.chosen();
+      effect.show(roles, ({groups}) => ({groups: groups.map(it => it.id === group.id ? {...it, roles} : it)}));
+    };
+    fill(form, make('p', null, `This group has ${sizeOf(old ?? group)}. ${effectOf(choices)} Deactivated people get no role.`), picker.element, effect.element);
+    return {old, picker};
+  }
+
+  const dialog = writeDialog({
     title: ['Roles of ', named(group.displayName)], action: 'Save', explainPlainly: isForCustomer ? explain : undefined,
-    content: [make('p', {class: 'quiet'}, keyOf(group)),
-      make('p', null, `This group has ${sizeOf(group)}. ${effectOf(choices)} Deactivated people get no role.`),
-      picker.element, warnings],
+    content: [make('p', {class: 'quiet'}, keyOf(group)), form],
     call() {
-      const roles = picker.chosen(), path = `/directories/${directory}/mappings/${group.id}`;
-      if (old && roles.length === 0)
-        return {path, method: 'DELETE'};
-      return faultOf(roles) || {path, method: 'PUT', body: {roles}};
+      const roles = picker.chosen();
+      // Unlike a DELETE, a PUT without roles gets 412 too if somebody else has taken the roles away.
+      return (old && roles.length === 0 ? '' : faultOf(roles)) || {path, method: 'PUT', headers: conditionOn(old), body: {roles}};
+    },
+    async conflict() {
+      const fresh = await askChoices(directory);
+      if ('ok' in fresh)
+        return void dialog.warn(explain(fresh));
+      choices = fresh;
+      ({old, picker} = showStored());
+      dialog.showCall();
+      dialog.warn(`Somebody else changed the roles of this group meanwhile, so nothing of yours was saved. ${
+        storedInWords(choices.roles, old?.roles ?? [])} Choose again if you still want a change.`);
+      then();
     },
     done() {
       toast('Saved the roles of ', named(group.displayName), '.');
@@ -146,7 +191,7 @@ function groupList(title, open, reload) {
   /** @param {Group} group @param {Role[]} roles */
   const item = (group, roles, verb = group.roles.length > 0 ? 'Change roles' : 'Choose roles') => make('li', null,
     make('div', null, make('b', null, named(group.displayName)), ...group.roles.map(name => badge(titleOf(roles, name), 'role')),
-      group.replaced && badge('replaced'),
+      group.replaced && badge('sent with another ID', 'warn'),
       make('small', {id: `about-${group.id}`}, sizeOf(group), group.externalId && ` · ${keyOf(group)}`)),
     open && button(verb, () => open(group), {class: 'small', 'data-group': group.id, 'aria-label': `${verb} of ${group.displayName}`,
       'aria-describedby': `about-${group.id}`}));
@@ -163,25 +208,43 @@ function groupList(title, open, reload) {
   return list;
 }
 
+/** @param {Host} host @param {Waiting} mapping @param {Role[]} roles @param {() => void} reload */
+function forgetRoles({directory, explain, isForCustomer}, mapping, roles, reload) {
+  const path = `/directories/${directory}/mappings`, what = make('p');
+  const showStored = () => setText(what,
+    `If the provider sends this group again, it will no longer get ${inWords(mapping.roles.map(name => quotedTitle(roles, name)))} back.`);
+  showStored();
+  const dialog = writeDialog({
+    title: ['Forget the roles of ', named(mapping.displayName), '?'], action: 'Forget the roles', danger: true, content: [what],
+    call: () => ({path: `${path}/${mapping.group}`, method: 'DELETE', headers: conditionOn(mapping)}),
+    async conflict() {
+      const answer = await askAll(`${path}?waiting=true`);
+      const stored = answer.ok && answer.body.find((/** @type {Waiting} */ {group}) => group === mapping.group);
+      mapping = stored || mapping;
+      showStored();
+      dialog.showCall();
+      dialog.warn(!answer.ok ? explain(answer) : stored ? 'These roles changed meanwhile, so nothing was forgotten. Check them, and confirm again.'
+        : 'These roles no longer wait for the group.');
+      reload();
+    },
+    done: reload, explainPlainly: isForCustomer ? explain : undefined,
+  });
+}
+
 /**
  * Returns the list of the mappings that wait for a deleted group.
  * @param {Host} host @param {Waiting[]} mappings @param {Role[]} roles @param {() => void} reload
  */
-function waitingList({directory, explain, isForCustomer, isReadOnly}, mappings, roles, reload) {
-  const drop = (/** @type {Waiting} */ {group, displayName}) => writeDialog({
-    title: ['Forget the roles of ', named(displayName), '?'], action: 'Forget the roles', danger: true,
-    content: [make('p', null, 'If this group is provisioned again, it will have no role.')],
-    call: () => ({path: `/directories/${directory}/mappings/${group}`, method: 'DELETE'}),
-    done: reload, explainPlainly: isForCustomer ? explain : undefined,
-  });
+function waitingList(host, mappings, roles, reload) {
+  const drop = (/** @type {Waiting} */ mapping) => forgetRoles(host, mapping, roles, reload);
   const item = (/** @type {Waiting} */ it) => make('li', null,
     make('div', null, make('b', null, named(it.displayName)),
       ...it.roles.map(name => badge(titleOf(roles, name), 'role')),
       make('small', null, 'Until ', when(it.expires), ' · External ID: ', named(it.externalId))),
-    !isReadOnly && button('Forget roles', () => drop(it),
+    !host.isReadOnly && button('Forget roles', () => drop(it),
       {class: 'small', 'aria-label': `Forget roles of ${it.displayName}`}));
   return mappings.length === 0 ? [] : [make('h3', null, 'Deleted groups'),
-    make('p', null, 'If one of these is provisioned again in time, it has these roles again.'),
+    make('p', null, 'If the provider sends one of these groups again in time, the group gets its roles back.'),
     make('ul', {class: 'plain', 'aria-label': 'Deleted groups'}, ...mappings.map(item))];
 }
 
@@ -189,7 +252,7 @@ function waitingList({directory, explain, isForCustomer, isReadOnly}, mappings, 
 const summaryOf = ({roles, mapped, rules, defaultRole, info}) => roles.length === 0
   ? 'There are no roles to choose from yet.'
   : `People get the roles of all their groups, also through subgroups${rules.length > 0 ? ', and of rules' : ''}. ${
-    defaultRole ? `Everybody else has the role “\u2068${titleOf(roles, defaultRole)}\u2069”.`
+    defaultRole ? `Everybody else has the role ${quotedTitle(roles, defaultRole)}.`
       : mapped.length + rules.length > 0 ? 'Everybody else has no role.' : 'No group has a role.'}${
     info.live === false ? ` ${rehearsalInWords(info)}` : ''}`;
 
@@ -230,11 +293,12 @@ export function mappingEditor(host, onLoad) {
     rule.hidden = body.hidden;
     if ('ok' in choices || !answer.ok)
       return setText(notice, explain('ok' in choices ? choices : answer));
-    const all = new Map(choices.mapped.filter(group => group.displayName.toLowerCase().includes(lower)).concat(groups).map(group => [group.id, group]));
+    const matching = choices.mapped.filter(group => group.displayName.toLowerCase().includes(lower));
+    const details = new Map(choices.mapped.map(group => [group.id, group]));
+    const all = new Map([...matching, ...groups].map(group => [group.id, details.get(group.id) ?? group]));
     const rank = (/** @type {Group} */ group) => Number(group.displayName.toLowerCase() !== lower);
     const found = [...all.values()].sort((a, b) => rank(a) - rank(b)), focused = document.activeElement?.getAttribute('data-group');
-    const replaced = new Set(choices.mapped.filter(group => group.replaced).map(({id}) => id));
-    mapped.show(found.filter(({roles}) => roles.length > 0).map(group => ({...group, replaced: replaced.has(group.id)})), choices.roles);
+    mapped.show(found.filter(({roles}) => roles.length > 0), choices.roles);
     others.show(found.filter(({roles}) => roles.length === 0), choices.roles);
     if (deleted.ok)
       update(waiting, [deleted.body, choices.roles], () => waitingList(host, deleted.body, choices.roles, reload));

@@ -17,7 +17,7 @@ const OUTSIDE_DOMAINS = 'the email is in no verified domain, so the person may h
 
 /**
  * Returns a user's roles. Until a directory has been live, the answer has none, so they are worked out from its groups
- * and rules; with `more_groups`, some may then be missing. An unclaimed user gets none, because going live deactivates it.
+ * and rules; with `more_groups`, some may then be missing. An unmatched user gets none, because going live deactivates it.
  * @param {Access} access @param {string | null} [defaultRole] @param {string} [match] is the directory's setting.
  */
 export function rolesOf({user, allowed, roles, groups, rules = [], more_groups}, defaultRole, match) {
@@ -136,23 +136,29 @@ async function askOmissions(directory) {
   return make('p', {class: 'marked'}, `It omits ${counted(total, 'member')} whom only the application knows, such as owners or guests.`);
 }
 
+/** Returns the choice between commas and semicolons, and a function that reads it. */
+export function separatorField() {
+  const select = make('select', null, make('option', {value: ','}, 'Commas'), make('option', {value: ';'}, 'Semicolons'));
+  select.value = LOCAL_SEPARATOR;
+  const element = make('div', null, labelled('Separator', select),
+    make('p', {class: 'quiet'}, 'If your spreadsheet shows everything in one column, choose the other separator.'));
+  return {element, read: () => select.value};
+}
+
 /** @param {import('./mappings.js').Host} host @param {boolean} needsDomains */
 function askForSeparator(host, needsDomains) {
   const omissions = make('div', {role: 'status'}, make('p', null, 'Counting the members whom it omits …'));
   askOmissions(host.directory).then(text => fill(omissions, text));
-  const separator = make('select', null, make('option', {value: ','}, 'Commas'), make('option', {value: ';'}, 'Semicolons'));
-  separator.value = LOCAL_SEPARATOR;
+  const separator = separatorField();
   function confirm() {
     dialog.close();
-    downloadReview(host, separator.value, needsDomains);
+    downloadReview(host, separator.read(), needsDomains);
   }
   const dialog = openDialog(['Download the access review'],
     make('p', null, make('b', null, 'This CSV file describes the directory, and not the application.'),
       ' It lists the active people, their roles, and what gives each role. The application may have given some of them no login. ' +
-      'The column in_effect names known doubts, such as an email outside the verified domains.'),
-    omissions,
-    labelled('Separator', separator),
-    make('p', {class: 'quiet'}, 'If your spreadsheet shows everything in one column, choose the other separator.'),
+      'The last column says whether a role is in effect, and names any doubt, such as an email outside the verified domains.'),
+    omissions, separator.element,
     make('div', {class: 'actions'}, button('Cancel', event => event.detail < 2 && dialog.close()),
       button('Download', event => event.detail < 2 && confirm(), {class: 'primary'})));
 }

@@ -5,7 +5,7 @@ import {askValues, ATTRIBUTES, conditionOf, folded} from './attributes.js';
 import {faultOf, roleBadges, rolePicker} from './catalogue.js';
 import {labelled, writeDialog} from '../../parts/dialog.js';
 import {hasWords} from '../../parts/list.js';
-import {askChoices, effectOf, warningsOf} from './mappings.js';
+import {askChoices, effectNotice, effectOf, storedInWords} from './mappings.js';
 import {button, copyable, count, counted, fill, make, named, setText, toast, update} from '../../parts/page.js';
 import {ENTRA_ROLES} from '../providers.js';
 
@@ -28,15 +28,15 @@ const keyOf = ({attribute, value}) => folded(`${attribute} ${value}`);
 /** @param {number} users */
 const holdersInWords = users => `${users === 0 ? 'No active person has'
   : counted(users, 'active person has', 'active people have')} this value.`;
-/** @param {string[]} texts */
-const marked = texts => texts.map(text => make('p', {class: 'marked'}, text));
+/** Returns the change that gives a rule these roles. @param {Rule | undefined} old @param {string[]} roles @returns {import('./losses.js').Change} */
+const withRoles = (old, roles) => ({rules = []}) => ({rules: rules.map(rule => old && keyOf(rule) === keyOf(old) ? {...rule, roles} : rule)});
 
 /** Returns the fields of a condition, which offer the provider's values. @param {any} info @param {Rule} [old] */
 function conditionFields(info, old) {
   const select = make('select', null,
     ...[...ATTRIBUTES, ['', 'Another attribute']].map(([value, text]) => make('option', {value}, text)));
   const path = make('input', {value: old?.attribute, placeholder: 'urn:…:User:name', autocapitalize: 'none'});
-  const input = make('input', {value: old?.value}), pathField = labelled('Path of an extension’s attribute', path);
+  const input = make('input', {value: old?.value}), pathField = labelled('Full name of the attribute', path);
   const note = make('p', {class: 'quiet', role: 'status'}), offers = make('div', {class: 'chips'});
   const entra = make('div', null, make('p', null, 'In Entra ID, map ', make('b', null, 'roles'),
     ' with this expression. Otherwise it never takes a role away.'), copyable(ENTRA_ROLES, 'the expression'));
@@ -111,8 +111,9 @@ function ruleDialog({host: {directory, explain, isForCustomer}, choices, old, th
       const fresh = await askChoices(directory);
       if ('ok' in fresh)
         return void warn(explain(fresh));
-      if (`${fresh.rules.find(isOld)?.roles}` !== `${old?.roles}`)
-        return void warn('Somebody else has changed this rule meanwhile. Cancel, and look at it again.');
+      const stored = fresh.rules.find(isOld)?.roles;
+      if (`${stored}` !== `${old?.roles}`)
+        return void warn(`Somebody else has changed this rule meanwhile. ${storedInWords(fresh.roles, stored ?? [])} Cancel, and look at it again.`);
       choices = fresh;
       warn(`Somebody else has changed other rules meanwhile. Choose “${form.action}” again to keep both changes.`);
     },
@@ -125,12 +126,16 @@ function ruleDialog({host: {directory, explain, isForCustomer}, choices, old, th
 
 /** @param {Edit} edit */
 function change(edit) {
-  const {choices, old} = edit, condition = conditionFields(choices.info, old);
-  const picker = rolePicker(choices.roles, old?.roles ?? []), warnings = make('div', {role: 'alert'});
-  picker.element.onchange = () => fill(warnings, ...marked(warningsOf(choices, 'rule', old, picker.chosen())));
+  const {host, choices, old} = edit, condition = conditionFields(choices.info, old);
+  const picker = rolePicker(choices.roles, old?.roles ?? []), effect = effectNotice(host.directory, choices, 'rule', old);
+  const form = make('div', null, ...condition.content, make('p', null, `${TRUST} ${effectOf(choices)}`), picker.element);
+  // With another attribute or value, the rule no longer applies to those who had its roles.
+  form.oninput = () => {
+    const isMoved = old && keyOf({...condition.read(), roles: []}) !== keyOf(old), roles = picker.chosen();
+    effect.show(roles, withRoles(old, isMoved ? [] : roles), isMoved);
+  };
   ruleDialog(edit, {
-    title: [old ? 'Change the rule' : 'Add a rule'], action: 'Save',
-    content: [...condition.content, make('p', null, `${TRUST} ${effectOf(choices)}`), picker.element, warnings],
+    title: [old ? 'Change the rule' : 'Add a rule'], action: 'Save', content: [form, effect.element],
   }, others => {
     const rule = {...condition.read(), roles: picker.chosen()};
     if (!rule.attribute || !rule.value)
@@ -142,11 +147,14 @@ function change(edit) {
 }
 
 /** @param {Edit} edit */
-const remove = edit => ruleDialog(edit, {
-  title: ['Delete the rule ', edit.old && named(conditionOf(edit.old)), '?'], action: 'Delete the rule', danger: true,
-  content: [make('p', null, 'People lose its roles, unless a group or another rule gives them.'),
-    ...marked(warningsOf(edit.choices, 'rule', edit.old, []))],
-}, () => []);
+function remove(edit) {
+  const {host, choices, old} = edit, effect = effectNotice(host.directory, choices, 'rule', old);
+  ruleDialog(edit, {
+    title: ['Delete the rule ', old && named(conditionOf(old)), '?'], action: 'Delete the rule', danger: true,
+    content: [make('p', null, 'People lose its roles, unless a group or another rule gives them.'), effect.element],
+  }, () => []);
+  effect.show([], withRoles(old, []));
+}
 
 /**
  * Returns the editor, and a function that shows the choices in it. It is hidden where the cluster has no rules yet.
