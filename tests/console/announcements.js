@@ -21,12 +21,12 @@ async function runJobUntil(members, promise) {
 
 async function staffSeeWithdrawals() {
   const page = await open({hash: 'directories/acme/history?type=user.deleted'});
-  await has(page, 'The announcement of Gus Diaz was withdrawn by app');
+  await has(page, 'Gus Diaz was withdrawn from the list of existing members by app');
   assert.doesNotMatch(await page.locator('#view').innerText(), /was deleted|erased/i);
   await isAccessible(page, 'withdrawal-events');
   await link(page, 'Liz Moss').click();
   await has(page.locator('h1'), 'withdrawn');
-  await has(page, 'The announcement was withdrawn');
+  await has(page, 'Withdrawn from the list of existing members');
   await isAccessible(page, 'withdrawal-user');
 }
 

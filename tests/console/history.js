@@ -26,7 +26,7 @@ export async function bob() {
   await scim('PATCH', '/Users/1', {Operations: [{op: 'replace', value: {title: 'Chef', [ENTERPRISE]: {department: MARKUP}}}]});
   await scim('PATCH', '/Groups/g1', {Operations: [{op: 'remove', path: 'members[value eq "1"]'}]});
   await scim('PATCH', '/Users/1', replace('active', true));
-  const story = ['Reactivated by idp', 'Removed from Sales by idp', 'Changed by idp', 'title: Cook → Chef', `department: none → ${MARKUP}`,
+  const story = ['Reactivated by idp', 'Removed from Sales by idp', 'Changed by idp', 'Title: Cook → Chef', `Department: none → ${MARKUP}`,
     'Deactivated by idp', 'Added to Sales by idp', 'Created by idp'];
   await tells(page, story);
   await isAccessible(page, 'bob');
@@ -37,7 +37,7 @@ export async function bob() {
   await scim('PATCH', '/Groups/g1', replace('displayName', 'Export'));
   await scim('DELETE', '/Groups/g1');
   await has(page.locator('h1'), 'deleted');
-  await tells(page, ['Deleted by idp', 'Changed by idp', 'displayName: Sales → Export', 'Bob Berg was removed from Sales by idp',
+  await tells(page, ['Deleted by idp', 'Changed by idp', 'Display name: Sales → Export', 'Bob Berg was removed from Sales by idp',
     'Bob Berg was added to Sales by idp', 'Created by idp']);
   await scim('DELETE', '/Users/1');
   await go(page, 'History');

@@ -134,7 +134,7 @@ export async function groups() {
   await go(page, 'Groups');
   await rows(page).getByRole('row', {name: 'Export 1 g1'}).waitFor();
   await isAccessible(page, 'groups');
-  assert.match(readFileSync(await download(page, 'CSV'), 'utf8'), /^\ufeffid,name,email\r\n1,Ann Lee,\r\n.*\r\n3,"?'=Cid/);
+  assert.match(readFileSync(await download(page, 'CSV'), 'utf8'), /^\ufeff"id","name","email",.*\r\n"1","Ann Lee","","yes",.*\r\n.*\r\n"3","'=Cid/);
   await send('POST', '/directories', {name: 'copy'});
   ctl(`import ${await download(page, 'NDJSON')} --directory copy`);
   const copied = await (await provider('copy'))('GET', '/Groups?filter=displayName eq "Export"');

@@ -1,13 +1,15 @@
 // An event in words.
 
+import {titleOf} from '../directory/roles/catalogue.js';
 import {count, href, link, make, named} from '../parts/page.js';
-import {ENTERPRISE} from '../people/resources.js';
+import {ENTERPRISE, labelOf} from '../people/resources.js';
 import {hasScim} from '../session.js';
 import {kindOf} from '../directory/warnings.js';
 
 /**
  * @typedef {import('../parts/page.js').Child} Child
  * @typedef {{id: string, name?: string, displayName?: string, userName?: string, email?: string, externalId?: string}} Party
+ * @typedef {import('../directory/roles/catalogue.js').Role} Role
  * @typedef {object} Event
  * @property {string} id
  * @property {string} type
@@ -17,7 +19,8 @@ import {kindOf} from '../directory/warnings.js';
  * @property {number} index
  * @property {string | null} actor
  * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object, erased?: boolean, live?: boolean,
- *   withdrawn?: boolean, roles?: string[], previous_roles?: string[] | null, warning?: import('../directory/warnings.js').Warning}} data
+ *   withdrawn?: boolean, cause?: {type: string, group?: Party},
+ *   roles?: string[], previous_roles?: string[] | null, warning?: import('../directory/warnings.js').Warning}} data
  */
 
 const LINES_MAX = 20, LETTERS_MAX = 200;
@@ -36,7 +39,7 @@ export const TYPES = {
   'group.member_added': ['Members added', 'added to'],
   'group.member_removed': ['Members removed', 'removed from'],
   'directory.live': ['Going live, and back', 'taken live or back to a rehearsal'],
-  'directory.warning': ['Warnings begun', 'given a warning'],
+  'directory.warning': ['Warnings raised', 'given a warning'],
   'directory.warning_ended': ['Warnings ended', 'cleared of a warning'],
 };
 
@@ -49,25 +52,43 @@ function partyLink(directory, party, open) {
   return id === open || isGroup(party) && !hasScim() ? text : link(href(directory, isGroup(party) ? 'groups' : 'users', id), text);
 }
 
-/** Returns the verb of a change of roles, which names those that the user has now. @param {string[]} roles @param {string[]} before */
-const rolesVerb = (roles, before) => roles.length === 0 ? 'left without a role'
-  : `${roles.every(role => before.includes(role)) ? 'left with' : 'given'} the role${roles.length > 1 ? 's' : ''} ${roles.join(', ')}`;
+/** @param {Role[]} catalogue @param {string[]} roles */
+const titlesOf = (catalogue, roles) => roles.map(name => titleOf(catalogue, name)).join(', ');
+
+/** Returns the verb of a change of roles, which names those that the user has now. @param {Role[]} catalogue @param {string[]} roles @param {string[]} before */
+const rolesVerb = (catalogue, roles, before) => roles.length === 0 ? 'left without a role'
+  : `${roles.every(role => before.includes(role)) ? 'left with' : 'given'} the role${roles.length > 1 ? 's' : ''} ${titlesOf(catalogue, roles)}`;
+
+/** Says why an event happened, if the write was about something else. @param {Event} event @param {string} open @returns {Child[]} */
+function causeInWords({type, directory, data: {cause}}, open) {
+  const group = cause?.group && partyLink(directory, cause.group, open);
+  /** @type {Record<string, Child[]>} */
+  const causes = {
+    going_live: [type === 'user.deactivated' ? 'the directory went live, and the provider had not sent this person' : 'the directory went live'],
+    mapping: ['the roles of the group ', group, ' were changed'],
+    group: ['the group ', group, ' was deleted, or its subgroups changed'],
+    default_role: ['the default role was changed'],
+    rules: ['the rules for roles were changed'],
+    role_deleted: ['a role was deleted'],
+  };
+  return cause && causes[cause.type] ? ['Because ', ...causes[cause.type], '.'] : [];
+}
 
 /**
  * On the page of its subject, a sentence begins with the verb.
- * @param {Pick<Event, 'type' | 'directory' | 'data'>} event @param {string} open @returns {Child[]}
+ * @param {Pick<Event, 'type' | 'directory' | 'data'>} event @param {string} open
+ * @param {Role[]} [catalogue] has the titles of the roles. @returns {Child[]}
  */
-export function sentence({type, directory, data}, open) {
+export function sentence({type, directory, data}, open, catalogue = []) {
   const {user, member, group, erased, live, roles, previous_roles, warning} = data;
   if (warning)
     return [`The warning “${kindOf(warning.kind).mark}” ${type === 'directory.warning' ? 'began' : 'ended'}`];
   if (live !== undefined && type === 'directory.live')
     return [`The directory was taken ${live ? 'live' : 'back to a rehearsal'}`];
-  if (user && data.withdrawn)
-    return user.id === open ? ['The announcement was withdrawn'] : ['The announcement of ', partyLink(directory, user, open), ' was withdrawn'];
   const subject = user ?? member ?? group;
-  const verb = erased ? 'erased' : roles && type === 'user.roles_changed' ? rolesVerb(roles, previous_roles ?? [])
-    : TYPES[type]?.[1] ?? type.split('.')[1];
+  const verb = erased ? 'erased' : data.withdrawn ? 'withdrawn from the list of existing members'
+    : roles && type === 'user.roles_changed' ? rolesVerb(catalogue, roles, previous_roles ?? [])
+      : TYPES[type]?.[1] ?? type.split('.')[1];
   if (!subject)
     return [`The directory was ${verb}`, ['directory.loaded', 'directory.restored'].includes(type) && ' from a backup'];
   const object = group && group !== subject ? [' ', partyLink(directory, group, open)] : [];
@@ -86,17 +107,16 @@ function textOf(value) {
   return main === undefined ? notes : textOf(main) + (notes && ` (${notes})`);
 }
 
-/** Returns path and text of each simple or multi-valued attribute. @param {[string, unknown][]} entries @returns {[string, string][]} */
+/** Returns label and text of each simple or multi-valued attribute. @param {[string, unknown][]} entries @returns {[string, string][]} */
 const leavesOf = (entries, above = '') => entries.flatMap(([key, value]) => value && typeof value === 'object' && !Array.isArray(value)
-  ? leavesOf(Object.entries(value), key === ENTERPRISE ? '' : `${above}${key}${key.includes(':') ? ':' : '.'}`)
-  : [[above + key, textOf(value)]]);
+  ? leavesOf(Object.entries(value), !above && [ENTERPRISE, 'name'].includes(key) ? '' : `${above}${labelOf(key)} › `)
+  : [[above + labelOf(key), textOf(value)]]);
 
 /** Returns a line for each attribute that changed. The sentence has told of `active`. @param {Event} event */
 function differences({data: {resource = {}, previous = {}}}) {
-  const old = new Map(leavesOf(Object.entries(previous)));
-  const now = new Map(leavesOf(Object.entries(resource).filter(([key]) => Object.hasOwn(previous, key))));
-  const paths = [...new Set([...old.keys(), ...now.keys()])]
-    .filter(path => path !== 'active' && path !== 'schemas' && (old.get(path) ?? '') !== (now.get(path) ?? ''));
+  const isListed = (/** @type {[string, unknown]} */ [key]) => Object.hasOwn(previous, key) && key !== 'active' && key !== 'schemas';
+  const [old, now] = [previous, resource].map(attributes => new Map(leavesOf(Object.entries(attributes).filter(isListed))));
+  const paths = [...new Set([...old.keys(), ...now.keys()])].filter(path => (old.get(path) ?? '') !== (now.get(path) ?? ''));
   const shown = (text = '') => !text ? make('i', null, 'none') : named(text.length > LETTERS_MAX ? `${text.slice(0, LETTERS_MAX)}…` : text);
   return [...paths.slice(0, LINES_MAX).map(path => make('p', null, shown(path), ': ', shown(old.get(path)), ' → ', shown(now.get(path)))),
     paths.length > LINES_MAX && make('p', null, `and ${count(paths.length - LINES_MAX)} more`)];
@@ -105,15 +125,16 @@ function differences({data: {resource = {}, previous = {}}}) {
 /** @param {string} time */
 export const moment = time => make('time', {datetime: time}, new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'medium'}));
 
-/** Returns an event as an item of a list. @param {Event} event @param {import('../parts/page.js').View} view */
-export function eventRow(event, {directory, id}) {
-  const {user, withdrawn, previous_roles: before} = event.data;
+/** Returns an event as an item of a list. @param {Event} event @param {import('../parts/page.js').View} view @param {Role[]} catalogue */
+export function eventRow(event, {directory, id}, catalogue) {
+  const {user, withdrawn, previous_roles: before} = event.data, cause = causeInWords(event, id);
   const known = event.type === 'user.deleted' && !id && !withdrawn && [...new Set([user?.userName, user?.email, user?.externalId])].filter(Boolean);
   return make('li', null, moment(event.timestamp), make('div', null,
-    make('span', null, ...sentence(event, id), ...event.actor ? [' by ', named(event.actor)] : []),
+    make('span', null, ...sentence(event, id, catalogue), ...event.actor ? [' by ', named(event.actor)] : []),
     make('small', null, event.directory !== directory && `${event.directory}, `, `event ${event.sequence}`),
     event.type === 'directory.warning' && make('p', null, event.data.warning?.message),
-    withdrawn && make('p', null, 'The application corrected its list of existing members. Nobody lost access.'),
-    before && make('p', null, `before: ${before.join(', ') || 'no role'}`),
+    withdrawn && make('p', null, 'The application corrected its own list. Nobody lost access.'),
+    cause.length > 0 && make('p', null, ...cause),
+    before && make('p', null, `Before: ${titlesOf(catalogue, before) || 'no role'}`),
     ...differences(event), known && make('p', null, ...known.flatMap((text, i) => [i > 0 && ' · ', named(`${text}`)]))));
 }

@@ -2,11 +2,13 @@
 // has neither gaps nor duplicates, and a write with 250,000 events costs it no more than any other.
 
 import {ask, curl, pathOf} from '../parts/api.js';
+import {askTitles} from '../directory/roles/catalogue.js';
 import {labelled} from '../parts/dialog.js';
 import {eventRow, moment, TYPES} from './event.js';
 import {ALL, keepLoaded} from '../parts/feed.js';
-import {failure, keepInUrl, TYPING_MS} from '../parts/list.js';
+import {failure, hasWords, keepInUrl, TYPING_MS} from '../parts/list.js';
 import {button, count, curlFooter, fill, heading, make, setText, showCurl} from '../parts/page.js';
+import {hasScim} from '../session.js';
 import {REMOVALS} from '../directory/warnings.js';
 
 /**
@@ -28,8 +30,8 @@ export const askPast = (view, query) => askEvents(view, {order: 'desc', [view.id
 /** Returns true if the event's user has this id, or each word in a name, an email or the external id. @param {Event} event @param {string} text */
 function matches({data: {user, resource}}, text) {
   const all = [user?.name, user?.userName, user?.email, user?.externalId, ...Object.values(resource?.name ?? {}),
-    ...(resource?.emails ?? []).map((/** @type {any} */ email) => email.value)].join('\n').toLowerCase();
-  return user?.id === text || text.toLowerCase().split(/\s+/).every(word => all.includes(word));
+    ...(resource?.emails ?? []).map((/** @type {any} */ email) => email.value)].join('\n');
+  return user?.id === text || hasWords(all, text);
 }
 
 /** @param {Event} event @param {Event} [other] */
@@ -61,9 +63,14 @@ async function endOf(view) {
   return oldest?.sequence > 1 ? ['Nothing is kept from before ', moment(oldest.timestamp), '.'] : [];
 }
 
-/** Keeps the rows of events that stay, so that the focus survives. @param {HTMLElement} list @param {Event[]} events @param {View} view */
-function showRows(list, events, view) {
-  const rows = events.map(event => Object.assign(eventRow(event, view), {id: event.id}));
+/** Returns the titles of the roles that these events name. @param {View} view @param {Event[]} events */
+async function askCatalogue({directory}, events) {
+  const names = events.flatMap(({data}) => [...data.roles ?? [], ...data.previous_roles ?? []]);
+  return names.length > 0 && hasScim() ? askTitles(directory, directory === ALL ? [] : names) : [];
+}
+
+/** Keeps the rows of events that stay, so that the focus survives. @param {HTMLElement} list @param {HTMLElement[]} rows */
+function showRows(list, rows) {
   for (const old of [...list.children])
     if (!rows.some(row => row.isEqualNode(old)))
       old.remove();
@@ -122,7 +129,7 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
     if (!view.id && !isBrief && !await hasNews())
       return;
     const page = await readPage(view, choice, wanted[wanted.length - 1], most, isWanted), {answer, events} = page;
-    const last = answer.ok && !page.older && !isBrief ? await endOf(view) : [];
+    const last = answer.ok && !page.older && !isBrief ? await endOf(view) : [], catalogue = await askCatalogue(view, events);
     if (!isWanted())   // Another load follows.
       return;
     fill(notice, ...answer.ok ? [] : failure(answer, reload));
@@ -130,7 +137,7 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
     if (!answer.ok)
       return setText(state, '');
     older = page.older;
-    showRows(rows, events, view);
+    showRows(rows, events.map(event => Object.assign(eventRow(event, view, catalogue), {id: event.id})));
     setText(state, events.length > 0 ? '' : older ? 'Nothing is found so far. Choose Older to search further.'
       : isFiltered() || positions.length > 1 ? 'Nothing is found.' : none);
     fill(end, ...last);

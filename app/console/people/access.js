@@ -1,9 +1,10 @@
-// A user's roles, each with the groups and rules that give it.
+// The roles of a user or a group, each with the groups and rules that give it.
 
 import {ask} from '../parts/api.js';
 import {conditionOf} from '../directory/roles/attributes.js';
 import {askTitles, titleOf} from '../directory/roles/catalogue.js';
 import {keepLoaded} from '../parts/feed.js';
+import {askLineage} from './nesting.js';
 import {counted, href, link, make, named, update} from '../parts/page.js';
 import {rolesOf} from '../directory/roles/review.js';
 
@@ -41,18 +42,40 @@ function reasonFor(directory, {groups, rules = [], more_groups}, role) {
     sources.length > WAYS_MAX && `, and through ${counted(sources.length - WAYS_MAX, 'more group')}`, ...byRules];
 }
 
-/** Returns the roles that groups and rules will give after a rehearsal, or null. @param {string} directory @param {Access} access */
+/** Returns the roles that the user gets when the directory first goes live, or null. @param {string} directory @param {Access} access */
 async function rehearsedRoles(directory, access) {
   if (access.live !== false)
     return null;
-  const match = access.user.externalId ? undefined : (await ask(`/directories/${directory}`)).body?.match;
-  const roles = rolesOf(access, null, match);
+  const {default_role, match} = (await ask(`/directories/${directory}`)).body ?? {};
+  const roles = rolesOf(access, default_role, match);
   return roles.length > 0 ? roles : null;
+}
+
+const quiet = (/** @type {string} */ text) => make('p', {class: 'quiet'}, text);
+
+/** Returns the roles that the view's group gives its members, and keeps them up to date. @param {import('../parts/page.js').View} view */
+export function groupRoles({directory, id, signal}) {
+  const container = make('div', {class: 'access'});
+  keepLoaded(signal, async () => {
+    const lineage = await askLineage(directory, id), names = [...new Set(lineage?.flatMap(group => group.roles))];
+    const sources = lineage?.map(({id, displayName, roles}) => ({id, displayName, roles}));
+    const roles = names.length > 0 ? await askTitles(directory, names) : [];
+    /** @param {string} role */
+    function item(role) {
+      const source = sources?.find(group => group.roles.includes(role));
+      return make('li', null, make('span', null, make('b', null, named(titleOf(roles, role))),
+        ...source && source.id !== id ? [', because this group is in ', link(href(directory, 'groups', source.id), named(source.displayName))] : []));
+    }
+    update(container, [sources, roles], () => [make('h2', null, 'Roles of its members'),
+      !sources ? quiet('The roles cannot be read at the moment.')
+        : names.length === 0 ? quiet('This group gives no role.') : make('ul', {class: 'plain'}, ...names.map(item))]);
+  }, 5000);
+  return container;
 }
 
 /** Returns the roles of the view's user, and keeps them up to date. A directory without roles shows nothing. @param {import('../parts/page.js').View} view */
 export function userRoles({directory, id, signal}) {
-  const container = make('div', {class: 'access'}), quiet = (/** @type {string} */ text) => make('p', {class: 'quiet'}, text);
+  const container = make('div', {class: 'access'});
   keepLoaded(signal, async () => {
     const answer = await ask(`/directories/${directory}/access?id=${id}`);
     /** @type {Access | null} */

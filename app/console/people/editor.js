@@ -1,8 +1,10 @@
 // Creating, changing, deleting and erasing users and groups. If-Match makes sure that what was seen is what is changed.
 
 import {explain} from '../parts/api.js';
+import {groupLosses, userLosses} from './consequences.js';
 import {labelled, writeDialog} from '../parts/dialog.js';
-import {button, href, make, named, toast} from '../parts/page.js';
+import {renamed} from './names.js';
+import {button, fill, href, make, named, toast} from '../parts/page.js';
 import {askResource, emailOf, ENTERPRISE, nameOf, resourceOf, resourcePath} from './resources.js';
 import {hasScim} from '../session.js';
 
@@ -16,12 +18,12 @@ import {hasScim} from '../session.js';
 const EMAIL = {label: 'Email', keys: ['emails']};
 /** @type {Field} */
 const NAME = {label: 'Name', keys: ['displayName'], required: true};
-/** @type {Field[]} */
-const USER = [
-  {label: 'User name', keys: ['userName'], required: true}, EMAIL,
-  {label: 'Given name', keys: ['name', 'givenName']}, {label: 'Family name', keys: ['name', 'familyName']},
-  {label: 'Display name', keys: ['displayName']}, {label: 'Title', keys: ['title']},
-  {label: 'Department', keys: [ENTERPRISE, 'department']},
+const GIVEN = {label: 'Given name', keys: ['name', 'givenName']}, FAMILY = {label: 'Family name', keys: ['name', 'familyName']};
+const FULL = {label: 'Full name', keys: ['name', 'formatted']}, DISPLAY = {label: 'Display name', keys: ['displayName']};
+/** Only some providers send a full name. @param {any} user @returns {Field[]} */
+const userFields = user => [
+  {label: 'User name', keys: ['userName'], required: true}, EMAIL, GIVEN, FAMILY, ...user.name?.formatted ? [FULL] : [], DISPLAY,
+  {label: 'Title', keys: ['title']}, {label: 'Department', keys: [ENTERPRISE, 'department']},
 ];
 const NOUN = {Users: 'user', Groups: 'group'};
 
@@ -58,12 +60,36 @@ function bodyOf(type, old, edits) {
 }
 
 /**
+ * Lets the full name and the display name follow their parts, until somebody types in them.
+ * Returns a note that appears if the parts have changed, but the name that is shown has not.
+ * @param {Map<Field, HTMLInputElement>} inputs @param {() => any} stored
+ */
+function followNames(inputs, stored) {
+  const note = make('p', {class: 'marked', role: 'status'}), followers = new Set([FULL, DISPLAY]);
+  const typed = (/** @type {Field} */ field) => inputs.get(field)?.value.trim() ?? '';
+  function onInput(/** @type {Field} */ edited) {
+    const user = stored(), now = {given: typed(GIVEN), family: typed(FAMILY)};
+    const old = {given: valueOf(user, GIVEN).trim(), family: valueOf(user, FAMILY).trim()};
+    followers.delete(edited);
+    for (const [field, input] of inputs)
+      if (followers.has(field) && [GIVEN, FAMILY].includes(edited))
+        input.value = renamed(valueOf(user, field), old, now);
+    const shown = [DISPLAY, FULL].find(typed), hasNewParts = now.given !== old.given || now.family !== old.family;
+    fill(note, ...shown && hasNewParts && typed(shown) === valueOf(user, shown).trim()
+      ? ['The user is still shown as “', named(typed(shown)), `”. To change that, edit “${shown.label}” too.`] : []);
+  }
+  for (const field of [GIVEN, FAMILY, FULL, DISPLAY])
+    inputs.get(field)?.addEventListener('input', () => onInput(field));
+  return note;
+}
+
+/**
  * Opens the editor for a resource, or for a new one, whose page then opens.
  * @param {string} directory @param {Type} type @param {any} [old] @param {() => void} [saved]
  */
 export function edit(directory, type, old = {}, saved) {
-  const fields = type === 'Groups' ? [NAME] : hasScim() ? USER : [NAME, EMAIL];
-  const inputs = fields.map(field => make('input', {value: valueOf(old, field), required: field.required}));
+  const fields = type === 'Groups' ? [NAME] : hasScim() ? userFields(old) : [NAME, EMAIL];
+  const inputs = fields.map(field => make('input', {value: valueOf(old, field), required: field.required, name: field.keys.at(-1)}));
   const edits = () => fields.map((field, i) => ({field, value: inputs[i].value}))
     .filter(({field, value}) => value !== valueOf(old, field)).map(({field, value}) => ({field, value: value.trim()}));
 
@@ -98,7 +124,7 @@ export function edit(directory, type, old = {}, saved) {
       rebase(theirs, []);
       return void dialog.warn('What you typed is stored already.');
     }
-    dialog.warn(make('p', null, `Conflict: somebody changed this ${NOUN[type]} meanwhile. Nothing of yours was saved.`),
+    dialog.warn(make('p', null, `Somebody else changed this ${NOUN[type]} meanwhile. Nothing of yours was saved.`),
       make('table', null,
         make('thead', null, make('tr', null, ...['Field', 'In this form', 'Stored now'].map(text => make('th', {scope: 'col'}, text)))),
         make('tbody', null, ...rows.map(row => make('tr', null, ...row.map(text => make('td', null, text || '–')))))),
@@ -111,7 +137,8 @@ export function edit(directory, type, old = {}, saved) {
 
   const dialog = writeDialog({
     title: old.id ? ['Edit ', named(nameOf(old))] : [`Add a ${NOUN[type]}`],
-    content: [make('div', {class: 'fields'}, ...fields.map(({label}, i) => labelled(label, inputs[i])))],
+    content: [make('div', {class: 'fields'}, ...fields.map(({label}, i) => labelled(label, inputs[i]))),
+      followNames(new Map(fields.map((field, i) => [field, inputs[i]])), () => old)],
     action: 'Save', call, conflict,
     done(answer) {
       toast(old.id ? 'Saved.' : `Added the ${NOUN[type]}.`);
@@ -125,17 +152,19 @@ export function edit(directory, type, old = {}, saved) {
 
 /** Asks before it deletes. @param {string} directory @param {Type} type @param {any} resource */
 export function remove(directory, type, resource) {
+  const losses = hasScim() ? (type === 'Users' ? userLosses : groupLosses)(directory, resource.id) : null;
   const dialog = writeDialog({
     title: ['Delete ', named(nameOf(resource)), '?'],
-    content: [make('p', null, type === 'Users' ? 'The user and its memberships are deleted for good. Its history stays, unless you erase it.'
-      : 'The group is deleted for good. Its members stay in the directory.')],
+    content: [make('p', null, type === 'Users' ? 'The user is deleted for good, and leaves all groups. The history stays, unless you erase the user.'
+      : 'The group is deleted for good. Its members stay in the directory.'), losses?.element],
     action: `Delete the ${NOUN[type]}`, danger: true,
     call: () => ({path: resourcePath(directory, type, resource.id), method: 'DELETE', headers: {'If-Match': resource.meta.version}}),
     async conflict() {
       const answer = await askResource(directory, type, resource.id);
       resource = answer.ok ? resourceOf(answer) : resource;
+      losses?.reload();
       dialog.showCall();
-      dialog.warn(...answer.ok ? ['Conflict: somebody changed ', named(nameOf(resource)),
+      dialog.warn(...answer.ok ? ['Somebody else changed ', named(nameOf(resource)),
         ' meanwhile, so nothing was deleted. Press the button again to delete it anyway.'] : [explain(answer)]);
     },
     done() {
@@ -152,9 +181,10 @@ export function erase(directory, user, isDeleted) {
     title: ['Erase ', named(nameOf(user)), '?'], action: 'Erase the user', danger: true,
     content: [
       make('p', null, !isDeleted && 'The user is deleted. ',
-        `Its name, email and all other attributes are removed from the history, which then tells only of “user ${user.id}”. This cannot be undone.`),
+        `The name, email and all other attributes are removed from the history, which then tells only of “user ${user.id}”. This cannot be undone.`),
+      !isDeleted && hasScim() && userLosses(directory, user.id).element,
       make('p', {class: 'quiet'}, 'Earlier backups keep their copies. Your applications are told, and must erase their own. A connected provider may create the user again. ' +
-        'A rule whose value names the person stays, and so does its audit record.'),
+        'If a rule for roles contains the person’s name, that stays in the rule and in the audit log.'),
       labelled('Type “erase” to confirm', word)],
     call: () => word.value.trim().toLowerCase() === 'erase' ? {path: `${resourcePath(directory, 'Users', user.id)}?erase=true`, method: 'DELETE'}
       : 'The word does not match.',

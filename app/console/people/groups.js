@@ -1,13 +1,15 @@
 // The pages Groups, and one group. Members are found by a filter on users, so a page costs little in any group.
 
+import {groupRoles} from './access.js';
 import {ask, explain} from '../parts/api.js';
+import {groupLosses} from './consequences.js';
 import {labelled, writeDialog} from '../parts/dialog.js';
-import {edit, patch} from './editor.js';
+import {patch} from './editor.js';
 import {exportDialog} from './export.js';
 import {keepLoaded} from '../parts/feed.js';
 import {list} from '../parts/list.js';
-import {button, count, fill, heading, href, later, link, make, named, toast} from '../parts/page.js';
-import {searchRefusals} from '../admin/refusals.js';
+import {listPage} from './listing.js';
+import {badge, button, count, fill, href, later, link, make, named, setText, toast} from '../parts/page.js';
 import {resourcePage} from './resource.js';
 import {findResources, nameOf, resourcePath} from './resources.js';
 import {mayWrite} from '../session.js';
@@ -30,29 +32,32 @@ export function groupsPage(view) {
     const {answer, total} = await findMembers(directory, group.id)('', 0, 0);
     return answer.ok ? count(total) : '–';
   });
-  fill(view.root,
-    heading('Groups', [], button('Export', () => exportDialog(directory)),
-      mayWrite() && button('Add group', () => edit(directory, 'Groups'), {class: 'primary'})),
-    list(view, {
-      name: 'Groups', one: 'group', search: 'Any part of a name', find: findResources(directory, 'Groups'),
-      empty: [`The directory ${directory} has no groups yet.`], notFound: searchRefusals(directory),
-      columns: [
-        {title: 'Name', cell: group => link(href(directory, 'groups', group.id), group.displayName)},
-        {title: 'External ID', cell: group => group.externalId, kind: 'wide'},
-        {title: 'Users', cell: members, kind: 'number'},
-        {title: 'Id', cell: group => group.id, kind: 'number'},
-      ],
-    }).element);
+  listPage(view, 'Groups', {
+    search: 'Any part of a name, or an external ID', find: findResources(directory, 'Groups'),
+    empty: [`The directory ${directory} has no groups yet.`],
+    columns: [
+      {title: 'Name', cell: group => link(href(directory, 'groups', group.id), group.displayName)},
+      {title: 'External ID', cell: group => group.externalId, kind: 'wide'},
+      {title: 'Users', cell: members, kind: 'number'},
+      {title: 'ID', cell: group => group.id, kind: 'number'},
+    ],
+  }, button('Export', () => exportDialog(directory)));
 }
+
+/** Returns a user as a choice. A member is listed too, so that the search does not seem to miss it. @param {any} user @param {boolean} isMember @param {boolean} isAlone */
+const candidate = (user, isMember, isAlone) => make('label', null,
+  make('input', {type: 'radio', name: 'member', value: user.id, disabled: isMember, checked: isAlone && !isMember}), named(nameOf(user)),
+  isMember && badge('already a member'), user.active === false && badge('deactivated'), make('small', null, user.userName));
 
 /** @param {View} view @param {() => void} reload */
 function addMember({directory, id, signal}, reload) {
   const input = make('input', {type: 'search', maxlength: 64}), choices = make('fieldset', {'aria-label': 'Users found'});
+  const note = make('p', {class: 'quiet', role: 'status'});
   const chosen = () => /** @type {HTMLInputElement | null} */ (choices.querySelector(':checked'))?.value;
   /** @type {string | undefined} */
   let searched;
   const dialog = writeDialog({
-    title: ['Add a member'], content: [labelled(userSearch(), input), choices], action: 'Add the member',
+    title: ['Add a member'], content: [labelled(userSearch(), input), choices, note], action: 'Add the member',
     call: () => !chosen() || searched !== input.value ? 'Choose a user first.' : {
       path: resourcePath(directory, 'Groups', id), method: 'PATCH', body: patch({op: 'add', path: 'members', value: [{value: chosen()}]}),
     },
@@ -65,11 +70,13 @@ function addMember({directory, id, signal}, reload) {
     const text = input.value;
     if (text === searched || !input.isConnected)
       return;
-    const {answer, items} = await findResources(directory, 'Users')(text.trim(), 0, CANDIDATES);
+    const {answer, items, total} = await findResources(directory, 'Users')(text.trim(), 0, CANDIDATES);
+    const within = `groups eq "${id}" and (${items.map(user => `id eq "${user.id}"`).join(' or ')})`;
+    const members = items.length > 0 ? (await findResources(directory, 'Users', within)('', 0, CANDIDATES)).items : [];
     searched = text;
-    fill(choices, items.length === 0 && (answer.ok ? 'Nothing is found.' : explain(answer)), ...items.map(user =>
-      make('label', null, make('input', {type: 'radio', name: 'member', value: user.id, checked: items.length === 1}),
-        named(nameOf(user)), make('small', null, user.userName))));
+    fill(choices, ...items.map(user => candidate(user, members.some(member => member.id === user.id), items.length === 1)));
+    setText(note, !answer.ok ? explain(answer) : total === 0 ? 'Nobody is found.'
+      : total > items.length ? `These are ${count(items.length)} of ${count(total)} users. Type more to find the others.` : '');
     dialog.showCall();
   });
 }
@@ -77,7 +84,8 @@ function addMember({directory, id, signal}, reload) {
 /** @param {View} view @param {string} member @param {string} name @param {() => void} reload */
 const removeButton = ({directory, id}, member, name, reload) => button('Remove', () => writeDialog({
   title: ['Remove ', named(name), ' from this group?'], action: 'Remove the member', danger: true,
-  content: [make('p', null, 'Only the membership ends. A connected provider may add it again.')],
+  content: [make('p', null, 'Only the membership ends. A connected provider may add the member again.'),
+    groupLosses(directory, id, member).element],
   call: () => ({
     path: resourcePath(directory, 'Groups', id), method: 'PATCH', body: patch({op: 'remove', path: `members[value eq "${member}"]`}),
   }),
@@ -109,13 +117,13 @@ export function groupPage(view) {
     name: 'Members', one: 'member', search: userSearch(), find: findMembers(directory, id), empty: ['No user is a member.'],
     columns: [
       {title: 'Name', cell: user => userCell(directory, user)},
-      {title: 'Id', cell: user => user.id, kind: 'number'},
+      {title: 'ID', cell: user => user.id, kind: 'number'},
       ...mayWrite() ? [{title: 'Actions', kind: 'buttons', cell: (/** @type {any} */ user) => removeButton(view, user.id, nameOf(user), reload)}] : [],
     ],
   });
   const reload = () => void members.reload();
   resourcePage(view, 'Groups', {
-    section: make('section', {class: 'main'}, make('h2', null, 'Members'), members.element, nested),
+    section: make('section', {class: 'main'}, groupRoles(view), make('h2', null, 'Members'), members.element, nested),
     action: () => button('Add member', () => addMember(view, reload)),
     async show() {
       const {total} = await findMembers(directory, id)('', 0, 0);

@@ -15,19 +15,28 @@ import {askOverview, reviewButton, rolesOf} from '../directory/roles/review.js';
 
 const BY_ROLE = 'role:', ROLES_SHOWN = 3;
 
+/** Returns the role that a value of the list's filter selects, or ''. @param {string} value */
+export const roleIn = value => value.startsWith(BY_ROLE) ? value.slice(BY_ROLE.length) : '';
+
 /**
- * Reads only as far as the page needs. The API selects by no role that waits for going live, so then the browser does.
- * @param {string} directory @param {string} role @param {any} info @returns {Find}
+ * Reads the holders of a role that match a search. The API selects by no role that waits for going live, so then the browser does.
+ * @param {string} directory @param {any} info @param {string} role @param {string} text @param {(found: number) => boolean} goesOn
  */
-const findHolders = (directory, role, info) => async (text, skip, limit) => {
+export async function askRoleHolders(directory, info, role, text, goesOn) {
   const selection = info?.live ? `&role=${encodeURIComponent(role)}` : '';
   const holds = (/** @type {Access} */ access) => rolesOf(access, info?.default_role, info?.match).includes(role);
   /** @type {Access[]} */
   const found = [];
   const matches = (/** @type {Access} */ {user}) =>
-    `${user.id}` === text || hasWords([user.name, user.userName, user.email].join(' '), text);
+    [user.id, user.externalId].includes(text) || hasWords([user.name, user.userName, user.email].join(' '), text);
   const answer = await askPages(`/directories/${directory}/access-list?limit=1000${selection}`,
-    ({users}) => found.push(...users.filter(holds).filter(matches)) <= skip + limit);
+    ({users}) => goesOn(found.push(...users.filter(holds).filter(matches))));
+  return {answer, found};
+}
+
+/** Reads only as far as the page needs. @param {string} directory @param {string} role @param {any} info @returns {Find} */
+const findHolders = (directory, role, info) => async (text, skip, limit) => {
+  const {answer, found} = await askRoleHolders(directory, info, role, text, read => read <= skip + limit);
   const items = await Promise.all(found.slice(skip, skip + limit).map(async access => {
     const {id, name, userName} = access.user, {ok, body} = await askResource(directory, 'Users', `${id}`);
     return {...ok ? body : {id: `${id}`, displayName: name, userName}, access};
@@ -79,7 +88,7 @@ export function roleHolders({directory, query, signal}, filter) {
 
   /** @type {Find} */
   async function find(...page) {
-    const {value} = filter, role = value.startsWith(BY_ROLE) && value.slice(BY_ROLE.length);
+    const {value} = filter, role = roleIn(value);
     if (!info)
       await loadRoles();
     const found = await (role ? findHolders(directory, role, info) : findUsers(directory, value))(...page);
@@ -91,8 +100,8 @@ export function roleHolders({directory, query, signal}, filter) {
     return {...found, items};
   }
 
-  if (wanted.startsWith(BY_ROLE)) {
-    offer([wanted.slice(BY_ROLE.length)]);
+  if (roleIn(wanted)) {
+    offer([roleIn(wanted)]);
     filter.value = wanted;
   }
   /** @type {import('../parts/list.js').Column} */

@@ -10,7 +10,7 @@ import {MANAGER_BY, managerByOf} from '../directory/profiles/survey.js';
 const managerInWords = (directory, {id, name, userName, sent}, by = 'externalId') => id
   ? link(href(directory, 'users', id), named(name || userName || id))
   : make('span', null, 'Not found: “', named(sent),
-    by ? `” is not the ${MANAGER_BY[by]} of exactly one other active user.` : '” is not looked up until somebody chooses how to find managers.');
+    by ? `” is not the ${MANAGER_BY[by]} of exactly one other active user.` : '”. Somebody must first choose how managers are found.');
 
 /** The element stays empty if nothing is declared and no manager was sent, and for a deactivated user. @param {import('../parts/page.js').View} view */
 export function userProfile({directory, id, signal}) {

@@ -6,14 +6,10 @@ import {keepLoaded} from '../parts/feed.js';
 import {askPast, eventList} from '../events/history.js';
 import {failure} from '../parts/list.js';
 import {badge, button, curlFooter, facts, fill, heading, make, showCurl, when} from '../parts/page.js';
-import {askResource, CUSTOM, ENTERPRISE, nameOf, resourceOf} from './resources.js';
+import {askResource, ENTERPRISE, labelOf, nameOf, resourceOf} from './resources.js';
 import {mayWrite} from '../session.js';
 
 /** @typedef {import('../parts/page.js').Child} Child */
-
-/** Turns `givenName` into `Given name`. The URN of an extension stays as it is. @param {string} key */
-const labelOf = key => key === CUSTOM ? 'Custom attributes' : key.includes(':') ? key
-  : key.replace(/(?<=[a-z])[A-Z]/g, letter => ` ${letter.toLowerCase()}`).replace(/^./, letter => letter.toUpperCase());
 
 /** @param {unknown} value @returns {Child} */
 function describe(value) {
@@ -35,22 +31,24 @@ function attributesOf(resource) {
   const {name, meta, [ENTERPRISE]: enterprise, ...rest} = resource;
   delete rest.schemas;
   delete rest.groups;
-  return facts([...pairsOf(name), ...pairsOf(rest), ...pairsOf(enterprise),
+  const {formatted, ...parts} = name ?? {};
+  return facts([['Full name', formatted], ...pairsOf(parts), ...pairsOf(rest), ...pairsOf(enterprise),
     ['Created', when(meta.created)], ['Modified', when(meta.lastModified)]]);
 }
 
 /**
  * Shows one resource, and keeps it up to date. Of a deleted one it shows what its last event has.
  * @param {import('../parts/page.js').View} view @param {import('./resources.js').Type} type
- * @param {{action: (resource: any, reload: () => void) => Child, section: HTMLElement, show: (resource: any) => void}} own
+ * @param {{action: (resource: any, reload: () => void) => Child, section: HTMLElement, show: (resource: any) => void,
+ *   notices?: HTMLElement}} own `notices` stand above the attributes.
  */
-export function resourcePage(view, type, {action, section, show}) {
+export function resourcePage(view, type, {action, section, show, notices}) {
   const {root, directory, id, signal} = view, title = `${type.slice(0, -1)} ${id}`;
   const head = make('div', null, heading(title, []));
   const notice = make('div', {class: 'notice', role: 'alert'}), attributes = make('section'), raw = make('pre', {tabindex: 0});
   const footer = curlFooter(), details = make('details', {class: 'raw'}, make('summary', null, 'Raw JSON'), raw, footer);
-  const timeline = eventList(view, {most: 25, none: 'No event is kept.'});
-  const body = make('div', {hidden: true}, make('div', {class: 'columns'}, attributes, section),
+  const timeline = eventList(view, {most: 25, none: 'The history has nothing about this.'});
+  const body = make('div', {hidden: true}, notices, make('div', {class: 'columns'}, attributes, section),
     make('section', null, make('h2', null, 'History'), timeline.element), details);
   let shown = '', wasPresent = false;
   fill(root, head, notice, body);
@@ -67,7 +65,7 @@ export function resourcePage(view, type, {action, section, show}) {
     fill(head, heading(resource ? nameOf(resource) : title, [], ...resource && mayWrite() ? actions(resource, isDeleted) : []));
     /** @type {HTMLElement | undefined} */ (head.querySelectorAll('h1, button')[focused])?.focus();
     fill(attributes, ...resource ? [make('h2', null, isDeleted ? 'Last attributes' : 'Attributes'), attributesOf(resource)]
-      : [make('p', {class: 'quiet'}, 'This user was erased. Its events have only its id.')]);
+      : [make('p', {class: 'quiet'}, 'This user was erased. The history keeps only the ID.')]);
     [body.hidden, details.hidden] = [false, !resource];
     if (!isDeleted)
       return show(resource);
@@ -82,7 +80,7 @@ export function resourcePage(view, type, {action, section, show}) {
     const answer = past && isDeleted ? past : present;
     fill(notice, ...isGone && wasPresent ? ['Somebody deleted this meanwhile.'] : answer.ok ? [] : failure(answer, reload));
     if (past && mayRetry(past))
-      notice.append(' Its history could not be read.', button('Try again', reload));
+      notice.append(' The history could not be read.', button('Try again', reload));
     if (isGone && !isDeleted) {
       [body.hidden, shown] = [true, ''];
       head.querySelector('.actions')?.remove();

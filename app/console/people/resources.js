@@ -20,6 +20,12 @@ const WORDS_MAX = 6;   // A filter may have 4 KiB.
 export const resourcePath = (directory, type, id) =>
   `${pathOf(directory)}${hasScim() ? `/scim/v2/${type}` : '/users'}${id ? `/${encodeURIComponent(id)}` : ''}`;
 
+/** @type {Map<string, string>} */
+const LABELS = new Map([[CUSTOM, 'Custom attributes'], ['id', 'ID'], ['externalId', 'External ID'], ['formatted', 'In full']]);
+/** Turns `givenName` into `Given name`. The URN of an extension stays as it is. @param {string} key */
+export const labelOf = key => LABELS.get(key) ?? (key.includes(':') ? key
+  : key.replace(/(?<=[a-z])[A-Z]/g, letter => ` ${letter.toLowerCase()}`).replace(/^./, letter => letter.toUpperCase()));
+
 /** Returns the name that /users would show. @param {any} resource @returns {string} */
 export const nameOf = ({displayName, name, userName}) =>
   displayName || name?.formatted || [name?.givenName, name?.familyName].filter(Boolean).join(' ') || userName || '(no name)';
@@ -30,7 +36,7 @@ export function emailOf({emails}) {
 }
 
 /** @param {{id: number, name: string, email?: string, active?: boolean}} user @param {string | null} [version] */
-const fromPlain = ({id, name, email, active = true}, version) =>
+export const fromPlain = ({id, name, email, active = true}, version) =>
   ({id: `${id}`, displayName: name, ...email && {emails: [{value: email}]}, active, meta: {version}});
 
 /** Returns the resource that a successful answer holds. @param {import('../parts/api.js').Answer} answer @returns {any} */
@@ -40,16 +46,23 @@ export const resourceOf = ({body, headers}) => hasScim() ? body : fromPlain(body
 export const askResource = (directory, type, id) =>
   ask(resourcePath(directory, type, id) + (type === 'Groups' ? '?excludedAttributes=members' : ''));
 
-/** Returns a filter for resources that have each word somewhere, or the text as their id. @param {Type} type @param {string} text */
-function filterOf(type, text) {
-  const words = text.toWellFormed().split(/\s+/, WORDS_MAX).map(word =>
-    `(${SEARCHED[type].map(name => `${name} co ${JSON.stringify(word)}`).join(' or ')})`);
-  return /^g?\d+$/.test(text) ? `(id eq "${text}" or ${words[0]})` : words.join(' and ');
+/**
+ * Returns a filter for resources that have each word somewhere, or the text as their id or external ID.
+ * Commas and apostrophes separate words too, so that “Lee, Ann” is found, and O'Brien with either apostrophe.
+ * @param {Type} type @param {string} text @param {string} [within] is a filter that always applies.
+ */
+export function filterOf(type, text, within = '') {
+  if (!text)
+    return within;
+  const whole = text.toWellFormed(), words = (whole.match(/[^\s,'’ʼ]+/g) ?? [whole]).slice(0, WORDS_MAX);
+  const hasWords = words.map(word => `(${SEARCHED[type].map(name => `${name} co ${JSON.stringify(word)}`).join(' or ')})`).join(' and ');
+  const ways = [.../^g?\d+$/.test(text) ? [`id eq "${text}"`] : [], `externalId eq ${JSON.stringify(whole)}`, hasWords];
+  return `${within && `${within} and `}(${ways.join(' or ')})`;
 }
 
 /** @param {string} directory @param {Type} type @param {string} [within] is a filter that always applies. @returns {Find} */
 export const findResources = (directory, type, within) => !hasScim() ? findPlain : async (text, skip, limit) => {
-  const filter = [within, text && filterOf(type, text)].filter(Boolean).join(' and ');
+  const filter = filterOf(type, text, within);
   const answer = await ask(`${resourcePath(directory, type)}?${filter && `filter=${encodeURIComponent(filter)}&`}` +
     `startIndex=${skip + 1}&count=${limit}&excludedAttributes=${type === 'Users' ? 'groups' : 'members'}`, {timeout: 60000});
   return {answer, items: answer.body?.Resources ?? [], total: answer.body?.totalResults};
@@ -70,12 +83,15 @@ export function findUsers(directory, selection) {
   return hasScim() ? findResources(directory, 'Users', filter) : (...page) => findPlain(...page, query);
 }
 
+/** @param {string} text @param {Record<string, string>} [filter] */
+export const plainQuery = (text, filter) => new URLSearchParams({...filter, ...text && {prefix: text}});
+
 /**
  * /users finds beginnings only, and has no offset, so this follows its links past the skipped users.
  * @param {string} text @param {number} skip @param {number} limit @param {Record<string, string>} [filter]
  */
 async function findPlain(text, skip, limit, filter) {
-  let query = new URLSearchParams({...filter, ...text && {prefix: text}}), total = NaN;
+  let query = plainQuery(text, filter), total = NaN;
   for (query.set('count', 'true'); ;) {
     query.set('limit', `${Math.min(skip, 1000) || limit}`);
     const answer = await ask(`/users?${`${query}`.replaceAll('+', '%20')}`), next = nextQuery(answer);

@@ -1,17 +1,16 @@
 // The pages Users, and one user.
 
 import {userRoles} from './access.js';
-import {writeDialog} from '../parts/dialog.js';
-import {edit, patch} from './editor.js';
+import {activationButton} from './activation.js';
 import {exportDialog} from './export.js';
 import {roleHolders} from './holders.js';
-import {list} from '../parts/list.js';
-import {badge, button, fill, heading, href, link, make, named, toast} from '../parts/page.js';
+import {listPage} from './listing.js';
+import {userObstacles} from './obstacles.js';
+import {badge, button, fill, href, link, make} from '../parts/page.js';
 import {userProfile} from './profile.js';
-import {searchRefusals} from '../admin/refusals.js';
 import {resourcePage} from './resource.js';
-import {emailOf, ENTERPRISE, findUsers, nameOf, resourcePath, SELECTIONS} from './resources.js';
-import {hasScim, maySupport, mayWrite} from '../session.js';
+import {emailOf, ENTERPRISE, findUsers, nameOf, SELECTIONS} from './resources.js';
+import {hasScim, maySupport} from '../session.js';
 
 /** @typedef {import('../parts/page.js').View} View */
 
@@ -21,7 +20,7 @@ const JOB = [
   {title: 'Department', cell: user => user[ENTERPRISE]?.department, kind: 'wide'},
 ];
 
-export const userSearch = () => hasScim() ? 'Any part of a name, user name or email' : 'The beginning of a name or email';
+export const userSearch = () => hasScim() ? 'Any part of a name or email, or an external ID' : 'The beginning of a name or email';
 
 /** @param {string} directory @param {any} user */
 export const userCell = (directory, user) => make('div', {class: 'two'},
@@ -34,40 +33,17 @@ export function usersPage(view) {
   const filter = make('select', {'aria-label': 'Which users'}, ...[...SELECTIONS].filter(([, [, , plain]]) => plain || hasScim()).map(
     ([value, [text]]) => make('option', {value, selected: value === query.get('show')}, text)));
   const holders = hasScim() ? roleHolders(view, filter) : null;
-  fill(view.root,
-    heading('Users', [], holders?.review,
-      button('Export', () => exportDialog(directory)),
-      mayWrite() && button('Add user', () => edit(directory, 'Users'), {class: 'primary'})),
-    list(view, {
-      name: 'Users', one: 'user', search: userSearch(), filter, notFound: searchRefusals(directory),
-      find: holders?.find ?? ((...page) => findUsers(directory, filter.value)(...page)),
-      empty: [`The directory ${directory} has no users yet. `, maySupport() && link(href(directory), 'Connect a provider')],
-      columns: [
-        {title: 'Name', cell: user => userCell(directory, user)},
-        ...holders ? [...JOB, holders.column] : [],
-        {title: 'Id', cell: user => user.id, kind: 'number'},
-      ],
-    }).element);
-}
-
-/** Asks before it deactivates or reactivates a user. @param {string} directory @param {any} user @param {() => void} reload */
-function toggle(directory, user, reload) {
-  const active = user.active === false, verb = active ? 'Reactivate' : 'Deactivate';
-  return button(verb, () => writeDialog({
-    title: [`${verb} `, named(nameOf(user)), '?'], action: `${verb} the user`,
-    content: [make('p', null, `Applications see the user as ${active ? 'active' : 'deactivated'}. `,
-      !active && 'Its groups stay, unless leavers lose them in this directory. ',
-      active && !user.externalId ? 'It has no externalId, so it may be matched to the next person provisioned with its user name or email.'
-        : 'A connected provider may change this back.')],
-    call: () => ({
-      path: resourcePath(directory, 'Users', user.id), method: 'PATCH',
-      body: hasScim() ? patch({op: 'replace', path: 'active', value: active}) : {active},
-    }),
-    done() {
-      toast(`${verb}d `, named(nameOf(user)), '.');
-      reload();
-    },
-  }));
+  const selection = () => ({show: filter.value, title: filter.selectedOptions[0].text, text: view.root.querySelector('input')?.value.trim() ?? ''});
+  listPage(view, 'Users', {
+    search: userSearch(), filter,
+    find: holders?.find ?? ((...page) => findUsers(directory, filter.value)(...page)),
+    empty: [`The directory ${directory} has no users yet. `, maySupport() && link(href(directory), 'Connect a provider')],
+    columns: [
+      {title: 'Name', cell: user => userCell(directory, user)},
+      ...holders ? [...JOB, holders.column] : [],
+      {title: 'ID', cell: user => user.id, kind: 'number'},
+    ],
+  }, holders?.review, button('Export', () => exportDialog(directory, selection())));
 }
 
 /** @param {View} view */
@@ -75,7 +51,8 @@ export function userPage(view) {
   const {directory} = view, memberships = make('div');
   resourcePage(view, 'Users', {
     section: make('section', {hidden: !hasScim()}, hasScim() && userRoles(view), memberships, hasScim() && userProfile(view)),
-    action: (user, reload) => toggle(directory, user, reload),
+    notices: hasScim() ? userObstacles(view) : undefined,
+    action: (user, reload) => activationButton(view, user, reload),
     show(user) {
       /** @type {{value: string, display: string}[]} */
       const groups = user.groups ?? [];
