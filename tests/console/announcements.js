@@ -6,7 +6,7 @@ import {isForCustomers} from './connection.js';
 import {askToGoLive, openStep} from './steps.js';
 import {startMembers} from './vendor.js';
 
-const JOB_MS = 500, WAIT = 'wait until the name has gone from the list', KEPT = 'The list may keep the old entry';
+const JOB_MS = 500, WAIT = 'wait until the name has gone from the list', KEPT = 'This list may not change when you correct an email';
 const NAMES = {ann: 'Ann Lee', liz: 'Liz Moss', bob: 'Bob Ray', gus: 'Gus Diaz', max: null, old: 'Old Timer'};
 const emailOf = id => `${id}@acme.example`;
 const person = (id, key = id) => ({userName: emailOf(id), externalId: `00u-${key}`, emails: [{value: emailOf(id)}]});

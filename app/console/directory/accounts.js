@@ -12,7 +12,7 @@ import {csvOf} from '../parts/spreadsheet.js';
 
 const SHOWN_FIRST = 10, SHOWN_MORE = 50, SHOWN_MAX = 1000, POLL_MS = 5000;
 /** @type {Selection} */
-export const UNCLAIMED = {query: 'claimed=false', label: 'Accounts that the provider has not provisioned', file: 'unclaimed'};
+export const UNMATCHED = {query: 'claimed=false', label: 'Accounts that the provider has not provisioned', file: 'unmatched'};
 
 /** @param {Host} host @param {Selection} selection */
 export const accountsPath = ({directory}, {query}) => `/directories/${directory}/users?${query}`;

@@ -2,7 +2,7 @@
 // In a rehearsal, users that were imported with keys count as arrived once the directory changes after the provider's
 // token was created. The page cannot tell them apart from then on, so the keys must be released after such an import.
 
-import {accountPages, UNCLAIMED} from '../directory/accounts.js';
+import {accountPages, UNMATCHED} from '../directory/accounts.js';
 import {reportInWords} from '../directory/application.js';
 import {arrivedOf, unclaimedOf} from '../directory/connection.js';
 import {attributesIn} from '../directory/profiles/declared.js';
@@ -287,7 +287,7 @@ function buildPeople(host, progress, details, onRead) {
     await person.check(userName ?? email);
     person.element.scrollIntoView({block: 'nearest'});
   });
-  const accounts = accountPages(host, UNCLAIMED, () => unclaimedOf(progress().info));
+  const accounts = accountPages(host, UNMATCHED, () => unclaimedOf(progress().info));
   $('person').append(person.element, list.element);
   $('loss').after(accounts.element);
   $('review').append(Object.assign(reviewButton(host, () => Boolean(progress().domains)), {hidden: false}));
@@ -398,6 +398,7 @@ export function setupPath(host, link, progress) {
   }
   $('preview').onclick = () => open('people');
   $('change-roles').onclick = () => open('roles');
-  $('go-live').onclick = () => goLive(host, afterGoingLive, riskInWords(progress().risk), Boolean(progress().domains), progress().provider);
+  $('go-live').onclick = () => goLive(host, afterGoingLive,
+    {warning: riskInWords(progress().risk), needsDomains: Boolean(progress().domains), provider: progress().provider});
   return {show, open, discardFile: file.discard};
 }
