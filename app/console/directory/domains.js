@@ -120,7 +120,7 @@ function domainItem(host, name) {
   /** @param {Domain} domain */
   function show(domain) {
     const {verified, checking, dns} = domain, hadFocus = element.contains(document.activeElement);
-    update(title, verified, () => [name, ' ', verified ? badge('verified', 'role') : badge('not verified')]);
+    update(title, verified, () => [name, ' ', verified ? badge('verified', 'good') : badge('not verified', 'waiting')]);
     // A check often has the same outcome as the last one, so its time shows that it has happened.
     update(outcome, [verified, checking, dns, askedAt], () => [...outcomeInWords(host, domain),
       askedAt && !verified && !checking && ` You last checked at ${askedAt}.`]);

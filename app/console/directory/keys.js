@@ -44,7 +44,7 @@ function evidenceInWords(info, provider) {
 
 /**
  * Returns what the sign-ins have shown so far, for the customer.
- * @param {import('../setup/path.js').Progress} progress @param {Misses} misses
+ * @param {import('../setup/progress.js').Progress} progress @param {Misses} misses
  */
 export function signInsInWords({info, hasArrived, provider}, misses) {
   const {newest, recent} = misses;

@@ -153,7 +153,7 @@ export function removalNotice(info, provider) {
 
 /**
  * Keeps the set-up page's notice up to date. Returns a function that the page calls whenever it shows its steps.
- * @param {HTMLElement} element @param {AbortSignal} signal @param {() => import('../setup/path.js').Progress} progress
+ * @param {HTMLElement} element @param {AbortSignal} signal @param {() => import('../setup/progress.js').Progress} progress
  * @param {boolean} mayReadEvents
  */
 export function removalIn(element, signal, progress, mayReadEvents) {

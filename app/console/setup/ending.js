@@ -1,23 +1,25 @@
 // The set-up page's last step: who loses access at going live, and what needs attention before it.
-// Each finding shows its result, and folds its explanation. removal.js and logins.js add findings of their own.
 
 import {reportInWords, unconfirmedInWords, unremovableInWords} from '../directory/application.js';
 import {arrivedOf, unclaimedOf} from '../directory/connection.js';
+import {findingList} from '../directory/findings.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence} from '../directory/keys.js';
 import {$, count, counted, doubtInWords, fold, make, setText, update} from '../parts/page.js';
+import {isRunning, vacantRoles} from './progress.js';
 import {capitalSenderOf, isFile, senderOf} from '../directory/providers.js';
-import {afterCorrection, ROLES_REPLACED} from '../directory/rehearsal.js';
+import {afterCorrection, refusedInWords, ROLES_REPLACED} from '../directory/rehearsal.js';
+import {waitingNotice} from '../directory/waiting.js';
 
 /**
- * @typedef {import('./path.js').Progress} Progress
- * @typedef {import('./path.js').Details} Details
- * @typedef {import('./path.js').Link} Link
+ * @typedef {import('./progress.js').Progress} Progress
+ * @typedef {import('./progress.js').Details} Details
+ * @typedef {import('./progress.js').Link} Link
  */
 
 /** @param {any} info @param {Link} link */
 function endInWords(info, {mayMap, vendor}) {
   if (info.live !== false)
-    return 'The connection is already live, so there is no rehearsal to end.';
+    return 'The connection is already live, so this step needs nothing from you.';
   return mayMap ? '' : `When all looks right, ask ${vendor} to go live.`;
 }
 
@@ -32,7 +34,7 @@ function lossInWords({info, hasArrived, provider}, {mayMap, vendor}) {
     return 'No account would be deactivated, but the external IDs look wrong. Follow the notice above first.';
   if (hasArrived && lacksEvidence(info))
     return 'No account would be deactivated, but wrong external IDs would lock everybody out. Sign in once first.';
-  return 'No account in this directory would be deactivated.';
+  return 'No account would be deactivated.';
 }
 
 /** Announcements are withdrawn only until the directory has been live. @param {Progress} progress @param {Link} link */
@@ -47,7 +49,7 @@ function remediesInWords({info, report, provider}, link) {
     fold('If one of them should stay', make('ul', null,
       remedy('An employee:', `${employee}, with the email that is shown here.`),
       correction && remedy(`${renamed} with another email:`, `correct it in ${senderOf(provider)} or in the application.`),
-      remedy('A contractor or a shared login:', `${outsider}. Ask `, link.contact(), ' to keep it. You must then remove it yourself.')),
+      remedy('A contractor or a shared login:', `${outsider}. Ask `, link.contact(), ' to keep it. When it is no longer needed, you must remove it yourself.')),
     report?.connected && correction && make('p', null, correction))];
 }
 
@@ -56,34 +58,72 @@ function showLoss(progress, link) {
   const {info, report} = progress, unclaimed = unclaimedOf(info);
   setText($('loss-title'), info.live === false ? 'Who loses access' : `Accounts outside ${senderOf(progress.provider)}`);
   setText($('loss'), lossInWords(progress, link));
-  $('loss').classList.toggle('marked', unclaimed > 0);
+  $('loss').classList.toggle('harms', unclaimed > 0);
   update($('remedies'), [unclaimed > 0, info.live, info.was_live, report?.connected, progress.provider?.id], () => unclaimed > 0 ? remediesInWords(progress, link) : []);
   $('unclaimed').hidden = info.live !== false && unclaimed === 0;
 }
 
-/** @param {Progress} progress @param {Details} details */
-function doubtsOf({info, hasArrived, choseFile}, {choices, misses, withoutRole, attributes}) {
-  if (!hasArrived && choseFile)
-    return [['Nobody has arrived from a file.', 'Follow the step “Send a file” first.']];
+/** Returns the finding that nobody has arrived, if that is so. @param {Progress} progress */
+const absenceOf = ({hasArrived, choseFile}) => hasArrived ? []
+  : choseFile ? ['Nobody has arrived from a file.', 'Follow the step “Send a file” first.']
+    : ['Nobody has arrived from your provider.', 'Follow the step “Provision people” first.'];
+
+/** Returns the findings about the people who have arrived. Each is empty if it does not hold. @param {Progress} progress @param {Details} details */
+function doubtsOf({info, hasArrived}, details) {
   if (!hasArrived)
-    return [['Nobody has arrived from your provider.', 'Follow the step “Provision people” first.']];
-  const missed = asksForSignIn(info) ? misses.total : 0;
-  return [
-    choices?.roles.length === 0 ? [] : ROLES_REPLACED,
-    withoutRole ? [`${counted(withoutRole, 'person', 'people')} of ${count(arrivedOf(info))} will have no role.`, 'Change that under “Give roles”.'] : [],
-    attributes?.doubt() ?? [],
-    missed ? [`${counted(missed, 'sign-in')} did not find a person.`, 'The step “Sign in once” has the causes.'] : [],
-  ].filter(texts => texts.length > 0);
+    return {};
+  const {choices, misses, withoutRole, attributes} = details, missed = asksForSignIn(info) ? misses.total : 0, vacant = vacantRoles(details);
+  return {
+    vacant: vacant.length > 0 && [`Nobody will have the role ${new Intl.ListFormat('en', {type: 'disjunction'}).format(vacant)}.`,
+      'No group that gives it has an active member. Check that under “Give roles”.'],
+    roleless: withoutRole && [`${counted(withoutRole, 'person', 'people')} of ${count(arrivedOf(info))} will have no role.`, 'Change that under “Give roles”.'],
+    missed: missed && [`${counted(missed, 'sign-in')} did not find a person.`, 'The step “Sign in once” has the causes.'],
+    attributes: attributes?.doubt(),
+    replaced: choices?.roles.length !== 0 && ROLES_REPLACED,
+  };
 }
 
-/** @param {Progress} progress @param {Details} details @param {Link} link */
-export function showEnding(progress, details, link) {
-  const {info, report} = progress, doubts = doubtsOf(progress, details);
-  setText($('ending'), endInWords(info, link));
-  showLoss(progress, link);
-  $('attention').hidden = $('meaning').hidden = info.live !== false;
-  update($('unremovable'), [report?.connected, report?.unmanaged, report?.received, report?.sequence === report?.newest, unclaimedOf(info), progress.provider?.id],
-    () => [unremovableInWords(report, info, link.contact, progress.provider)]);
-  update($('doubts'), [doubts, reportInWords(report)],
-    () => [unconfirmedInWords(report), ...doubts.map(doubtInWords)]);
+/**
+ * Returns a function that shows the step. Once the connection runs, the overview has the lists of people.
+ * @param {import('../directory/roles/mappings.js').Host} host @param {Link} link
+ * @param {{removal: HTMLElement, noLogin: HTMLElement}} others are the findings that other files fill.
+ */
+export function endingIn(host, link, {removal, noLogin}) {
+  const findings = findingList();
+  /** @type {Record<string, HTMLElement>} */
+  const slots = {};
+  $('attention').append(findings.element);
+
+  /** @param {string} name @param {unknown} data @param {() => import('../parts/page.js').Child} build */
+  function slot(name, data, build) {
+    update(slots[name] ??= make('div'), data, () => [build()]);
+    return slots[name];
+  }
+  const doubt = (/** @type {string} */ name, /** @type {string[] | false | 0 | undefined} */ texts) => slot(name, texts || [], () => doubtInWords(texts || []));
+
+  return (/** @type {Progress} */ progress, /** @type {Details} */ details) => {
+    const {info, connection, report, provider} = progress, doubts = doubtsOf(progress, details), runs = isRunning(progress);
+    setText($('ending'), endInWords(info, link));
+    showLoss(progress, link);
+    $('attention').hidden = $('meaning').hidden = info.live !== false;
+    if (runs && $('unclaimed').parentElement !== $('people'))
+      $('people').append($('unclaimed'));
+    else if (!runs && $('unclaimed').parentElement !== $('end'))
+      $('attention').before($('unclaimed'));
+    findings.show(runs ? [] : [
+      slot('refused', connection.people, () => refusedInWords(connection)),
+      doubt('absence', absenceOf(progress)),
+      slot('unconfirmed', reportInWords(report), () => unconfirmedInWords(report)),
+      doubt('vacant', doubts.vacant),
+      slot('waiting', [report?.connected, report?.people, report?.totals], () => waitingNotice(report, host)),
+      doubt('missed', doubts.missed),
+      noLogin,
+      removal,
+      doubt('roleless', doubts.roleless),
+      slot('unremovable', [report?.connected, report?.unmanaged, report?.received, report?.sequence === report?.newest, unclaimedOf(info), provider?.id],
+        () => unremovableInWords(report, info, link.contact, provider)),
+      doubt('attributes', doubts.attributes),
+      doubt('replaced', doubts.replaced),
+    ]);
+  };
 }

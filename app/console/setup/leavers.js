@@ -25,6 +25,6 @@ export function leaversChoice(info, provider, save) {
   return [make('h3', null, 'When people leave'),
     make('p', null, `Deactivated people ${loses ? 'lose' : 'keep'} their groups.`, !risk && provider.leavers && ` That is right for ${provider.name}.`,
       loses && !provider.leavers && ' After a person returns or is renamed, push the groups again.'),
-    risk && make('p', {class: 'marked'}, `Please change this. ${risk}`),
+    risk && make('p', {class: 'marked'}, `${risk} Please change this.`),
     button(loses ? 'Let leavers keep their groups' : 'Remove leavers from groups', event => event.detail < 2 && save(!loses), {class: risk ? 'primary' : 'small'})];
 }

@@ -1,22 +1,20 @@
-// The steps of the set-up page, from connecting to going live: which of them a link has, and which are done.
-// In a rehearsal, users that were imported with keys count as arrived once the directory changes after the provider's
-// token was created. The page cannot tell them apart from then on, so the keys must be released after such an import.
+// Builds the sections of the set-up page that follow the connection, and shows the buttons of the open one.
 
 import {accountPages, UNMATCHED} from '../directory/accounts.js';
-import {reportInWords} from '../directory/application.js';
 import {arrivedOf, unclaimedOf} from '../directory/connection.js';
 import {attributesIn} from '../directory/profiles/declared.js';
 import {domainEditor} from '../directory/domains.js';
-import {showEnding} from './ending.js';
+import {endingIn} from './ending.js';
 import {fileStep} from './file/file.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence, mayStartAgain, signInsInWords} from '../directory/keys.js';
 import {keepLoaded} from '../parts/feed.js';
-import {loginsInWords, NONE_VERIFIED, verifiedNames, withoutLogin} from '../directory/logins.js';
-import {mappingEditor, sourcesInUse} from '../directory/roles/mappings.js';
-import {askMisses, NO_MISSES, openReports} from '../directory/misses.js';
-import {$, count, counted, doubtInWords, make, setText, update} from '../parts/page.js';
+import {loginsInWords, verifiedNames} from '../directory/logins.js';
+import {mappingEditor} from '../directory/roles/mappings.js';
+import {askMisses, NO_MISSES} from '../directory/misses.js';
+import {overviewIn} from './overview.js';
+import {$, counted, make, setText, update} from '../parts/page.js';
 import {personCheck} from './person.js';
-import {isFile, senderOf} from '../directory/providers.js';
+import {firstOpenStep, isReported, isRunning, riskInWords, sectionsOf, versionOf} from './progress.js';
 import {recentIn} from './recent.js';
 import {goLive} from '../directory/rehearsal.js';
 import {removalIn} from '../directory/removal.js';
@@ -25,27 +23,12 @@ import {peopleReader, roster} from '../directory/roles/roster.js';
 import {ruleEditor} from '../directory/roles/rules.js';
 import {isDue, stepper, titleIn} from './stepper.js';
 import {MANAGER_BY} from '../directory/profiles/survey.js';
-import {warns} from '../directory/warnings.js';
 
 /**
  * @typedef {import('../directory/roles/mappings.js').Host} Host
- * @typedef {import('../directory/providers.js').Provider} Provider
- * @typedef {{info: any, isConnected: boolean, hasArrived: boolean, hasTokens: boolean, risk: string, provider?: Provider,
- *   isHealthy: boolean, delivery?: import('../directory/connection.js').Delivery, domains?: import('../directory/domains.js').Domain[],
- *   report?: import('../directory/application.js').Report, declared?: import('../directory/profiles/profiles.js').Declared[],
- *   source?: import('../directory/source.js').Source, choseFile: boolean, fileObstacle: string, hasNewToken: boolean}} Progress
- *   `risk` is that of the setting for leavers. `domains` is set only if the page has their step.
- *   `choseFile` puts the step for files in the place of those that connect a provider.
- * @typedef {{mayMap: boolean, vendor: string, contact: () => Node, reload: () => Promise<unknown>}} Link
- * @typedef {object} Details are what only a link with `may_map` can read.
- * @property {import('../directory/misses.js').Misses} misses
- * @property {import('../directory/roles/mappings.js').Choices} [choices]
- * @property {import('../directory/roles/roster.js').Person[] | null} [people]
- * @property {number} [withoutRole] is a number of people.
- * @property {ReturnType<attributesIn>} [attributes] is their step, if the vendor has declared any.
- * @property {string} [listed] is the version of the directory from which the people were read.
- * @property {string} [lastMissed] is the time up to which the misses were read.
- * @property {number} [lastRemoval] is the sequence of the newest removal in the lists of recent events.
+ * @typedef {import('./progress.js').Progress} Progress
+ * @typedef {import('./progress.js').Details} Details
+ * @typedef {import('./progress.js').Link} Link
  */
 
 /** @type {Record<number, string>} */
@@ -55,180 +38,40 @@ const MAPPING_FAILURES = {
   422: 'One of these roles is no longer offered. Cancel, and choose again.',
 };
 
-/** A directory can be live from its creation. Its page leads through the steps until people arrive. @param {any} info */
-export const isRunning = info => info.live !== false && Boolean(info.last_request) && info.users > unclaimedOf(info);
-/** @param {any} info @param {Details} details */
-const isReported = (info, {misses}) => openReports(misses.newest, info).length > 0 || warns(info, 'sign_ins');
-
-/** Returns a text that changes whenever the people or their roles may have changed. @param {any} info @param {Details} details */
-function versionOf(info, {choices}) {
-  const {roles, mapped, rules} = choices ?? {};
-  return JSON.stringify([info.modified, info.live, info.default_role, unclaimedOf(info), roles, mapped, rules]);
-}
-
-/** @param {any} info @param {Details} details */
-function isUpToDate(info, details) {
-  const hasPeople = !details.choices || details.listed === versionOf(info, details);
-  const hasAttributes = details.attributes?.isUpToDate(info) ?? true;
-  return hasPeople && hasAttributes && details.lastMissed === info.sign_ins.last_missed;
-}
-
-/**
- * The last member of a mapped group may leave long after the set-up. That does not undo the step.
- * @param {any} info @param {Details} details
- */
-function hasGivenRoles(info, {choices}) {
-  if (info.default_role && info.groups === 0)
-    return true;
-  if (!choices)
-    return false;
-  const sources = isRunning(info) ? [...choices.mapped, ...choices.rules] : sourcesInUse(choices);
-  return sources.length > 0;
-}
-
-/** Returns the sections that the page offers now. @param {Progress} progress @param {Details} details @param {Link} link */
-function sectionsOf({info, isConnected, hasArrived, hasTokens, risk, provider, domains, source, choseFile}, details, {mayMap}) {
-  const {choices, attributes} = details, hasRoles = hasGivenRoles(info, details);
-  /** @type {(import('./stepper.js').Section | false)[]} */
-  const sections = [
-    isRunning(info) && {id: 'people'},
-    {id: 'choose', isDone: Boolean(provider || info.last_request) && !risk},
-    choseFile && {id: 'file', isDone: source?.type === 'file' && hasArrived, isRoutine: true, result: count(arrivedOf(info))},
-    !choseFile && {id: 'connect', isDone: isConnected, waits: !provider?.isSource, result: provider?.id === 'scim' ? '' : provider?.name},
-    !choseFile && {id: 'arrive', isDone: hasArrived, result: count(arrivedOf(info))},
-    attributes !== undefined && {id: 'attributes', isDone: attributes.isDone(), isOptional: true},
-    domains !== undefined && {id: 'domains', isDone: verifiedNames(domains).length > 0},
-    asksForSignIn(info) && {id: 'sign-in', isDone: !lacksEvidence(info) && !isReported(info, details), waits: true},
-    mayMap && choices?.roles.length !== 0 && {id: 'roles', isDone: hasArrived && hasRoles && !warns(info, 'roles_lost')},
-    !isRunning(info) && {id: 'end', isDone: false},
-    !isRunning(info) && mayMap && arrivedOf(info) > 0 && {id: 'people'},
-    hasTokens && {id: 'tokens'},
-  ];
-  return sections.flatMap(section => section || []);
-}
-
-/** @param {Progress} progress @param {Details} details @param {Link} link */
-const firstOpenStep = (progress, details, link) => sectionsOf(progress, details, link).find(step => step.isDone === false && isDue(step));
-
 /** @param {Progress} progress */
 function arrivalInWords({info, hasArrived}) {
   const arrived = arrivedOf(info);
   const groups = `there ${info.groups === 1 ? 'is' : 'are'} ${counted(info.groups, 'group')}`;
-  if (!info.last_request || arrived === 0)
+  if (arrived === 0 || !hasArrived && !info.last_request)
     return 'Nobody has arrived yet. This page counts people and groups as they are provisioned.';
   if (!hasArrived)
-    return `${counted(arrived, 'account is', 'accounts are')} older than your token, and nothing has arrived since.` +
-      (mayStartAgain(info) ? ' If they were imported, start again, so that you see whom your provider omits.' : '');
+    return `Nobody has arrived from your provider yet. ${counted(arrived, 'account was', 'accounts were')} added in another way.` +
+      (mayStartAgain(info) ? ' To see whether your provider leaves any out, choose “Start again” before you provision people.' : '');
   // Without keys, an imported user cannot be told from one that the provider has sent.
   const people = info.match === 'externalId' ? `${counted(arrived, 'person has', 'people have')} arrived`
     : `${counted(arrived, 'account is', 'accounts are')} active, including any older ones`;
   return `${people}, and ${groups}. Compare that with what you assigned.`;
 }
 
-/** Says whether all works, unless the status or the report does. @param {Progress} progress @param {Details} details @param {Link} link */
-function verdictOf(progress, details, link) {
-  const {info, isHealthy, delivery, risk, domains} = progress, {vendor, mayMap} = link;
-  if (info.live === false)
-    return {text: 'These people stay active when you go live, with these roles. Check your administrators first.'};
-  if (!isHealthy || mayMap && !details.choices)
-    return {text: ''};
-  if (isReported(info, details) || details.misses.recent > 0)
-    return {text: 'A recent sign-in failed. “Sign in once” has the cause and the remedy.'};
-  if (lacksEvidence(info))
-    return {text: 'The connection is already live, but no sign-in has shown that the external IDs are right. ' +
-      `Sign in now, and tell ${vendor} at once if that fails.`};
-  if (risk)
-    return {text: riskInWords(risk)};
-  const step = firstOpenStep(progress, details, link);
-  if (step)
-    return {text: `The connection is live, but the step “${titleIn(step.id).textContent}” is still open.` +
-      (step.id === 'domains' ? ` ${NONE_VERIFIED}` : '')};
-  if (!delivery || mayMap && !isUpToDate(info, details))
-    return {text: 'This page has not yet read the latest changes.'};
-  if (details.withoutRole === info.active_users && details.withoutRole)
-    return {text: 'The connection is live, but nobody has a role. Change that under “Give roles”.'};
-  if (delivery.oldest_waiting)
-    return {text: 'The latest changes are on their way to the application.'};
-  if (reportInWords(progress.report, details.lastRemoval).isInDoubt)
-    return {text: ''};
-  const lacksAttributes = mayMap && details.attributes?.isDone() === false;
-  const done = lacksAttributes ? 'The connection is live.' : `${mayMap ? 'You are done' : 'You are done with the steps of this link'}: the connection is live.`;
-  if (progress.report?.unmanaged)
-    return {text: `${done} But ${senderOf(progress.provider)} cannot remove some members.`};
-  if (details.misses.atRisk.length > 0)
-    return {text: `${done} But check the people under “Sign in once”, whose sign-ins failed earlier.`};
-  if (domains && withoutLogin(details.people ?? [], domains).length > 0)
-    return {text: `${done} But some people’s emails are in no verified domain. They are listed below.`};
-  if (details.choices?.mapped.length && sourcesInUse(details.choices).length === 0)
-    return {text: `${done} But all groups with roles are empty now.`};
-  return {text: done, isGood: !lacksAttributes};
-}
-
-/** @param {string} risk */
-const riskInWords = risk => risk && `${risk} Change that under “Choose your provider”.`;
-
-/** Leaves out unknown numbers. @param {[label: string, number?: number, shouldBeZero?: boolean][]} figures */
-function showTotals(figures) {
-  update($('totals'), figures, () => figures.map(([label, number, shouldBeZero]) => number !== undefined &&
-    make('li', {class: shouldBeZero && number > 0 && 'warn'}, `${label} `, make('b', null, count(number)))));
-}
-
-/** @param {Progress} progress @param {Details} details @param {Link} link */
-function showResults(progress, details, link) {
-  const {info, hasArrived, provider} = progress, {misses, withoutRole} = details;
-  const unclaimed = unclaimedOf(info), isByKey = info.match === 'externalId', verdict = verdictOf(progress, details, link);
+/** Shows the results of the steps "Provision people" and "Sign in once". @param {Progress} progress @param {Details} details */
+function showResults(progress, details) {
+  const {info, hasArrived, provider} = progress, {misses} = details;
   setText($('arrived'), arrivalInWords(progress));
   $('arrived').classList.toggle('good', hasArrived && !hasWrongKeys(info));
+  $('map-first').hidden = !details.attributes || hasArrived || Boolean(provider?.sendsOnly);
   update($('evidence'), [info.sign_ins, asksForSignIn(info), info.live, hasWrongKeys(info), hasArrived, misses, provider?.id],
     () => asksForSignIn(info) ? signInsInWords(progress, misses) : []);
   const awaitsSignIn = hasArrived && !hasWrongKeys(info) && (lacksEvidence(info) || isReported(info, details));
   $('sign-in').querySelector(':scope > a')?.toggleAttribute('hidden', !awaitsSignIn);
-  setText($('verdict'), verdict.text);
-  $('verdict').classList.toggle('good', Boolean(verdict.isGood));
-  const doubt = isRunning(info) && link.mayMap && details.attributes?.doubt() || [];
-  update($('incomplete'), doubt, () => [doubtInWords(doubt)]);
-  $('map-first').hidden = !details.attributes || hasArrived || Boolean(provider?.sendsOnly);
-  showTotals([['People', arrivedOf(info) + (info.live ? unclaimed : 0)], ['Groups', info.groups], ['No role', withoutRole, true]]);
-  setText($('forgotten'), isByKey && info.live && info.active_users < info.users
-    ? `If going live deactivated somebody by mistake, ask ${link.vendor} to reactivate the account before you ${
-      isFile(provider) ? 'add the person to your file' : 'assign the person'}.` : '');
-}
-
-/** The lists of who loses access and of who gets no login move to the overview once the connection runs. @param {any} info */
-function placeLists(info) {
-  const parent = $(isRunning(info) ? 'people' : 'end');
-  if ($('unclaimed').parentElement === parent)
-    return;
-  if (isRunning(info)) {
-    parent.append($('no-login'), $('unclaimed'));
-  } else {
-    $('attention').before($('unclaimed'));
-    $('attention').append($('no-login'));
-  }
-}
-
-/**
- * Shows the application's report in the overview. A directory whose users were all deleted has no overview, so a doubt
- * then stands above the steps.
- * @param {Progress} progress @param {Details} details
- */
-function showReport({info, report, provider}, {lastRemoval}) {
-  const {text, isInDoubt, isPartial} = reportInWords(report, lastRemoval, provider), element = $('report');
-  element.hidden = !isRunning(info) && !(info.live && isInDoubt);
-  element.className = isInDoubt || isPartial ? 'marked' : 'quiet';
-  setText(element, element.hidden ? '' : text);
-  const above = $(isRunning(info) ? 'verdict' : 'warnings');
-  if (above.nextElementSibling !== element)
-    above.after(element);
 }
 
 /**
  * Makes the recommended way to find managers the main button, and returns true if it did. Managers may arrive after
  * the customer has passed their step, so the last step and the overview have the button too.
- * @param {string} open is the section. @param {any} info @param {Details} details
+ * @param {string} open is the section. @param {Progress} progress @param {Details} details
  */
-function showProposal(open, info, {attributes}) {
-  const isRelevant = open === 'attributes' || open === (isRunning(info) ? 'people' : 'end') && !attributes?.isDone();
+function showProposal(open, progress, {attributes}) {
+  const isRelevant = open === 'attributes' || open === (isRunning(progress) ? 'people' : 'end') && !attributes?.isDone();
   const by = isRelevant && attributes?.proposal(), element = $('find-managers');
   if (!by && document.activeElement === element)
     titleIn(open).focus();
@@ -246,7 +89,7 @@ function showActions(open, progress, details, link) {
   const {info, hasArrived, isHealthy} = progress, {mayMap} = link, due = firstOpenStep(progress, details, link);
   const couldHelp = arrivedOf(info) > 0 && !(isReported(info, details) && hasArrived);
   const offersNewStart = mayMap && mayStartAgain(info) && couldHelp && !hasWrongKeys(info);   // That notice has its own button.
-  const proposes = showProposal(open, info, details);
+  const proposes = showProposal(open, progress, details);
   $('start-again').hidden = !offersNewStart || !['arrive', 'sign-in'].includes(open);
   $('go-live').hidden = open !== 'end' || !mayMap || info.live !== false;
   // A file's groups are often mere departments, so the default role may be all that its people need.
@@ -314,12 +157,13 @@ function buildPeople(host, progress, details, onRead) {
     onRead();
   });
   return (/** @type {string} */ open) => {
-    const {info, hasArrived, delivery, domains, report} = progress();
+    const {info, connection, hasArrived, delivery, domains, report} = progress();
     const version = versionOf(info, details);
     const {last_found: found, last_missed: missed} = info.sign_ins;
-    const key = [version, hasArrived, asksForSignIn(info), lacksEvidence(info), hasWrongKeys(info), missed, found >= missed,
-      delivery?.oldest_waiting, domains && verifiedNames(domains), report?.received, report?.unconfirmed_since].join();
-    $('recent').hidden = open !== 'people' || info.live === false;
+    const key = [version, hasArrived, asksForSignIn(info), lacksEvidence(info), hasWrongKeys(info), missed, found,
+      delivery?.oldest_waiting, domains && verifiedNames(domains), report?.received, report?.unconfirmed_since,
+      JSON.stringify([connection.people, report?.people, report?.totals])].join();
+    $('recent').hidden = open !== 'people';
     readRecent([open, version, delivery?.oldest_waiting].join());
     list.element.hidden = !details.choices;
     if (details.choices && (open === 'people' || open === 'end' && hasArrived))
@@ -340,6 +184,7 @@ function buildPeople(host, progress, details, onRead) {
 function buildDomains(host, details, link) {
   const editor = domainEditor({...host, mayChange: true, reload: link.reload,
     ifTaken: () => ['It may be another account of your company. Please contact ', link.contact(), '.']});
+  const noLogin = make('div', {id: 'no-login'});
   /** @param {Progress} progress */
   function show({domains}) {
     if (!domains)
@@ -347,10 +192,10 @@ function buildDomains(host, details, link) {
     if (!editor.element.isConnected)
       $('domains').append(editor.element);
     editor.show(domains);
-    update($('no-login'), [verifiedNames(domains), details.listed], () => [...loginsInWords(host.directory, domains, details.people, true),
+    update(noLogin, [verifiedNames(domains), details.listed], () => [...loginsInWords(host.directory, domains, details.people, true),
       !link.mayMap && make('p', {class: 'quiet'}, `People outside your verified domains get no new login. Ask ${link.vendor} for the names.`)]);
   }
-  return {show, suggest: editor.suggest};
+  return {show, noLogin, suggest: editor.suggest};
 }
 
 /** Builds the sections. @param {import('./file/preview.js').Host} host @param {Link} link @param {() => Progress} progress */
@@ -362,7 +207,8 @@ export function setupPath(host, link, progress) {
   const refresh = link.mayMap ? buildPeople(host, progress, details, show) : undefined;
   const domains = buildDomains(host, details, link);
   const file = fileStep(host, progress, show);
-  const showRemoval = removalIn($('removal'), host.signal, progress, link.mayMap);
+  const removal = make('div', {id: 'removal', role: 'status'}), showRemoval = removalIn(removal, host.signal, progress, link.mayMap);
+  const showEnding = endingIn(host, link, {removal, noLogin: domains.noLogin}), showOverview = overviewIn(host, link, domains.noLogin);
   if (!link.mayMap)
     $('person').append(make('p', null, `To see names and give roles, ask ${link.vendor} for a link that allows it.`));
 
@@ -373,12 +219,11 @@ export function setupPath(host, link, progress) {
     if (now.declared?.length)
       details.attributes ??= attributesIn($('attributes'), host, link, progress, show);
     const sections = sectionsOf(now, details, link);
-    showResults(now, details, link);
-    showEnding(now, details, link);
-    placeLists(now.info);
-    showReport(now, details);
+    showResults(now, details);
     domains.show(now);
-    file.show(isRunning(now.info));
+    showEnding(now, details);
+    showOverview(now, details);
+    file.show(isRunning(now));
     // Whoever has sent a file before most likely returns to send the next one.
     const open = steps.show(sections, sections.filter(isDue)[0].id, now.choseFile && now.source?.type === 'file' ? 'file' : undefined);
     showActions(open, now, details, link);
@@ -388,17 +233,20 @@ export function setupPath(host, link, progress) {
     details.attributes?.show();
     if (open === 'domains' && link.mayMap)
       domains.suggest(now.info);
+    link.onSection(open);
   }
 
   /** @param {string} id */
   const open = id => host.signal.aborted || steps.open(progress().choseFile && ['connect', 'arrive'].includes(id) ? 'file' : id);
   async function afterGoingLive() {
     await Promise.all([link.reload(), reloadRoles?.()]);
-    open(isRunning(progress().info) ? 'people' : 'end');
+    open(isRunning(progress()) ? 'people' : 'end');
   }
   $('preview').onclick = () => open('people');
   $('change-roles').onclick = () => open('roles');
-  $('go-live').onclick = () => goLive(host, afterGoingLive,
-    {warning: riskInWords(progress().risk), needsDomains: Boolean(progress().domains), provider: progress().provider});
+  $('go-live').onclick = () => {
+    const {risk, domains: claims, provider} = progress();
+    goLive(host, afterGoingLive, {warning: riskInWords(risk), needsDomains: Boolean(claims), provider});
+  };
   return {show, open, discardFile: file.discard};
 }

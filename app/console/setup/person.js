@@ -20,7 +20,7 @@ import {RANK, ranked} from '../parts/ranked.js';
 /**
  * @typedef {import('../directory/roles/mappings.js').Choices} Choices
  * @typedef {import('../people/access.js').Access} Access
- * @typedef {import('./path.js').Progress} Progress
+ * @typedef {import('./progress.js').Progress} Progress
  * @typedef {import('../directory/profiles/profiles.js').Profile} Profile
  */
 

@@ -3,6 +3,7 @@
 // The open section is the one that is due, until the visitor uses the page. From then on it changes only on request,
 // or when a step that merely waits is done, so that no instruction disappears while somebody follows it.
 
+import {noteStep, onTravel} from './memory.js';
 import {$, button, make, setText, update} from '../parts/page.js';
 
 /**
@@ -75,9 +76,17 @@ export function stepper(onOpen) {
   for (const type of ['click', 'keydown', 'input'])
     $('page').addEventListener(type, () => { isInUse = true; }, {capture: true});
 
+  onTravel(id => {
+    if (!document.getElementById('page'))   // The link has ended.
+      return;
+    document.querySelector('dialog')?.close();
+    open(id);
+  });
+
   /** @param {string} id */
   function open(id) {
     [current, wasDone, isInUse] = [id, true, true];
+    noteStep(id, true);
     onOpen();
     $('panel').scrollIntoView({block: 'nearest'});
     titleIn(current).focus();
@@ -94,6 +103,7 @@ export function stepper(onOpen) {
     else if (old.waits && old.isDone && !wasDone)
       current = (overviewOf(sections) ?? sections[sections.indexOf(old) + 1]).id;
     wasDone = Boolean(sections.find(({id}) => id === current)?.isDone);
+    noteStep(current, false);
     showEntries(sections, current, open);
     showPanel(sections, current, open);
     if (hadFocus && current !== old?.id)

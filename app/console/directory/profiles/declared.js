@@ -14,7 +14,7 @@ import {assess, isAtLeastHalf, isReusable, MANAGER_BY, managerByOf, proposalOf} 
  * @typedef {import('../providers.js').Provider} Provider
  * @typedef {import('./survey.js').Assessment} Assessment
  * @typedef {import('./survey.js').Survey} Survey
- * @typedef {import('../../setup/path.js').Link} Link
+ * @typedef {import('../../setup/progress.js').Link} Link
  * @typedef {import('../roles/mappings.js').Host} Host
  * @typedef {{kind: 'good' | 'warn' | 'idle', label: string, text: string, example?: string}} State is that of an attribute's row.
  */
@@ -150,7 +150,7 @@ function surveyReader(signal, declared, onRead) {
 
 /**
  * @param {HTMLElement} section @param {Host} host @param {Link} link
- * @param {() => import('../../setup/path.js').Progress} progress @param {() => void} onRead
+ * @param {() => import('../../setup/progress.js').Progress} progress @param {() => void} onRead
  */
 export function attributesIn(section, host, link, progress, onRead) {
   const {declared = []} = progress(), reader = surveyReader(host.signal, declared, onRead), assessed = () => reader.assessed(progress());

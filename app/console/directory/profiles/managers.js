@@ -34,7 +34,7 @@ export function exampleInWords(directory, person, by, isInUse) {
 function choiceItem(directory, assessment, choice, choose) {
   const {by, found} = choice, {inUse, sent, findsManagers} = assessment;
   const isInUse = choice === inUse, isProposed = choice === proposalOf(assessment), person = exampleOf(assessment, by);
-  const mark = isInUse ? badge('In use', findsManagers ? 'good' : '') : isProposed && badge('Recommended', 'good');
+  const mark = isInUse ? badge('In use', findsManagers ? 'good' : 'warn') : isProposed && badge('Recommended', 'good');
   return make('li', {class: (isProposed || isInUse && findsManagers) && 'preferred'},
     make('div', null, make('span', null, make('b', null, `By ${MANAGER_BY[by]}`), ' ', make('small', null, `${count(found)} of ${count(sent)} found`)),
       mark || button('Use this', () => choose(by), {class: 'small', 'aria-label': `Use this: by ${MANAGER_BY[by]}`})),

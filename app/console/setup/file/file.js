@@ -12,7 +12,7 @@ import {confirmPlan} from './upload.js';
 
 /**
  * @typedef {import('./plan.js').Plan} Plan
- * @typedef {import('../path.js').Progress} Progress
+ * @typedef {import('../progress.js').Progress} Progress
  * @typedef {{plan: Plan, before: any, done: number}} Run `before` is the directory as it was at the confirmation.
  */
 
