@@ -59,14 +59,14 @@ async function hasStep(page) {
 }
 
 async function typeNames(page) {
-  for (const [typed, name] of [[' @Acme.TEST ', 'acme.test'], ['Ann Lee <ann@EU.acme.test>', 'eu.acme.test'], ['dot.test.', 'dot.test'],
+  for (const [typed, name] of [[' @Acme.TEST ', 'acme.test'], ['Ann Lee <ann@EU.acme.test>', 'eu.acme.test'], ['dot.test.', 'dot.test'], ['acme.co.uk', 'acme.co.uk'],
     ['https://www.acme.test:8443/@ann?a=b', 'www.acme.test'], ['zoë@Bücher.test', 'xn--bcher-kva.test']]) {
     await add(page, typed);
     await has(item(page, name), 'Not checked yet');
   }
   await has(page, 'You probably want acme.test');
   for (const [typed, error] of [['', 'not a domain'], ['acme', 'not a domain'], ['192.0.2.1', 'not a domain'], ['a..test', 'not a domain'],
-    ['*.acme.test', 'wildcard'], ['a@a.test,b@b.test', 'one domain at a time'], [`${'a.'.repeat(99)}test`, 'at most 200'],
+    ['*.acme.test', 'wildcard'], ['co.uk', 'only the ending of a domain'], ['a@a.test,b@b.test', 'one domain at a time'], [`${'a.'.repeat(99)}test`, 'at most 200'],
     ['ann@ACME.test', 'acme.test is already in the list']]) {
     await add(page, typed);
     await has(page.locator('.domains').getByRole('alert'), error);

@@ -39,7 +39,7 @@ export async function unremovableMembers() {
   await has(step.locator('.marked'), finding);
   await has(step, 'No removal has been seen');
   const text = await page.locator('#panel').innerText();
-  const order = ['Who loses access', 'Old Timer', 'What needs attention', 'cannot remove', 'No removal', 'demoted', 'Review and go live'];
+  const order = ['Who loses access', 'Old Timer', 'What needs attention', 'No removal', 'cannot remove', 'demoted', 'Review and go live'];
   assert.deepEqual(order.toSorted((a, b) => text.indexOf(a) - text.indexOf(b)), order);
   assert.doesNotMatch(text, /This is a rehearsal|shared login|In Okta/i);
   await isForCustomers(page, 'ending-unremovable');
@@ -59,7 +59,7 @@ export async function unremovableMembers() {
   // Ann's member was never matched, so the application has nobody to remove.
   await scim('PATCH', `/Users/${ann.id}`, replace('active', false));
   await report(4);
-  await has(page.locator('#report.marked'), 'They keep their access, even if they are listed here as leavers.');
+  await has(page.locator('#report.marked'), 'They keep their access when they leave.');
   await field(page, 'User name or email').fill('ann@acme.test');
   await button(page, 'Check').click();
   await has(page.locator('#person'), 'This person may still have access');

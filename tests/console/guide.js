@@ -100,9 +100,11 @@ async function giveRoles(page) {
 }
 
 async function goLive(page) {
-  for (const text of ['Going live deactivates 1 existing account', 'Old Timer', '4 people of 7 will have no role', '2 sign-ins did not find a person'])
+  for (const text of ['Going live deactivates 1 existing account', 'Old Timer', '2 sign-ins did not find a person'])
     await has(page, text);
   await shows(page, 'Go live', 'go-live');
+  await press(page.locator('#end .more-notices > summary'));
+  await has(page, '4 people of 7 will have no role');
   await press(button(page, 'Review and go live'));
   await has(dialog(page), /4 people will have no role: .Dee Moss/);
   await has(dialog(page), /2 recent sign-ins matched nobody.* by Gus Diaz/);
@@ -243,7 +245,7 @@ export async function cutOff() {
 
   // The former token is superseded, so its requests alarm nobody.
   await assert.rejects(scim('GET', '/Users'), /revoked/);
-  await page.getByText('Earlier failures').click();
+  await page.getByText('Earlier failed requests').click();
   await has(page.locator('#failures'), '2 times');
   await has(page.locator('#status'), 'Connected: 6 users');
 }

@@ -74,7 +74,7 @@ export async function entraSkipsTheStep() {
   await provisionAsEntra();
   const page = await openSetup();
   await isAt(page, 'Go live');
-  await has(page.locator('#doubts .marked'), '7 of 7 people have no manager.');
+  await has(page.locator('#attention .marked'), '7 of 7 people have no manager.');
   assert.deepEqual(await highlighted(page), ['Find managers by SCIM ID']);
   await isAccessible(page, 'managers-last-step');
   await askToGoLive(page);

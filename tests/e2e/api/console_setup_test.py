@@ -1,0 +1,45 @@
+"""The set-up page's tokens and its last step. The stories are in tests/console."""
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from webhooks import ROOT
+
+pytestmark = [
+    pytest.mark.needs("browser"),
+    pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000),
+]
+
+GOING_LIVE = {
+    "names_whose_creation_was_refused": "refusedCreation",
+    "counts_no_deactivated_administrator": "deactivatedAdministrator",
+    "deactivates_nobody_who_was_not_shown": "growingList",
+    "shows_one_notice_and_folds_the_others": "manyDoubts",
+    "works_while_the_state_is_unknown": "unknownState",
+}
+STEPS = {
+    "follow_a_corrected_provider": "correctedProvider",
+    "revoke_only_unused_tokens": "usedTokenStays",
+    "stay_done_after_a_rotation": "rotationKeepsTicks",
+    "lead_through_a_rotation": "rotationSteps",
+    "are_not_done_by_staff": "staffAreNoProvider",
+    "follow_the_browsers_back": "browsersBack",
+    "forget_the_customer_when_the_link_expires": "expiringLink",
+}
+
+
+def tell(file: str, story: str) -> None:
+    subprocess.run(["node", Path(ROOT, "tests/console", file), story], check=True)
+
+
+@pytest.mark.group("console/going_live_{story}")
+@pytest.mark.parametrize("story", GOING_LIVE)
+def test_going_live(own_cluster: Path, story: str) -> None:
+    tell("decisions.js", GOING_LIVE[story])
+
+
+@pytest.mark.group("console/steps_{story}")
+@pytest.mark.parametrize("story", STEPS)
+def test_steps(own_cluster: Path, story: str) -> None:
+    tell("tokens.js", STEPS[story])
