@@ -68,8 +68,3 @@ export const hasSentPeople = ({info, connection = UNKNOWN}) =>
 /** Returns true if the provider gets through. While the state is unknown, any request stands for that. @param {Facts} facts */
 export const isConnected = ({info, connection: {state} = UNKNOWN}) =>
   state === 'unknown' ? Boolean(info.last_request) : state === 'good' || state === 'attention';
-
-export {inPlainWords} from './failures.js';
-export const isOpen = (/** @type {Refusal} */ refusal) => Boolean(refusal.open);
-export const refusalsOf = (/** @type {Facts} */ {refusals}) => refusals;
-export const stateOf = (/** @type {Facts} */ facts) => [{kind: isConnected(facts) ? 'good' : 'waiting', mark: '', headline: '', remark: ''}];

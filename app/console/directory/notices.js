@@ -94,8 +94,7 @@ export function noticesIn(parent, host) {
   /** @type {Map<string, ReturnType<notice>>} */
   const notices = new Map();
   const affected = affectedNotice(host);
-  return (/** @type {Facts} */ given, /** @type {Provider | undefined} */ provider) => {
-    const facts = given.info ? given : {info: given};
+  return (/** @type {Facts} */ facts, /** @type {Provider | undefined} */ provider) => {
     const warnings = warningsOf(facts.info).filter(({kind}) => !(host.isForCustomer && isNeedlessForCustomer(kind, facts)));
     for (const warning of warnings) {
       if (!notices.has(warning.kind))
