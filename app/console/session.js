@@ -33,6 +33,14 @@ function tabStorage() {
 /** Signs in again after a reload. */
 export const resumeSession = () => useToken(tabStorage()?.getItem(STORED) ?? '');
 
+let isRefused = false;
+export const isSignedIn = () => hasToken() && !isRefused;
+
+function showSession() {
+  setText($('who'), isRefused || who.name === null ? '' : `Signed in as ${who.name} (${who.role}${who.directory ? ` in ${who.directory}` : ''})`);
+  setText($('token-open'), isSignedIn() ? 'Sign out' : 'Sign in');
+}
+
 export function signOut() {
   tabStorage()?.removeItem(STORED);
   useToken('');
@@ -41,8 +49,8 @@ export function signOut() {
 export async function identify() {
   const answer = await ask('/whoami');
   Object.assign(who, answer.ok ? answer.body : {name: null, role: '', directory: null});
-  setText($('who'), who.name === null ? '' : `Signed in as ${who.name} (${who.role}${who.directory ? ` in ${who.directory}` : ''})`);
-  setText($('token-open'), hasToken() ? 'Sign out' : 'Sign in');
+  isRefused = answer.status === 401;
+  showSession();
   return answer;
 }
 
@@ -72,5 +80,7 @@ export function askForToken(why, then) {
 /** Asks for another token after a 401, and keeps the refused one from returning with a reload. @param {() => void} then */
 export function askAgain(then) {
   tabStorage()?.removeItem(STORED);
+  isRefused = true;
+  showSession();
   askForToken(hasToken() ? 'That token is wrong, has expired, or was revoked.' : 'Enter your token to continue.', then);
 }

@@ -193,6 +193,7 @@ export async function token() {
   await send('DELETE', `/tokens/${writer.id}`, undefined, admin);
   await has(dialog(page), 'That token is wrong, has expired, or was revoked.');
   assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+  await has(page.getByRole('banner', {includeHidden: true}), 'Not signed in');
 
   await type(admin, false);
   await has(page, 'Signed in as admin');

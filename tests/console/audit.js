@@ -29,6 +29,7 @@ export async function audit() {
   await send('DELETE', '/webhooks/1', undefined, token);
   await has(page, 'Endpoint 1 was deleted by ann.');
   await has(page, `The URL was ${at}/copy`);
+  await has(page, 'Until then, it sent the header Key.');
   await has(page, 'The display name was set to Acme.');
   await has(page, 'The display name changed from Acme to Acme <b>Mills</b>.');
   await send('PATCH', '/directories/acme', {match: 'externalId', live: false});

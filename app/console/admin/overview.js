@@ -138,7 +138,7 @@ export function overviewPage(view) {
     actions: warning => warningActions(info, warning, reload)});
   const card = make('div', {id: 'source', class: 'identity', hidden: true});
   const showSource = sourceIn(card, {directory, signal, explain, mayChange: isAdmin(), reload: () => reload()});
-  const more = moreActions(view, () => info, () => reload());
+  const more = moreActions(view, () => info, () => Promise.all([reload(), tokens && tokens.reload()]));
   const columns = make('div', {class: 'columns'},
     make('section', null, make('h2', null, 'People'), make('p', {class: 'totals'}, users, hasScim() && groups),
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element),

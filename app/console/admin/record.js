@@ -58,7 +58,7 @@ const TRUE_BY_DEFAULT = ['live', 'checks_sign_ins'];
 const NOUNS = {
   match: 'attribute that matches people', quota_bytes: 'quota', history_days: 'history’s length in days', token_days: 'lifetime of its tokens in days',
   expires: 'expiry', url: 'URL', return_url: 'return URL', batch: 'limit of events in a request', paused_by: 'cause of the pause', sequence: 'next event',
-  externalId: 'external ID', customer_id: 'customer ID', contact: 'support contact', types: 'choice of events', headers: 'list of headers',
+  externalId: 'external ID', customer_id: 'customer ID', contact: 'support contact', types: 'choice of events',
   admin: 'administrator', groups: 'list of groups', dns: 'result of the DNS lookup', manager_by: 'attribute that identifies managers',
 };
 
@@ -67,18 +67,28 @@ const textOf = (name, value) => value == null ? '' : name === 'match' || name ==
   : name === 'quota_bytes' ? size(value) : name === 'expires' ? `${(when(value) || null)?.textContent}`
   : Array.isArray(value) ? value.join(', ') : value instanceof Object ? JSON.stringify(value) : `${value}`;
 
-/** @param {string[]} [roles] */
-const rolesInWords = (roles = []) => roles.length === 0 ? ['no role'] : [roles.length === 1 ? 'the role ' : 'the roles ', named(roles.join(', '))];
+/** For a list, the verb in the present and in the past, and the name of an item. @type {Record<string, string[]>} */
+const LISTS = {roles: ['gives', 'gave', 'role'], headers: ['sends', 'sent', 'header']};
+
+/** @param {AuditRecord} record @param {string} name @returns {Child[]} */
+function listInWords({before, after}, name) {
+  const [present, past, item] = LISTS[name];
+  /** @param {string[]} items */
+  const listed = items => items.length === 0 ? [`no ${item}. `] : [`the ${item}${items.length > 1 ? 's' : ''} `, named(items.join(', ')), '. '];
+  return [...after ? [`It now ${present} `, ...listed(after[name] ?? [])] : [],
+    ...before?.[name]?.length > 0 ? [`Until then, it ${past} `, ...listed(before?.[name])] : []];
+}
 
 /** Returns a sentence if the setting changed, or was set at a creation or a deletion. @param {AuditRecord} record @param {string} name @returns {Child[]} */
-function settingInWords({before, after}, name) {
+function settingInWords(record, name) {
+  const {before, after} = record;
   const old = textOf(name, before?.[name]), now = textOf(name, after?.[name]), noun = `The ${NOUNS[name] ?? name.replaceAll('_', ' ')}`;
   if (name === 'manager_by' && before?.manager_by_reset && after && !after.manager_by_reset)
     return [`${noun} was set to `, named(now), '. '];
   if (old === now && !(now && name === 'externalId'))   // That id tells groups of one name apart.
     return [];
-  if (name === 'roles')
-    return [...after ? ['It now gives ', ...rolesInWords(after.roles), '. '] : [], ...old ? ['Until then, it gave ', ...rolesInWords(before?.roles), '. '] : []];
+  if (name in LISTS)
+    return listInWords(record, name);
   if (name === 'mass_removal')
     return before && after && !now ? [`The warning “${kindOf(name).mark}” was dismissed. `] : [];
   if (name === 'dns' && (now || old) === 'unchecked')

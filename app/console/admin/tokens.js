@@ -208,7 +208,7 @@ export function tokenList(view, directory) {
     ],
   });
   return {
-    element: tokens.element, add: isAdmin() && button('Create token', () => create(directory, tokens.reload), {class: !directory && 'primary'}),
+    ...tokens, add: isAdmin() && button('Create token', () => create(directory, tokens.reload), {class: !directory && 'primary'}),
     addLink: button('Create set-up link', () => createLink(directory, tokens.reload), {class: 'primary'}),
   };
 }

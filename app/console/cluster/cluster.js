@@ -167,12 +167,15 @@ function show(answers) {
   from($('nodes'), answer);
 }
 
+export const showSignedOut = () => tell('', 'Not signed in', []);
+
 function showRefusal(answer) {
-  const [text, why] = {
-    0: [`No answer from ${location.host}.`, 'Either Rollcall or your network is down. This page keeps trying.'],
-    401: ['Not signed in', ''],
-  }[answer.status] ?? ['Rollcall is down.', explain(answer)];
-  tell(answer.status === 401 ? '' : 'bad', text, [why].filter(Boolean));
+  if (answer.status === 401)
+    showSignedOut();
+  else if (answer.status === 0)
+    tell('bad', `No answer from ${location.host}.`, ['Either Rollcall or your network is down. This page keeps trying.']);
+  else
+    tell('bad', 'Rollcall is down.', [explain(answer)]);
 }
 
 // --- asking ---
