@@ -55,7 +55,7 @@ async function groupsOfReturner(view) {
   return [
     gone.length > 0 && make('p', {class: 'marked'}, make('b', null, `The user is no longer in ${groupsInWords(gone)}.`),
       ` Reactivating brings back neither ${gone.length > 1 ? 'these groups nor their' : 'this group nor its'} roles.`),
-    groups && groups.length > 0 && make('p', null, `The user is still in ${groupsInWords(groups)}, and gets ${groups.length > 1 ? 'their' : 'its'} roles again.`),
+    groups && groups.length > 0 && make('p', null, `The user is still in ${groupsInWords(groups)}, and gets any roles that ${groups.length > 1 ? 'they give' : 'it gives'}.`),
     gone.length === 0 && (!groups || !deactivation) && make('p', null, 'Any groups that the user was removed from do not come back.'),
     groups?.length === 0 && make('p', null, 'The user is in no group now.')];
 }

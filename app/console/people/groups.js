@@ -33,7 +33,7 @@ export function groupsPage(view) {
     return answer.ok ? count(total) : '–';
   });
   listPage(view, 'Groups', {
-    search: 'Any part of a name, or an external ID', find: findResources(directory, 'Groups'),
+    search: 'Name or external ID', find: findResources(directory, 'Groups'),
     empty: [`The directory ${directory} has no groups yet.`],
     columns: [
       {title: 'Name', cell: group => link(href(directory, 'groups', group.id), group.displayName)},

@@ -20,7 +20,7 @@ const JOB = [
   {title: 'Department', cell: user => user[ENTERPRISE]?.department, kind: 'wide'},
 ];
 
-export const userSearch = () => hasScim() ? 'Any part of a name or email, or an external ID' : 'The beginning of a name or email';
+export const userSearch = () => hasScim() ? 'Name, email or external ID' : 'The beginning of a name or email';
 
 /** @param {string} directory @param {any} user */
 export const userCell = (directory, user) => make('div', {class: 'two'},

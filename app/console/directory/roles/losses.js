@@ -55,7 +55,8 @@ function lossesOf(scope, holders, change) {
   const {info, atStake, only} = scope;
   const fates = holders.map(access => {
     const before = rolesNow(access, info);
-    return {access, before, after: only && access !== only ? before : rolesAfter(access, scope, change)};
+    const isConcerned = before.length > 0 && (!only || access === only);
+    return {access, before, after: isConcerned ? rolesAfter(access, scope, change) : before};
   });
   /** @type {Map<string, Loss>} */
   const losses = new Map();
