@@ -144,6 +144,18 @@ static bool is_of_warning(const struct event *event)
     return event->type == EVENT_WARNING || event->type == EVENT_WARNING_ENDED;
 }
 
+static void add_cause(struct writer *out, const struct event *event)
+{
+    const char *name = event_cause_name(event->cause);
+    if (name == NULL)
+        return;
+    json_begin(out, "cause", '{');
+    json_add_string(out, "type", bytes_of_text(name));
+    if (event->cause_group != 0)
+        add_group(out, "group", event->cause_group, event->other);
+    json_end(out, '}');
+}
+
 void event_json_add_data(struct writer *out, const struct event *event)
 {
     const struct resource *subject = &event->subject;
@@ -170,6 +182,7 @@ void event_json_add_data(struct writer *out, const struct event *event)
         json_add_bool(out, "erased", true);
     if (event->type == EVENT_USER_DELETED && event->first == DELETION_WITHDRAWN)
         json_add_bool(out, "withdrawn", true);
+    add_cause(out, event);
     if (event->type == EVENT_USER_ROLES_CHANGED) {
         role_list_json(out, "roles", event->roles);
         event_json_add_roles(out, "previous_roles", event->previous_roles, event->had_roles != 0);

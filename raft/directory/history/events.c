@@ -1,6 +1,7 @@
 /* Adds events to a directory's history, and checks the invariants that events.h lists. */
 #include "raft/directory/history/events.h"
 
+#include "raft/directory/history/causes.h"
 #include "raft/directory/history/history_private.h"
 
 #define RESTORER "rollcallctl"
@@ -27,6 +28,7 @@ void events_add(struct applying *entry, struct event_row event)
     event.time_ms = entry->time_ms;
     event.nonce = entry->nonce;
     event.actor = entry->actor;
+    causes_set(entry, &event);
     if (is_leaver(&event))
         entry->state->leaver_sequence = event.sequence;
     view_add(entry->view, &(struct row){.table = TABLE_EVENTS, .event = event});

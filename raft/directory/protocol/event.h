@@ -59,9 +59,9 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
  * Only an EVENT_USER_ROLES_CHANGED and an item of a SYNC_PAGE pack the fields of roles, so other
  * events are as in release 0.4.0. `had_roles` is 0 if the directory had no roles before it.
  *
- * `cause` is an enum event_cause. With CAUSE_MAPPING, `cause_group` is the reference of the mapped
- * group, and `other` has the attributes that name it. Both numbers are packed in place of `first`,
- * which the programs of release 0.14.0 ignore in these events.
+ * `cause` is an enum event_cause. With CAUSE_MAPPING and CAUSE_GROUP, `cause_group` is the group's
+ * reference, and `other` has the attributes that name it. Both numbers are packed in place of
+ * `first`, which the programs of release 0.14.0 ignore in these events.
  *
  * This struct also carries a user in a SYNC_PAGE and in the answer to a login. There is no log
  * index to report then, so `index` is reused as a flag: EVENT_UNCONFIRMED if JSON is to show
@@ -92,8 +92,8 @@ SCHEMA_STRUCT(event, EVENT_ALL_FIELDS)
 
 enum event_deletion { DELETION_PLAIN, DELETION_ERASED, DELETION_WITHDRAWN };
 
-/* Why a user was deactivated or got other roles, if the write was about the directory's settings.
- * The numbers are stored, so they must never change. */
+/* Why a user was deactivated or got other roles, if the write has no other event about the
+ * user that shows it. The numbers are stored, so they must never change. */
 enum event_cause {
     CAUSE_NONE,
     CAUSE_GOING_LIVE,
@@ -101,6 +101,8 @@ enum event_cause {
     CAUSE_DEFAULT_ROLE,
     CAUSE_RULES,
     CAUSE_ROLE_DELETED,
+    CAUSE_GROUP, /* A group above the user's own groups was deleted, or gained or lost a subgroup.
+                  */
     EVENT_CAUSES
 };
 

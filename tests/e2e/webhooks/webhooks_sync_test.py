@@ -165,10 +165,12 @@ def test_roles_come_in_events_and_pages(d):
         endpoint.drain()
     told = events(d.root)[0]
     same([post.json for post in receiver.posts], told[-3:])
+    default = {"type": "default_role"}
+    mapping = {"type": "mapping", "group": {"id": outer, "displayName": "all", "externalId": None}}
     same([event["data"] for event in told[-3:]],
-         [{"user": told[user]["data"]["user"], "roles": now, "previous_roles": before}
-          for user, before, now in ((0, None, ["staff"]), (1, None, []),
-                                    (0, ["staff"], ["boss", "staff"]))])
+         [{"user": told[user]["data"]["user"], "roles": now, "previous_roles": before, "cause": why}
+          for user, before, now, why in ((0, None, ["staff"], default), (1, None, [], default),
+                                         (0, ["staff"], ["boss", "staff"], mapping))])
     with Endpoint(synced.url, d, sync=True) as endpoint:
         _settle(endpoint)
     same([item["roles"] for item in synced.posts[0].json["data"]["users"]], [["boss", "staff"], []])
