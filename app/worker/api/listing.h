@@ -38,8 +38,10 @@ enum listing_form { LISTING_JSON, LISTING_NDJSON, LISTING_CSV };
 
 struct exchange;
 
-/* No item of any kind takes more as text. */
+/* No item takes more as text, apart from the `extra_bytes` of its listing. */
 #define LISTING_ITEM_BYTES_MAX (USER_JSON_BYTES_MAX + 4096u)
+/* The highest `extra_bytes` of a listing. */
+#define LISTING_EXTRA_BYTES_MAX (20u << 10)
 
 /* What a list consists of. Both functions take the next packed item from `in`. */
 struct listing_kind {
@@ -61,6 +63,8 @@ struct listing {
     uint64_t changed; /* the last entry up to it that changed a user */
     uint64_t total;   /* the number of matching users, if asked for */
     uint64_t limit;   /* of a page; 0 for the whole list */
+    /* For a query that adds fields to the usual items: the most bytes that an item gains. */
+    size_t extra_bytes;
     enum listing_form form;
     enum csv_mode csv_mode;
     bool last;          /* `packed` is the end of the list */

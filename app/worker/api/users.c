@@ -1,6 +1,7 @@
 #include "app/worker/api/users.h"
 
 #include "app/worker/api/listing.h"
+#include "app/worker/api/person_search.h"
 #include "app/worker/api/reading.h"
 #include "app/worker/api/user_list.h"
 #include "app/worker/api/writes.h"
@@ -13,7 +14,10 @@
 
 void api_users_list(struct exchange *x)
 {
-    listing_ask(x, user_list_begin(x));
+    if (request_has_parameter(&x->request, "person"))
+        person_search_get(x);
+    else
+        listing_ask(x, user_list_begin(x));
 }
 
 /* Takes the user from a list of one. Returns false if the request has got an error. */

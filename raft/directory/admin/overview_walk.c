@@ -1,7 +1,7 @@
 /*
- * Lists directories or tokens page by page. A query with `search` or `filter` scans all rows. Any
- * other query jumps to its `offset`, and on the way reads only the directories with warnings, which
- * are listed first.
+ * Lists directories or tokens page by page. A query with `search`, `person` or `filter` scans all
+ * rows. Any other query jumps to its `offset`, and on the way reads only the directories with
+ * warnings, which are listed first.
  */
 #include "raft/directory/admin/overview_walk.h"
 
@@ -10,10 +10,15 @@
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/marks.h"
 #include "raft/directory/admin/warnings.h"
+#include "raft/directory/history/findings.h"
 #include "raft/directory/protocol/fold.h"
 #include "raft/directory/protocol/key.h"
 
-#define TEXTS_BYTES_MAX (FOLD_GROWTH * 3 * DIRECTORY_TEXT_BYTES_MAX + OVERVIEW_MARKS_BYTES_MAX)
+#define TEXTS_BYTES_MAX  (FOLD_GROWTH * 3 * DIRECTORY_TEXT_BYTES_MAX + OVERVIEW_MARKS_BYTES_MAX)
+#define PEOPLE_BYTES_MAX (OVERVIEW_PEOPLE_MAX * FOUND_USER_BYTES_MAX)
+#define ITEM_BYTES_MAX   (ADMIN_BYTES_MAX + 16 + PEOPLE_BYTES_MAX)
+
+_Static_assert(OVERVIEW_SEARCH_BYTES_MAX == FOUND_TEXT_BYTES_MAX, "both searches share a field");
 
 /* --- searching -------------------------------------------------------------------------------- */
 
@@ -75,6 +80,27 @@ static bool matches(const struct state_view *view, const struct overview_walk *w
     return marks != 0 && has_words(texts, marks, words);
 }
 
+/* Returns true if the directory has or had the person. One user more than can be shown is sought,
+ * to learn whether there are further ones. */
+static bool has_person(const struct state_view *view, const struct directory_row *directory,
+                       struct bytes text, struct findings *people)
+{
+    *people = (struct findings){text, directory->number, .most = OVERVIEW_PEOPLE_MAX + 1};
+    findings_look_up(view, people);
+    return people->count > 0;
+}
+
+static void put_people(struct writer *out, const struct state_view *view, struct findings *people)
+{
+    uint8_t buffer[PEOPLE_BYTES_MAX];
+    struct writer users = writer_of(buffer, sizeof(buffer));
+    bool has_more = people->count > OVERVIEW_PEOPLE_MAX;
+    people->count -= has_more;
+    findings_pack(view, people, &users);
+    put_u8(out, has_more);
+    put_bytes(out, writer_bytes(&users));
+}
+
 /* --- the order -------------------------------------------------------------------------------- */
 
 static bool is_warned(const struct state_view *view, const struct row *row, uint64_t now_ms)
@@ -131,10 +157,11 @@ bool overview_walk_next(const struct state_view *view, struct overview_walk *wal
     struct row row = {.table = query->type == ADMIN_TOKEN ? TABLE_TOKENS : TABLE_DIRECTORIES};
     struct map_range all = view_range(view, &row, 0);
     struct map_cursor cursor;
+    struct findings people = {0};
     bool is_plain = query->search.len == 0 && !query->only_marked && !query->only_warned;
     fold_put(&words, query->search);
     for (uint64_t until = work_meter + WORK_MS; !is_plain || walk->limit > 0;) {
-        if (work_meter >= until || writer_room(out) < ADMIN_BYTES_MAX + sizeof(uint32_t))
+        if (work_meter >= until || writer_room(out) < ITEM_BYTES_MAX)
             return false;
         if (walk->is_past_warned) {
             struct map_range rest = {all.first + walk->rank++, all.end};
@@ -150,14 +177,18 @@ bool overview_walk_next(const struct state_view *view, struct overview_walk *wal
                 skip_to_page(view, walk, row);
             continue;
         }
-        if (!matches(view, walk, &row, writer_bytes(&words)) || walk->total++ < query->offset ||
-            walk->limit == 0)
+        bool is_match = query->seeks_person
+                            ? has_person(view, &row.directory, query->search, &people)
+                            : matches(view, walk, &row, writer_bytes(&words));
+        if (!is_match || walk->total++ < query->offset || walk->limit == 0)
             continue;
         walk->limit--;
         put_admin_object(
             out, (row.table == TABLE_TOKENS ? tokens_describe : directory_describe)(view, &row));
         struct marks marks = marks_of_row(view, walk, &row);
         put_u32(out, marks.mask | (uint32_t)marks.state << OVERVIEW_STATE_SHIFT);
+        if (query->seeks_person)
+            put_people(out, view, &people);
     }
     walk->total = is_plain ? all.end - all.first : walk->total;
     return true;

@@ -3,7 +3,8 @@
  * the others, both by name. Tokens are in the order of their ids.
  *
  * An unfiltered page is found by rank, so it reads only its own rows and the directories with
- * warnings before it. A search or a selection by marks reads all rows, in slices.
+ * warnings before it. A search or a selection by marks reads all rows, in slices. A search for a
+ * person makes a few lookups in the indexes of each directory (history/findings.h).
  */
 #ifndef ROLLCALL_DIRECTORY_OVERVIEW_WALK_H
 #define ROLLCALL_DIRECTORY_OVERVIEW_WALK_H

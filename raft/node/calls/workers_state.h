@@ -7,6 +7,7 @@
 #include "raft/directory/admin/overview_walk.h"
 #include "raft/directory/admin/query.h"
 #include "raft/directory/excerpt.h"
+#include "raft/directory/history/findings.h"
 #include "raft/directory/scim/ancestry.h"
 #include "raft/directory/scim/group_search.h"
 #include "raft/directory/scim/review_walk.h"
@@ -38,6 +39,7 @@ enum open_kind {
     OPEN_LOGIN,
     OPEN_SIGN_INS,
     OPEN_GROUPS,
+    OPEN_PERSON,
     OPEN_REVIEW,
     OPEN_OVERVIEW,
     OPEN_AUDIT,
@@ -124,6 +126,7 @@ struct open_call {
             struct ancestry walk;
         } login;
         struct group_search groups;
+        struct findings person;
         struct review_walk review;
         struct overview_walk overview;
         struct audit_reader audit;
@@ -261,6 +264,7 @@ bool workers_select_objects(struct open_call *open);
 void workers_send_users(struct open_call *open, const struct directory_row *directory);
 void workers_send_audit(struct open_call *open);
 void workers_send_overview(struct open_call *open);
+void workers_send_person(struct open_call *open);
 void workers_send_connection(struct open_call *open, const struct grant *grant);
 void workers_send_refusals(struct open_call *open, const struct directory_row *directory);
 /* Sends a chunk that was read from workers_view, and closes or pauses the call. If `scans`, a call

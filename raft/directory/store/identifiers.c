@@ -1,0 +1,87 @@
+#include "raft/directory/store/identifiers.h"
+
+#include "raft/base/siphash.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/event.h"
+#include "raft/directory/protocol/key.h"
+#include "raft/directory/store/scattered.h"
+#include "raft/directory/store/value_index.h"
+
+/* Gets an identifier in the form in which it is compared. Returning true ends the walk. */
+typedef bool identifier_visitor(const void *context, struct bytes value, bool is_exact);
+
+static bool visit_string(struct bytes json, bool is_exact, identifier_visitor *visit,
+                         const void *context)
+{
+    static uint8_t plain[RESOURCE_DOCUMENT_BYTES_MAX], folded[VALUE_FOLDED_BYTES_MAX];
+    struct writer texts = writer_of(plain, sizeof(plain));
+    struct bytes text = document_text(json, &texts);
+    return text.len > 0 && visit(context, is_exact ? text : value_fold(folded, text), is_exact);
+}
+
+/* Returns true if the visitor has ended the walk. */
+static bool visit_all(struct bytes document, identifier_visitor *visit, const void *context)
+{
+    struct bytes emails = document_member(document, "emails"), email;
+    for (struct reader in = reader_of(emails); document_next_element(&in, emails, &email);) {
+        struct bytes value = bytes_begin(email, "{") ? document_member(email, "value") : email;
+        if (visit_string(value, false, visit, context))
+            return true;
+    }
+    return visit_string(document_member(document, "userName"), false, visit, context) ||
+           visit_string(document_member(document, "externalId"), true, visit, context);
+}
+
+static bool is_sought(const void *context, struct bytes value, bool is_exact)
+{
+    const struct identifier *sought = context;
+    return bytes_equal(value, is_exact ? sought->exact : sought->folded);
+}
+
+bool identifiers_include(struct bytes document, struct identifier sought)
+{
+    return visit_all(document, is_sought, &sought);
+}
+
+/* --- the index -------------------------------------------------------------------------------- */
+
+static struct writer deletion_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory,
+                                  struct bytes value)
+{
+    struct writer key = view_index_key(buffer, INDEX_DELETIONS, directory);
+    put_u64(&key, siphash((struct siphash_key){0}, value));
+    return key;
+}
+
+struct deletion_indexing {
+    struct map *indexes;
+    bool add;
+    const struct event_row *event;
+};
+
+static bool index_value(const void *context, struct bytes value, bool is_exact)
+{
+    const struct deletion_indexing *of = context;
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = deletion_key(buffer, of->event->directory, value);
+    (void)is_exact;
+    key_put_number(&key, UINT64_MAX - of->event->sequence);
+    scattered_set(of->indexes, of->add, writer_bytes(&key));
+    return false;
+}
+
+void identifiers_index(struct map *indexes, bool add, const struct event_row *event)
+{
+    if (event->type == EVENT_USER_DELETED)
+        (void)visit_all(event->document, index_value,
+                        &(struct deletion_indexing){indexes, add, event});
+}
+
+uint64_t identifiers_previous_deletion(const struct state_view *view, uint64_t directory,
+                                       struct bytes value, uint64_t below)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    uint64_t next =
+        view_index_next(view, deletion_key(buffer, directory, value), UINT64_MAX - below);
+    return next != 0 ? UINT64_MAX - next : 0;
+}
