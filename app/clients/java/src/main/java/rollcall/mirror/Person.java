@@ -28,19 +28,6 @@ public record Person(
     String version,
     @Nullable Reason reason) {
 
-  /** Makes a person who does not wait. */
-  public Person(
-      String id,
-      String key,
-      String name,
-      String email,
-      String userName,
-      @Nullable List<String> roles,
-      boolean confirmed,
-      String version) {
-    this(id, key, name, email, userName, roles, confirmed, version, null);
-  }
-
   Identity identity() {
     return new Identity(id, key);
   }

@@ -108,7 +108,8 @@ record Users(Directory directory) {
         Emails.lower(userName),
         roles,
         item.get("confirmed").flagOrFalse(),
-        sha256(versioned));
+        sha256(versioned),
+        null);
   }
 
   private static Identity identityOf(Json user) {
