@@ -155,7 +155,10 @@ const enter = callback('INSERT INTO sessions VALUES ($1, $2)');
 let app = open();
 
 function call(rollcall, { name, args, options }) {
-    if (name.startsWith('rollcall.')) return rollcall.rollcall[name.split('.')[1]](...args);
+    if (name.startsWith('rollcall.')) {
+        const given = Object.keys(options).length > 0 ? [options] : [];
+        return rollcall.rollcall[name.split('.')[1]](...args, ...given);
+    }
     if (name.endsWith('webhook')) return post(rollcall, name, ...args);
     if (name === 'catch_up') return rollcall.catchUp(...args);
     if (name === 'accept') return rollcall.accept(...args, { ...options, expires: new Date(Date.now() + DAY_MS) });

@@ -146,3 +146,24 @@ def test_a_directory_that_has_been_live_is_refused(app: Application) -> None:
     api("POST", "/directories", {"name": "maple", "match": "externalId", "live": True})
     with raises(ConnectRefused, "is not the directory"):
         app.connect()
+
+
+@pytest.mark.parametrize("is_connected", [True, False])
+def test_a_closed_directory_is_refused_until_it_is_reopened(app: Application,
+                                                            is_connected: bool) -> None:
+    app.connect()
+    if not is_connected:
+        call(app.job, "disconnect")
+    api("POST", f"{MAPLE}/close")
+    with raises(ConnectRefused, "is closed.*delete it.*`write` token"):
+        app.connect()
+    api("POST", "/tokens", {"name": "idp", "role": "write", "directory": "maple"})
+    app.connect()
+
+
+@pytest.mark.parametrize("path", ["/api", "/directories/default"])
+def test_a_wrong_path_is_named_instead_of_missing_roles(app: Application, path: str) -> None:
+    with raises(Refused, "check Rollcall's URL") as error:
+        app.connect(url=url_of(FRONT) + path)
+    assert not isinstance(error.exception, ConnectRefused)
+    assert app.has_changed_nothing()

@@ -1,6 +1,7 @@
 package rollcall
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,8 @@ type Options struct {
 	Imported bool
 }
 
-// ErrConnectRefused matches, with errors.Is, the refusals of Connect: a missing role, a directory that has been used,
-// and an import that would remove most members. The error's text says what to do.
+// ErrConnectRefused matches, with errors.Is, the refusals of Connect: a missing role, a directory that is closed or has
+// been used, and an import that would remove most members. The error's text says what to do.
 var ErrConnectRefused = errors.New("rollcall: the connection is refused")
 
 // A connectRefusal matches ErrConnectRefused, and has a text of its own.
@@ -46,7 +47,8 @@ func (m LoginsMirror) Connect(ctx context.Context, org string, options Options) 
 		return "", err
 	}
 	if err := m.rules.requireRoles(shared); err != nil {
-		return "", err
+		// Under a path such as /directories/NAME, /roles lists other roles. This request then fails, and names the URL.
+		return "", cmp.Or(m.request(ctx, "GET", "/whoami", nil, new(any)), err)
 	}
 	defaultRole := m.rules.defaultRole()
 	if !slices.Contains(shared, defaultRole) {
@@ -76,8 +78,15 @@ func (m LoginsMirror) adoptDirectory(ctx context.Context, org string, isImported
 	}
 	m.repeatDisconnection(ctx, org, known)
 	found, err := m.readDirectory(ctx, org)
-	if err != nil || found.Created == known.directory {
+	if err != nil {
 		return err
+	}
+	if found.Closed {
+		return refuseConnect("rollcall: the directory is closed, so its provider may not have sent every leaver; " +
+			"delete it and connect again, or reopen it by creating a `write` token for the provider")
+	}
+	if found.Created == known.directory {
+		return nil
 	}
 	leavers, err := m.readLeavers(ctx, org)
 	if err != nil {

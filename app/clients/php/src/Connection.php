@@ -30,6 +30,7 @@ final class Connection
         $notCustom = array_filter($this->rules->roles, fn (string $role): bool => !str_starts_with($role, '_'));
         $missing = array_diff($notCustom, [$default], $shared);
         if ($missing !== []) {
+            $this->directory->checkUrl();
             throw new ConnectRefused('Rollcall: `roles` has ' . self::quote($missing)
                 . ", but Rollcall's shared roles are " . self::quote($shared) . '; '
                 . "create each missing role with `POST /roles`, or use Rollcall's name in `roles` and in your store");
@@ -45,6 +46,11 @@ final class Connection
     public function adopt(Store $store, bool $imported): void
     {
         $found = $this->directory->read();
+        if ($found['closed'] ?? false) {
+            throw new ConnectRefused('Rollcall: the directory is closed, so its provider may not have sent '
+                . 'every leaver; delete it and connect again, '
+                . 'or reopen it by creating a `write` token for the provider');
+        }
         if ($found['created'] === $store->directory) {
             return;
         }

@@ -11,11 +11,12 @@ def is_unknown(customer: Customer) -> bool:
     return customer == Customer(customer.name)
 
 
-def forget(engine: Engine, transaction: Transaction) -> bool:
+def forget(engine: Engine, transaction: Transaction, close: bool) -> bool:
     """Deletes the customer's rows, and then its directory.
 
     The rows go first, because the webhook `directory.deleted` would otherwise deactivate the
-    accounts. Returns False if the token is not allowed to delete the directory.
+    accounts. Returns False if the token is not allowed to delete the directory. With `close`, the
+    directory is then closed instead.
     """
     path = f"{path_of(engine.customer)}?confirm={engine.customer}"
     with transaction(), engine.write() as writer:
@@ -28,5 +29,7 @@ def forget(engine: Engine, transaction: Transaction) -> bool:
     except ApiError as error:
         if error.status != 403:
             raise
+        if close:
+            engine.api.found("POST", f"{path_of(engine.customer)}/close", {})
         return False
     return True

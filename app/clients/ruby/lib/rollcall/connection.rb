@@ -31,6 +31,7 @@ module Rollcall
       missing = roles.reject { |role| role == roles.last || role.start_with?('_') } - shared
       return if missing.empty?
 
+      @directory.check_url
       raise ConnectRefused, "Rollcall: `roles` has #{quote(missing)}, but Rollcall's shared roles are " \
                             "#{quote(shared)}; create each missing role with `POST /roles`, or use Rollcall's name " \
                             'in `roles` and in your store'
@@ -43,6 +44,7 @@ module Rollcall
       store = Store.new(@org)
       @report&.repeat_disconnect(store)
       found = @directory.read
+      raise ConnectRefused, CLOSED if found[:closed]
       return if found[:created] == store.directory
       raise ConnectRefused, FOREIGN if found[:was_live]
 

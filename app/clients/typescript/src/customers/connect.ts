@@ -43,6 +43,7 @@ export type Directory = Status & {
   provider?: string;
   was_live?: boolean;
   frozen?: boolean;
+  closed?: boolean;
   checks_sign_ins?: boolean;
 };
 
@@ -168,6 +169,8 @@ async function prepareDirectory<C>(
     if (release) step.released = step.sequence;
   } else if (directory.match !== 'externalId') {
     throw new ConnectRefused(`The directory ${customer} must match by externalId.`);
+  } else if (directory.closed) {
+    throw refusalOfClosed(known);
   }
 
   // Check whether Rollcall was restored from a backup. In that case its sequence number may be
@@ -240,6 +243,19 @@ export function askToDelete(customer: string): string {
     'To begin a new rehearsal, have staff delete the directory with ' +
     `\`rollcallctl directory remove ${customer}\`, and connect again. ` +
     'While the customer is disconnected, that removes no member.'
+  );
+}
+
+/** Like `askToDelete`, but also for a connected customer. */
+export function askToStartAgain({ name, connected }: Customer): string {
+  return (connected ? 'Otherwise call `disconnect` first. ' : '') + askToDelete(name);
+}
+
+export function refusalOfClosed(known: Customer): ConnectRefused {
+  return new ConnectRefused(
+    `The directory ${known.name} is closed, so its provider may not have sent every leaver. ` +
+      'To reopen it, have staff create a `write` token for the provider. ' +
+      askToStartAgain(known),
   );
 }
 

@@ -5,6 +5,15 @@ import { ApiError } from '../errors.js';
 import { pathOf, unlessMissing } from '../http/api.js';
 import { newCustomer, type Customer } from '../rules/records.js';
 
+/** The options of `forget`. */
+export type ForgetOptions = {
+  /**
+   * Closes a directory that the token may not delete, so that the provider can send no more people.
+   * Leave it false if another application follows the directory.
+   */
+  close?: boolean | undefined;
+};
+
 /** Returns true if the customer's record is blank: never written, or deleted by `forget`. */
 export function isUnknown(customer: Customer): boolean {
   return isDeepStrictEqual(customer, newCustomer(customer.name));
@@ -15,7 +24,11 @@ export function isUnknown(customer: Customer): boolean {
  * `directory.deleted` would otherwise deactivate the accounts. Returns false if the token is not
  * allowed to delete the directory.
  */
-export async function forget<C>(engine: Engine<C>, customer: string): Promise<boolean> {
+export async function forget<C>(
+  engine: Engine<C>,
+  customer: string,
+  { close }: ForgetOptions,
+): Promise<boolean> {
   const path = `${pathOf(customer)}?confirm=${customer}`;
   await engine.write(customer, async ({ store, copy }) => {
     await copy?.forget();
@@ -26,7 +39,8 @@ export async function forget<C>(engine: Engine<C>, customer: string): Promise<bo
     await engine.api.request('DELETE', path).catch(unlessMissing);
     return true;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 403) return false;
-    throw error;
+    if (!(error instanceof ApiError) || error.status !== 403) throw error;
   }
+  if (close) await engine.api.request('POST', `${pathOf(customer)}/close`, {}).catch(unlessMissing);
+  return false;
 }

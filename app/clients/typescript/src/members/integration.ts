@@ -2,7 +2,7 @@
 // in them causes no error by itself, and would show only when the customer goes live. The status
 // cannot name it, because customers read the status.
 import type { Engine } from '../engine/engine.js';
-import { ConnectRefused } from '../errors.js';
+import { ConnectRefused, Unavailable } from '../errors.js';
 import { unlessMissing, type Api } from '../http/api.js';
 import { OWNER } from '../logins/options.js';
 import type { LoginRules } from '../logins/rules.js';
@@ -17,6 +17,16 @@ export async function settingsForRoles(api: Api, roles: string[]): Promise<objec
   for (const role of wanted) {
     const path = `/roles/${encodeURIComponent(role)}`;
     if (await api.request<object>('GET', path).catch(unlessMissing)) shared.push(role);
+  }
+  // Under a wrong path, every role seems to be missing.
+  if (
+    shared.length < wanted.length &&
+    !(await api.request<object>('GET', '/whoami').catch(unlessMissing))
+  ) {
+    throw new Unavailable(
+      "Rollcall's API is not at this URL, because GET /whoami answers 404. " +
+        'Check `url`, which must not have a path such as /directories/NAME.',
+    );
   }
   const last = roles[roles.length - 1];
   const missing = wanted.filter((role) => role !== last && !shared.includes(role));

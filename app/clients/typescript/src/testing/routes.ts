@@ -61,6 +61,7 @@ export function respond(directories: Map<string, Directory>, request: Request): 
     return [201, { url: `${url.origin}/setup#${body.directory}` }];
   }
   if (method === 'GET' && url.pathname === '/domains') return [200, []];
+  if (method === 'GET' && url.pathname === '/whoami') return [200, {}];
 
   const [, root, name, ...rest] = url.pathname.split('/');
   if (method === 'GET' && root === 'roles') {

@@ -17,7 +17,12 @@ record Directory(Http http, String org) {
       "The directory is frozen, so your identity provider cannot remove leavers now.";
 
   record State(
-      String created, boolean live, boolean wasLive, boolean restored, List<String> warnings) {}
+      String created,
+      boolean live,
+      boolean wasLive,
+      boolean closed,
+      boolean restored,
+      List<String> warnings) {}
 
   Directory impatient() {
     return new Directory(http.impatient(), org);
@@ -58,6 +63,7 @@ record Directory(Http http, String org) {
         found.get("created").text(),
         found.get("live").flag(),
         found.get("was_live").flag(),
+        found.get("closed").flagOrFalse(),
         kinds.contains("restored"),
         List.copyOf(messages));
   }

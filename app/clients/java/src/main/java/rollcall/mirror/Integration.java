@@ -22,6 +22,9 @@ record Integration(LoginRules rules, Http http, String org) {
     Roles roles = rules.roles();
     List<String> missing = roles.mapped().stream().filter(role -> !shared.contains(role)).toList();
     if (!missing.isEmpty()) {
+      // Under a path such as /directories/NAME, /roles lists other roles. This request then fails,
+      // and names the URL.
+      http.request("GET", "/whoami", null);
       throw new ConnectRefusedException(
           "`roles` has %s, but the shared roles are %s; ".formatted(quote(missing), quote(shared))
               + "create each missing role with `POST /roles`, "

@@ -64,8 +64,8 @@ public final class Mirror {
    * live, the mirror removes leavers but adds no new members. The call can be repeated, and changes
    * no member. It logs a warning if the store reports no owner.
    *
-   * @throws ConnectRefusedException if Rollcall lacks one of the roles, or if the directory has
-   *     been used before, so that following it could remove members who have not left
+   * @throws ConnectRefusedException if Rollcall lacks one of the roles, or if the directory is
+   *     closed or has been used before, so that following it could remove members who have not left
    */
   public String connect(String org, Setup setup) {
     var directory = new Directory(http, org);
@@ -195,6 +195,12 @@ public final class Mirror {
    */
   private void adopt(Directory directory, Customer customer, boolean imported) {
     Directory.State found = directory.state();
+    if (found.closed()) {
+      throw new ConnectRefusedException(
+          "the directory is closed, so its provider may not have sent every leaver; "
+              + "delete it and connect again, "
+              + "or reopen it by creating a `write` token for the provider");
+    }
     if (found.created().equals(customer.directory())) {
       return;
     }
