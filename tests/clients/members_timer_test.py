@@ -273,7 +273,7 @@ def test_declined_people_are_asked_again_only_by_a_timer_with_an_empty_queue(app
     for step in company.run_timer, company.catch_up, company.run_timer:
         step()
         asked.append(attempts("searches"))
-    same(asked, [queued, 0, 120])
+    same(asked, [queued + 120, 0, 120])  # The first run also finds each reason for its report.
 
 
 def test_a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately(app, company):
@@ -285,7 +285,7 @@ def test_a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately
     other_process = Application(members=True)
     company.squat("ann")
     company.begin("ann")
-    same([asked(), asked()], [1, 1])
+    same([asked(), asked()], [2, 1])  # The first call also finds the reason for its report.
     for minutes in -6, 600:
         company.run_timer()
         same(asked(), 0)

@@ -268,6 +268,12 @@ class Player:
         same([self.customer.report()["remaining"], self.customer.is_confirmed()],
              [count, count == 0])
 
+    def do_reported(self, people: list[list[str]], totals: dict[str, int]) -> None:
+        report = self.customer.report()
+        listed = [[self.customer.people[name].id, reason] for name, reason in people]
+        same([[one["user"], one["reason"]] for one in report["people"]], listed)
+        same(report["totals"], totals)
+
     def do_calls(self, made: list[str], not_made: list[str]) -> None:
         same(sorted(self.calls & {*made, *not_made}), sorted(made))
         self.calls.clear()
@@ -370,6 +376,31 @@ def test_a_member_without_the_customers_key_fails_the_run(player: Player) -> Non
     with raises(Refused, "(?i)members"):
         call(player.job, "catch_up", misspell)
     same(len(player.tables.members(ORG)), 1)
+
+
+def test_a_hundred_people_are_reported_once_and_all_are_counted(player: Player) -> None:
+    outsiders = [f"p{number}" for number in range(101)]
+    for name in outsiders:
+        player.do_join(name, f"{name}@other.example")
+    player.play({"do": "join", "person": "ann", "email": "ann@maple.example"}, {"do": "live"},
+                {"do": "fail", "method": "remove_member"}, {"do": "leave", "person": "ann"})
+    listed = [["ann", "still_member"], *([name, "domain"] for name in outsiders[:99])]
+    player.do_reported(listed, {"still_member": 1, "domain": 101})
+    writes = []
+    with server.before("PUT", lambda: writes.append("PUT")) as url:
+        player.call("catch_up", url=url)
+    same(writes, [])
+
+
+def test_removals_are_confirmed_although_the_reasons_cannot_be_read(player: Player) -> None:
+    player.do_join("ann", "ann@maple.example")
+    player.play({"do": "join", "person": "bob", "email": "bob@other.example"}, {"do": "live"})
+    player.do_leave("ann")
+    player.do_fail("holders")
+    with raises(Refused, "the test makes"):
+        player.do_run()
+    player.do_remaining(0)
+    player.do_reported([["bob", "domain"]], {"domain": 1})
 
 
 def test_a_refusal_keeps_the_revision(player: Player) -> None:

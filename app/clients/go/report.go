@@ -20,6 +20,7 @@ type outcome struct {
 // A report is an answer of /report.
 type report struct {
 	outcome
+	roll
 	Newest   *int64 // The sequence number of the directory's newest event, or nil if it is unknown.
 	Received time.Time
 	Status   int    // The status of an answer that has no report.
@@ -57,20 +58,30 @@ func (m Mirror) requestReport(ctx context.Context, method, org string, body map[
 	return answer
 }
 
-// Rule 16: confirm tells Rollcall whether leavers lost access. It sends nothing if the report is unchanged, or if
-// another run has changed this customer's links meanwhile.
-func (r *run) confirm(ctx context.Context, remaining, unmanaged int) error {
-	newest := r.lastReport.Newest
-	if newest == nil || r.lastReport.outcome == (outcome{true, *newest, remaining, unmanaged}) {
+// Rule 16: confirm tells Rollcall whether leavers lost access, and who is kept out. It sends nothing if the report is
+// unchanged, if another run has changed this customer's links meanwhile, or if this run's earlier report has failed.
+func (r *run) confirm(ctx context.Context, outsiders roll) error {
+	if r.lastReport.Newest == nil {
+		return nil
+	}
+	counts := outcome{true, *r.lastReport.Newest, r.remaining.Totals[reasonStillMember], len(r.status.Unmanaged)}
+	listed := outsiders.withLeavers(r.remaining)
+	if r.lastReport.outcome == counts && r.lastReport.equals(listed) {
 		return nil
 	}
 	known, err := r.readCustomer(ctx, r.org)
 	if err != nil || known != r.customer {
 		return err
 	}
-	body := map[string]any{"connected": true, "sequence": *newest, "remaining": remaining, "unmanaged": unmanaged}
+	body := map[string]any{
+		"connected": true, "sequence": counts.Sequence, "remaining": counts.Remaining, "unmanaged": counts.Unmanaged,
+		"people": listed.People, "totals": listed.Totals,
+	}
+	r.lastReport.outcome, r.lastReport.roll = counts, listed
 	// The answer is 409 if another run has sent a newer report.
-	r.impatient().requestReport(ctx, "PUT", r.org, body, http.StatusConflict)
+	if r.impatient().requestReport(ctx, "PUT", r.org, body, http.StatusConflict).Status != http.StatusNoContent {
+		r.lastReport = report{}
+	}
 	// If the customer was disconnected meanwhile, report the disconnection again, because the request above may have
 	// marked the customer as connected.
 	if known, err = r.readCustomer(ctx, r.org); err == nil && known.directory == "" {

@@ -8,7 +8,7 @@ use DateTimeImmutable;
 use PDOException;
 use RuntimeException;
 
-/** @internal Rule 16: tells Rollcall whether leavers lost access. A failed request is only logged. */
+/** @internal Rule 16: tells Rollcall whether leavers lost access, and who is kept out. A failed request is only logged. */
 final class Report
 {
     /**
@@ -19,6 +19,10 @@ final class Report
 
     /** @var array<mixed> */
     private array $stored = [];
+    /** @var array{remaining: int, unmanaged: int} */
+    private array $counts;
+    private Roll $leavers;
+    private Roll $last;
 
     public function __construct(private readonly Directory $directory, private readonly Log $log)
     {
@@ -57,15 +61,33 @@ final class Report
         }
     }
 
-    public function confirm(Store $store, int $remaining, int $unmanaged): void
+    /** Keeps the stored report's waiting people, because their reasons are known only at the end of the run. */
+    public function confirm(Store $store, Roll $leavers, int $remaining, int $unmanaged): void
+    {
+        $this->leavers = $leavers;
+        $this->counts = ['remaining' => $remaining, 'unmanaged' => $unmanaged];
+        $this->last = Roll::storedIn($this->stored);
+        $this->update($store, $this->last);
+    }
+
+    public function nameOutsiders(Store $store, Status $status): void
+    {
+        $this->update($store, Roll::outsidersOf($status));
+    }
+
+    private function update(Store $store, Roll $outsiders): void
     {
         $sequence = $this->stored['newest'] ?? null;
-        $result = ['connected' => true, 'sequence' => $sequence, 'remaining' => $remaining, 'unmanaged' => $unmanaged];
-        $isStored = array_replace($this->stored, $result) === $this->stored;
+        $result = ['connected' => true, 'sequence' => $sequence, ...$this->counts];
+        $roll = $outsiders->withLeavers($this->leavers);
+        $isStored = array_replace($this->stored, $result) === $this->stored && $roll->equals($this->last);
         if (!is_int($sequence) || $isStored || $store->isOvertaken()) {
             return;
         }
-        $this->request('PUT', $result, tolerated: [409]); // Another run may have sent a newer report.
+        // The answer is 409 if another run has sent a newer report.
+        $answer = $this->request('PUT', $result + $roll->fields(), tolerated: [409]);
+        $this->stored = ($answer['status'] ?? null) === 204 ? $result + $this->stored : [];
+        $this->last = $roll;
         // If the customer was disconnected meanwhile, report the disconnection again, because the request above may
         // have marked the customer as connected.
         if ($store->isDisconnected()) {
@@ -114,7 +136,7 @@ final class Report
     }
 
     /**
-     * @param array<string, bool|int> $body
+     * @param array<string, mixed> $body
      * @param list<int> $tolerated
      * @return array<mixed>
      */

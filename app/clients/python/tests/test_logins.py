@@ -219,6 +219,11 @@ class Player:
     def remaining(self, count):
         assert self.maple._directory.report["remaining"] == count
 
+    def reported(self, people, totals):
+        report = self.maple._directory.report
+        listed = [{"user": self.people[name].id, "reason": reason} for name, reason in people]
+        assert (report["people"], report["totals"]) == (listed, totals)
+
     def calls(self, made, not_made):
         assert self.made >= set(made) and self.made.isdisjoint(not_made)
         self.made.clear()

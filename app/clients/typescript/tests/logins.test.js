@@ -248,6 +248,15 @@ class Player {
     assert.equal(this.maple.directory.report.remaining, count);
   }
 
+  reported({ people, totals }) {
+    const { report } = this.maple.directory;
+    const listed = people.map(([person, reason]) => ({
+      user: this.#people.get(person).id,
+      reason,
+    }));
+    assert.deepEqual([report.people, report.totals], [listed, totals]);
+  }
+
   calls({ made, not_made }) {
     for (const name of made) assert.ok(this.#made.has(name), `${name} was not called`);
     for (const name of not_made) assert.ok(!this.#made.has(name), `${name} was called`);

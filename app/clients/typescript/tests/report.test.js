@@ -38,7 +38,14 @@ test('the job reports its counts, and `disconnect` ends them', async () => {
   await shop.run();
   const { newest, received, ...report } = await shop.ask('GET', '/directories/acme/report');
   assert.ok(Date.parse(received) <= Date.now());
-  assert.deepEqual(report, { connected: true, sequence: newest, remaining: 0, unmanaged: 1 });
+  assert.deepEqual(report, {
+    connected: true,
+    sequence: newest,
+    remaining: 0,
+    unmanaged: 1,
+    people: [],
+    totals: {},
+  });
   await shop.members.disconnect('acme');
   assert.equal((await shop.ask('GET', '/directories/acme/report')).connected, false);
 });

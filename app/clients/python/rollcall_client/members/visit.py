@@ -84,7 +84,7 @@ class Visit:
         self._skipped = find_skipped(members)
         self.is_unsure = comparison.is_unsure
         if self.engine.options.report:
-            self._reports.note_members(self.engine.customer, members)
+            self._reports.note_members(self.engine.customer, members, comparison)
         return len(members)
 
     def begin(self, customer: Customer, newest: int, stored_report: Json | None) -> None:

@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 module Rollcall
-  # Rule 16: tells Rollcall whether leavers lost access. A failed request is only logged.
+  # Rule 16: tells Rollcall whether leavers lost access, and who is kept out. A failed request is only logged.
   class Report
     # The fraction of `timeout` that a run allows for a request to /report. It is small, so that a slow answer does
     # not delay the removal of leavers for long.
@@ -34,19 +34,30 @@ module Rollcall
       send_disconnect(store, called_ms) if stored in { newest: Integer }
     end
 
-    def confirm(store, **counts)
+    # Keeps the stored report's waiting people, because their reasons are known only at the end of the run.
+    # @param leavers [Roll]
+    def confirm(store, leavers, **counts)
+      @leavers = leavers
+      @counts = counts
+      update(store, Roll.stored_in(@stored))
+    end
+
+    def name_outsiders(store, status) = update(store, Roll.outsiders_of(status))
+
+    private
+
+    def update(store, outsiders)
       return unless @stored in { newest: Integer => sequence }
 
-      result = { connected: true, sequence:, **counts }
-      return if result <= @stored || store.overtaken?
+      result = { connected: true, sequence:, **@counts, **outsiders.with_leavers(@leavers).to_h }
+      return if result <= @stored.merge(Roll.stored_in(@stored).to_h) || store.overtaken?
 
-      request('PUT', result, tolerated: [409]) # Another run may have sent a newer report.
+      answer = request('PUT', result, tolerated: [409]) # Another run may have sent a newer report.
+      @stored = (answer in { status: 204 }) ? @stored.merge(result) : nil
       # If the customer was disconnected meanwhile, report the disconnection again, because the request above may have
       # marked the customer as connected.
       disconnect(store) if store.disconnected?
     end
-
-    private
 
     def newer?(stored, called_ms, asked_ms, answered_ms)
       return false unless stored in { received: String => time }

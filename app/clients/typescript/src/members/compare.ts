@@ -30,6 +30,10 @@ const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 export class Comparison<C> {
   /** True if the last comparison has found a member about whom Rollcall must be asked. */
   isUnsure = false;
+  /** True if a comparison has recorded a change to the members of a live customer. */
+  hasRecorded = false;
+  /** True if the application has removed a person whom the provider still assigns. */
+  hasWithheld = false;
   /**
    * Maps each email and userName to the ids of the users who have it. The map is filled from the
    * local copy of the directory when needed.
@@ -68,13 +72,17 @@ export class Comparison<C> {
     let pairs = await this.#readPairs(null);
     const changed = await this.#findChanged(pairs);
     await this.#apply(changed);
-    if (changed.length > 0) pairs = await this.#readPairs(null);
+    if (changed.length > 0) {
+      this.hasRecorded = Boolean(this.customer.live);
+      pairs = await this.#readPairs(null);
+    }
     const ties = new Ties(this.engine, this.customer, pairs);
     await this.#read((store) => ties.read(store));
     let hasRemoved = await ties.followCopy();
     if (leavers && (await ties.followDirectory(leavers))) hasRemoved = true;
     this.isUnsure = ties.isUnsure;
     if (hasRemoved) pairs = await this.#readPairs(null);
+    this.hasWithheld = pairs.some(({ account }) => account?.withheld);
     return pairs.filter(({ row, account }) => row || awaitsRemoval(account));
   }
 

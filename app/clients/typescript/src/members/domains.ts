@@ -31,21 +31,21 @@ export async function loadDomains<C>(api: Api, writer: Writer<C>): Promise<void>
 /**
  * Fetches the verified domains, and reruns `create` and `changed` if a domain is new. `known` holds
  * the domains that the caller read from the database. They stay in effect if the request fails.
- * Work that takes longer than `limitMs` stays queued.
+ * Work that takes longer than `limitMs` stays queued. Returns true if the domains have changed.
  */
 export async function refreshDomains<C>(
   engine: Engine<C>,
   customer: string,
   known: Domains,
   limitMs: number,
-): Promise<void> {
+): Promise<boolean> {
   const domains = await fetchAndStore(engine, customer, known);
-  if (!domains) return;
+  if (!domains) return false;
   const hasAdded = domains.added.length > 0;
   if (hasAdded) await queueRenames(engine, customer, domains);
-  if (hasAdded || !areEqual(known.names, domains.names)) {
-    await catchUp(engine, customer, { asksDeclined: false, limitMs });
-  }
+  else if (areEqual(known.names, domains.names)) return false;
+  await catchUp(engine, customer, { asksDeclined: false, limitMs });
+  return true;
 }
 
 /**

@@ -1,14 +1,16 @@
-// Tells Rollcall whether a customer's leavers have been removed from the application.
+// Tells Rollcall whether a customer's leavers have been removed, and who is kept out.
 //
 // The reconciliation job first reads the directory's latest sequence number, and then removes the
 // leavers. Its report therefore covers all events up to that number. Reports are sent at the end of
 // the run, so that listing one customer's directory does not delay another customer's removals. A
 // failed request is ignored, because Rollcall itself warns when a report is missing. Only the
 // refusal of a second application's report is an error, because the vendor must then switch one off.
+import { isDeepStrictEqual } from 'node:util';
 import type { Directory } from '../customers/connect.js';
 import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
 import { pathOf, type Api } from '../http/api.js';
+import type { LoginRules } from '../logins/rules.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
 import type { Found } from '../rules/messages.js';
@@ -18,6 +20,7 @@ import { readWantedCopy } from '../storage/wanted-copy.js';
 import { Comparison } from './compare.js';
 import { isRestored, listPeople } from './directory.js';
 import { deliverDisconnection, isOtherApplication, noteDisconnection } from './disconnection.js';
+import { findUsersOf, readOutsiders, storedRoll, withLeavers, type Roll } from './roll.js';
 import { findTiedLeavers } from './ties.js';
 import { shuffled } from './turn.js';
 
@@ -28,13 +31,20 @@ const REPORTING_MS_PER_CALL = 60_000;
  * directories have not changed.
  */
 const RECOUNTED_MEMBERS_PER_CALL = 5000;
+/**
+ * A waiting person's reason can change unnoticed, as when the customer buys a seat. Finding out
+ * takes a search for each such person, so the job does that only in one of this many minutes. The
+ * number is prime, so that a customer whose turn comes every few minutes meets that minute.
+ */
+const REVIEW_MINUTES = 11;
 
 /**
  * The application's last report, as Rollcall returns it. `newest` is the directory's latest
  * sequence number. The other fields are null until a connected application has sent a report.
  */
-export type StoredReport = {
+export type StoredReport = Partial<Roll> & {
   newest: number;
+  received: string | null;
   sequence: number | null;
   remaining: number | null;
   unmanaged: number | null;
@@ -63,19 +73,32 @@ type Turn = { name: string; stored: StoredReport; hasChanged: boolean };
 export class Reports<C> {
   readonly #turns = new Map<string, Turn>();
   readonly #tallies = new Map<string, Tally>();
+  readonly #changed = new Set<string>();
+  readonly #withholding = new Set<string>();
   #recounted = 0;
   #deadline = 0;
 
-  constructor(readonly engine: Engine<C>) {}
+  constructor(
+    readonly engine: Engine<C>,
+    readonly rules: LoginRules<C>,
+  ) {}
 
   /** Counts the members, so that the report can be skipped if the counts are unchanged. */
-  noteMembers(name: string, members: Pair[]): void {
+  noteMembers(name: string, members: Pair[], comparison: Comparison<C>): void {
     this.#tallies.set(name, tallyOf(members));
+    if (comparison.hasRecorded) this.noteChange(name);
+    if (comparison.hasWithheld) this.#withholding.add(name);
   }
 
-  /** Returns the customers that still have a leaver in the application's table of members. */
-  withLeavers(): string[] {
-    return [...this.#tallies].filter(([, tally]) => tally.remaining > 0).map(([name]) => name);
+  /** Notes that this run has changed something that decides who waits. */
+  noteChange(name: string): void {
+    this.#changed.add(name);
+  }
+
+  /** Returns the customers that still have a leaver as a member, and then the changed ones. */
+  urgent(): string[] {
+    const remaining = [...this.#tallies].filter(([, tally]) => tally.remaining > 0);
+    return [...remaining.map(([name]) => name), ...this.#changed];
   }
 
   noteTurn(turn: Turn): void {
@@ -118,9 +141,26 @@ export class Reports<C> {
     }
     const counts = await this.#count(name, tallyOf(others));
     counts.remaining += members.length - others.length;
-    if (isStored(counts, stored) || !comparison.customer.connected) return;
+    if (!comparison.customer.connected) return;
+    const staying = new Set(others.filter((one) => !isLeaver(one)));
+    const leavers = members.filter((one) => !staying.has(one));
+    const userIds = await findUsersOf(engine, name, leavers);
+    const last = storedRoll(stored);
+    let outsiders = last;
+    try {
+      outsiders = await readOutsiders(engine, this.rules, name);
+    } finally {
+      // If the store fails to say why people wait, the removals are still confirmed.
+      const roll = withLeavers(outsiders, userIds, counts.remaining);
+      if (!isStored(counts, stored) || !isDeepStrictEqual(roll, last)) {
+        await this.#deliver(name, { connected: true, sequence: stored.newest, ...counts, ...roll });
+      }
+    }
+  }
+
+  async #deliver(name: string, report: object): Promise<void> {
+    const { engine } = this;
     if (!(await this.#isConnected(name)) || !(await this.#isFollowed(name))) return;
-    const report = { connected: true, sequence: stored.newest, ...counts };
     await putReport(engine.api, name, report);
     // A concurrent `disconnect` may have told Rollcall that the customer is disconnected. The
     // request above may have overwritten that message, so send it again.
@@ -130,7 +170,9 @@ export class Reports<C> {
   }
 
   async #canSkip({ name, stored, hasChanged }: Turn): Promise<boolean> {
-    if (hasChanged) return false;
+    const reasons = Object.keys(stored.totals ?? {});
+    if (hasChanged || this.#changed.has(name) || reasons.includes('pending')) return false;
+    if ((reasons.length > 0 || this.#withholding.has(name)) && isTimeToReview(stored)) return false;
     const tally = this.#tallies.get(name);
     if (tally) return isStored(await this.#count(name, tally), stored);
     return this.#recounted >= RECOUNTED_MEMBERS_PER_CALL;
@@ -199,6 +241,15 @@ async function putReport(api: Api, name: string, report: object): Promise<void> 
 
 function needsList({ sequence, newest, remaining }: StoredReport): boolean {
   return sequence !== newest || Boolean(remaining);
+}
+
+function isTimeToReview({ received }: StoredReport): boolean {
+  const ageMs = Math.abs(Date.now() - Date.parse(received ?? ''));
+  return Math.floor(ageMs / 60_000) % REVIEW_MINUTES === REVIEW_MINUTES - 1;
+}
+
+function isLeaver({ account }: Pair): boolean {
+  return Boolean(account && !isMember(account));
 }
 
 function isStored({ remaining, unmanaged }: Counts, stored: StoredReport): boolean {

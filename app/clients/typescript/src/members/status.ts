@@ -96,6 +96,7 @@ export type Reading = {
   /** True if `status.checked` is false only because the directory was restored from a backup. */
   isRestored: boolean;
   waiting: Outsider[];
+  pending: Outsider[];
   /** The waiting and the pending people, by each of their addresses in lower case. */
   waitingAt: Map<string, Outsider[]>;
   pendingAt: Map<string, Outsider[]>;
@@ -105,10 +106,11 @@ export type Reading = {
 
 type Tables = { copied: CopiedUser[]; pairs: Pair[]; queued: string[] };
 
+/** Without a reader, the status is based only on the local tables. */
 export async function readStatus<C>(
   engine: Engine<C>,
   name: string,
-  reader: DirectoryReader,
+  reader: DirectoryReader | null,
 ): Promise<Reading> {
   const status: Required<MembersStatus> = {
     state: 'off',
@@ -127,6 +129,7 @@ export async function readStatus<C>(
     isDirectoryLive: false,
     isRestored: false,
     waiting: [],
+    pending: [],
     waitingAt: new Map(),
     pendingAt: new Map(),
     logins: new Set(),
@@ -137,7 +140,7 @@ export async function readStatus<C>(
   const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
   const ties = new Ties(engine, customer, tables.pairs);
   await engine.read(name, (store) => ties.read(store, tables.copied));
-  const answer = await reader.read(engine, name);
+  const answer = reader && (await reader.read(engine, name));
   const listing = typeof answer === 'string' ? null : answer;
   reading.isRestored = answer === 'restored';
   const told = tables.copied.filter(({ user }) => user.active);
@@ -173,7 +176,7 @@ function addOutsiders(
   for (const [user, entry] of findOutside(customer, directory, tables)) {
     const isWaiting = entry.removed || isDeepStrictEqual(decided.get(user.id), user);
     reading.status[isWaiting ? 'waiting' : 'pending'].push(entry);
-    if (isWaiting) reading.waiting.push({ user, entry });
+    reading[isWaiting ? 'waiting' : 'pending'].push({ user, entry });
     const index = isWaiting ? reading.waitingAt : reading.pendingAt;
     for (const address of new Set([user.email?.toLowerCase(), user.userName?.toLowerCase()])) {
       if (address) index.set(address, [...(index.get(address) ?? []), { user, entry }]);

@@ -167,11 +167,11 @@ export class Timer<C> {
     }
     const uncopied = await engine.read(NO_CUSTOMER, ({ sql }) => customersWantingCopy(sql));
     // A run reports only on the directories that it looks up, and a later run may not notice the
-    // leavers that this one has found among the members.
-    const withLeavers = this.reports?.withLeavers() ?? [];
+    // leavers or the changes that this one has found among the members.
+    const urgent = this.reports?.urgent() ?? [];
     const unsure = this.#select((visit) => visit.isUnsure).map(({ name }) => name);
     let spent = 0;
-    for (const name of [...withLeavers, ...unsure, ...uncopied]) {
+    for (const name of [...urgent, ...unsure, ...uncopied]) {
       if (spent < 1 && !this.#asked.has(name)) spent += await this.#ask(name);
     }
     return hints;
@@ -212,7 +212,8 @@ export class Timer<C> {
     for (const [name, known] of this.#domains) {
       await this.failures.attempt(name, async () => {
         try {
-          await refreshDomains(this.engine, name, known, CUSTOMER_MS);
+          const hasChanged = await refreshDomains(this.engine, name, known, CUSTOMER_MS);
+          if (hasChanged) this.reports?.noteChange(name);
           unanswered = 0;
         } catch (error) {
           if (error instanceof Unavailable) unanswered += 1;

@@ -78,7 +78,7 @@ export class Visit<C> {
       this.#unlisted = comparison.findUnlisted(members);
       this.#skipped = findSkipped(members);
       this.isUnsure = comparison.isUnsure;
-      this.run.reports?.noteMembers(this.name, members);
+      this.run.reports?.noteMembers(this.name, members, comparison);
       return members.length;
     } catch (error) {
       await this.#reportComparison(error, this.name);

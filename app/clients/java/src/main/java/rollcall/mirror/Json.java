@@ -89,6 +89,11 @@ record Json(JsonElement element) {
     return !isNull() && flag();
   }
 
+  int count() {
+    require(isNumber());
+    return element.getAsInt();
+  }
+
   /** Returns a string that is not empty. */
   String text() {
     String text = textOrEmpty();

@@ -104,11 +104,14 @@ public final class Mirror {
     requireNoTransaction("catchUp");
     Run.Result result = run(org);
     Status status = result.status();
-    if (status.waiting().isEmpty()) {
-      return status;
+    if (!status.waiting().isEmpty()) {
+      var reasons = new Reasons(rules, new Directory(http, org), result.links(), result.domains());
+      status = status.withWaiting(reasons.addTo(status.waiting()));
     }
-    var reasons = new Reasons(rules, new Directory(http, org), result.links(), result.domains());
-    return status.withWaiting(reasons.addTo(status.waiting()));
+    if (result.confirmation() instanceof Confirmation confirmation) {
+      confirmation.sendOutsiders(status);
+    }
+    return status;
   }
 
   /**

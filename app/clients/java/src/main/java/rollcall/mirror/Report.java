@@ -1,6 +1,5 @@
 package rollcall.mirror;
 
-import com.google.gson.JsonElement;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
@@ -20,29 +19,18 @@ record Report(Database database, Directory directory, boolean enabled) {
   }
 
   /**
-   * Sends nothing if the report is unchanged, or if another job has changed the customer's links.
+   * Returns true if Rollcall has accepted the report. Sends nothing if another job has changed the
+   * customer's links.
    */
-  void confirm(Json stored, Customer customer, int remaining, int unmanaged) {
-    if (!stored.get("newest").isNumber()) {
-      return;
+  boolean confirm(Customer customer, Map<String, Object> body) {
+    if (!Customer.read(database, customer.org()).equals(customer)) {
+      return false;
     }
-    JsonElement sequence = stored.get("newest").element();
-    Map<String, Object> result =
-        Map.of(
-            "connected", true,
-            "sequence", sequence,
-            "remaining", remaining,
-            "unmanaged", unmanaged);
-    boolean isStored =
-        result.entrySet().stream()
-            .allMatch(field -> stored.get(field.getKey()).is(field.getValue()));
-    if (isStored || !Customer.read(database, customer.org()).equals(customer)) {
-      return;
-    }
-    send(directory.impatient(), result, 409);
+    Http.Answer answer = send(directory.impatient(), body, 409);
     if (!Customer.read(database, customer.org()).isConnected()) {
       disconnect(); // The request above may have overtaken a disconnection.
     }
+    return answer.status() == 204;
   }
 
   /** Stores the time of the call first, so that a later run repeats a request that is lost. */

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One call of {@link Mirror#catchUp} for a connected customer: it reads, decides, and carries out
@@ -14,8 +15,12 @@ import java.util.stream.Stream;
 record Run(
     Database database, Directory directory, Callbacks callbacks, Report report, Customer customer) {
   /** The status, whose waiting people have no reason yet, and what the run knows at its end. */
-  record Result(Status status, Map<String, Link> links, Domains domains) {
-    static final Result OFF = new Result(Status.OFF, Map.of(), Domains.UNREAD);
+  record Result(
+      Status status,
+      Map<String, Link> links,
+      Domains domains,
+      @Nullable Confirmation confirmation) {
+    static final Result OFF = new Result(Status.OFF, Map.of(), Domains.UNREAD, null);
   }
 
   Result call(Duration timeForChanges) {
@@ -29,7 +34,9 @@ record Run(
     var writer = new Writer(database, callbacks, customer, facts);
     var removals = new Removals(facts, new Users(directory), callbacks, writer);
     List<String> remaining = removals.carryOut(plan.removals());
-    report.confirm(lastReport, writer.customer(), remaining.size(), plan.unmanaged().size());
+    var confirmation =
+        new Confirmation(report, lastReport, writer, facts, remaining, plan.unmanaged().size());
+    confirmation.sendRemovals();
 
     // Rule 14: neither removals nor idle runs wait for the domains.
     if (plan.needsDomains()) {
@@ -51,7 +58,7 @@ record Run(
             concat(remaining, changes.failing()),
             differing,
             writer.isOvertaken());
-    return new Result(status, writer.links(), facts.domains());
+    return new Result(status, writer.links(), facts.domains(), confirmation);
   }
 
   /**
