@@ -128,7 +128,7 @@ function lossInWords(token) {
   const others = state.tokens.filter(({id}) => id !== token.id), people = counted(arrivedOf(state.info), 'active person', 'active people');
   const isInUse = token.last_used || state.connection.passed && !others.some(({last_used}) => last_used);
   const loss = isFile(sender()) ? 'No file arrives from the job, so people who leave keep their access until you send a file here.'
-    : `No more changes arrive. Anybody who leaves keeps access, and newcomers get none. This concerns ${people}.`;
+    : `Without it, no changes arrive: whoever leaves keeps access, and newcomers get none. This concerns ${people}.`;
   if (!isInUse)
     return make('p', null, `This token has not been used. If you have entered it in your ${holder()}, replace it there.`);
   if (others.some(({last_used}) => last_used))
@@ -171,7 +171,7 @@ function tokenItem(token) {
 function entryOf({token, provider}) {
   const where = provider.isSource || provider === OTHER ? `your ${holder()}` : provider.name, fields = tokenFieldsOf(provider, state.info, token);
   fields.querySelector('[data-value=secret]')?.append(copyNow());
-  return [make('p', null, `In ${where}, replace the old token by this one${provider.isSource ? '' : ', test the connection, and save'}. Change nothing else.`), fields];
+  return [make('p', null, `In ${where}, replace the old token with this one${provider.isSource ? '' : ', test the connection, and save'}. Change nothing else.`), fields];
 }
 
 /** @param {boolean} isUsed */
@@ -186,7 +186,7 @@ function showRotation() {
   update($('rotation-entry'), rotation?.token.id ?? 0, () => rotation ? entryOf(rotation) : []);
   update($('rotation-wait'), isUsed, () => [waitInWords(isUsed)]);
   update($('rotation-end'), [old, isUsed], () => old
-    ? [make('p', null, `Then revoke the old token, number ${old.id}. Until you do, both work.`),
+    ? [make('p', null, `Then revoke token ${old.id}, the old one, so that nobody can use it any more.`),
       button('Revoke the old token', event => event.detail < 2 && askToRevoke(old), {class: isUsed && 'primary'})]
     : [make('p', {class: 'result good'}, 'The old token is revoked.')]);
 }
