@@ -104,19 +104,22 @@ export async function setupLink() {
   await refused(401, `${url}/Users`, {userName: 'dee'}, token);
 
   const old = await expiredToken('acme', url, admin);
-  await has(status(page), 'Your token has expired');
+  await has(status(page), 'Your provider uses an expired token');
+  await page.getByText(/failed requests? needs? attention/).click();
   await has(page, 'The token “old” has expired');
   await lacks(page, 'token must be replaced');
   await isForCustomers(page, 'setup-expired-token');
   await choose(page, 'Entra ID');
+  assert.equal(await copy(page, 'Tenant URL'), `${url}?aadOptscim062020`);
+  await page.getByText('Use OAuth instead').click();
+  const endpoint = await copy(page, 'Token endpoint');
   await openStep(page, 'Tokens');
   await page.getByRole('button', {name: /^Rotate token \d+, old/}).click();
   await has(status(page), 'Your provider uses an expired token');
-  assert.equal(await copy(page, 'Tenant URL'), `${url}?aadOptscim062020`);
-  await page.getByText('Use OAuth instead').click();
+  await page.locator('#tokens').getByText('Use OAuth instead').click();
   const body = new URLSearchParams({
     grant_type: 'client_credentials', client_id: await copy(page, 'Client ID'), client_secret: await copy(page, 'Client secret')});
-  const {access_token} = await (await fetch(await copy(page, 'Token endpoint'), {method: 'POST', body})).json();
+  const {access_token} = await (await fetch(endpoint, {method: 'POST', body})).json();
   await send('POST', `${url}/Users`, withKey({userName: 'dee'}), access_token);
   await has(status(page), 'Connected: 5 users, 1 group');
   await isForCustomers(page, 'setup-entra');
@@ -173,6 +176,7 @@ export async function credentials() {
   assert.equal(Math.round((Date.parse(fresh.expires) - Date.now()) / 86400e3), 100);
   assert.equal((await grant(old.id, secret)).status, 401);
   await has(status(page), 'Check the client ID');
+  await page.getByText('1 failed request needs attention').click();
   await has(page, 'The secret of the token “entra-id” came with a wrong client ID');
   await openStep(page, 'Tokens');
   await has(page, new RegExp(`Client ID ${fresh.id} .* not used yet`));
@@ -184,7 +188,7 @@ export async function credentials() {
   await send('DELETE', `/tokens/${old.id}`);
   await assert.rejects(send('DELETE', `${url}/Users/1`, undefined, old.token), /revoked/);
   await has(status(page), 'Your provider uses a revoked token');
-  await has(page, 'The token “entra-id” was revoked');
+  assert.match(await page.locator('#open-failures').textContent(), /The token “entra-id” was revoked/);
   await has(support.locator('.health'), 'The provider uses a revoked token');
   await send('POST', `${url}/Users`, withKey({userName: 'bob'}), access);
   await has(status(page), /Nothing has arrived since for “.ann.”/);

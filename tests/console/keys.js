@@ -69,7 +69,7 @@ export async function wrongKeys() {
   await button(page, 'Cancel').click();
 
   await signIn('ann');
-  await has(page, 'No account in this directory would be deactivated.');
+  await has(page, 'No account would be deactivated.');
   await button(page, 'Check people').click();
   await has(page.locator('#person'), 'has arrived.');
   await askToGoLive(page);
@@ -149,7 +149,7 @@ export async function importedKeys() {
     "$ROLLCALL_BIN/rollcallctl" import $D/users.csv --directory acme --socket $D/node-1/raft.sock`);
   const scim = await provider('acme');
   await scim('GET', '/Users');
-  await has(page, '3 accounts are older than your token');
+  await has(page, '3 accounts were added in another way');
   assert.ok(!(await ticks(page)).includes('Provision people'));
   await page.close();
 

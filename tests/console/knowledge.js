@@ -74,7 +74,7 @@ export async function replacedRoles() {
 
   // The only administrator leaves.
   await scim('PATCH', '/Users/1', replace('active', false));
-  await has(page, 'But all groups with roles are empty now');
+  await has(page, /nobody has the role “.Administrator.”/);
   await has(page, 'Ann was left without a role');
   assert.ok((await ticks(page)).includes('Give roles'));
   await foldsWhatIsRare(page);
@@ -125,7 +125,7 @@ export async function missOfAnother() {
   await has(page, 'Bob signed in with the external ID “wrong”');
   await openStep(page, 'Go live');
   await lookUp('acme', {externalId: '00u-Ann', hint: 'ann@acme.example'});
-  await has(page, 'No account in this directory would be deactivated.');
+  await has(page, 'No account would be deactivated.');
   await openStep(page, 'Sign in once');
   await has(page, 'Check these people');
   await isForCustomers(page, 'knowledge-miss');

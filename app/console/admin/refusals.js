@@ -30,7 +30,7 @@ const linksIn = (directory, detail) => [...detail.matchAll(/\bthe (user|group) (
 function refusalCell(directory, refusal) {
   const {method, path, status, scimType, detail, token, time, subject} = refusal, {what, advice} = inPlainWords(refusal);
   return make('div', {class: 'refusal'}, make('b', null, what), refusal.isKnown && standingOf(refusal),
-    make('p', null, detail, ...linksIn(directory, detail)),
+    make('p', null, detail.replaceAll('`', ''), ...linksIn(directory, detail)),
     refusal.clue && make('p', {class: 'marked'}, `The set-up page tells the customer: ${advice}`),
     make('small', null, when(time), refusal.count > 1 && `, ${count(refusal.count)} times`, ...subject && !what.includes(subject) ? [' · about ', named(subject)] : [],
       ` · ${method} ${path.replace(/^.*?\/scim\/v2(?=\/)/, '')} · ${status} ${scimType ?? ''} · token ${token}`));

@@ -1,15 +1,19 @@
 // The provider's failed requests in words for a customer's administrator, and their list on the set-up page.
 
 import {settleButton} from './affected.js';
+import {UNKNOWN} from './connection.js';
 import {badge, button, count, counted, make, setText, update, when} from '../parts/page.js';
 
 /**
+ * @typedef {import('./connection.js').Connection} Connection
  * @typedef {import('./connection.js').Refusal} Refusal
  * @typedef {{what: string, advice: string, isTechnical?: boolean}} Words `isTechnical` is true if the refusal's own detail tells more.
  * @typedef {{subject: string, failed: string, token: string, isGroup: boolean}} Parts are the pieces of a sentence about one request.
  */
 
 const SHOWN_FIRST = 4;
+/** These causes keep every request out. */
+const BLOCKS = ['revoked_token', 'expired_token', 'wrong_client', 'bad_grant', 'wrong_url'];
 const NEW_TOKEN = 'Nothing that is sent with it arrives. Save a valid token in your provider, and retry what has failed.';
 const RETRY = 'If your provider does not try again by itself, retry its failed tasks.';
 const UNIQUE_ID = 'Each person needs an external ID that is unique and never changes. Compare your provider’s attribute mapping with the steps. ' +
@@ -112,12 +116,21 @@ function merged(refusals) {
   return [...byWords.values()].toSorted((a, b) => Number(Boolean(b.clue)) - Number(Boolean(a.clue)));
 }
 
-/** @param {Refusal} refusal @param {boolean} isKnown is false while the server cannot tell which failures are open. */
-function failureItem(refusal, isKnown) {
-  const {what, advice, isTechnical} = inPlainWords(refusal), {subject} = refusal;
-  const hasAdvice = !isKnown || refusal.open || refusal.clue || isPartial(refusal);
-  return make('li', null, make('b', null, what), isKnown && standingOf(refusal),
-    isTechnical && make('p', null, `Reason: ${refusal.detail.replaceAll('`', '')}.`), hasAdvice && make('p', null, advice),
+/** Returns true if the request was kept out, but the provider gets through again. @param {Refusal} refusal @param {Connection} connection */
+const isAftermath = ({cause = ''}, {state, block}) => BLOCKS.includes(cause) && !block && state !== 'blocked';
+
+/** A failure that is over needs no advice. @param {Refusal} refusal @param {Connection} connection */
+function adviceFor(refusal, connection) {
+  if (refusal.open && isAftermath(refusal, connection))
+    return 'Your provider has connected since, but has not made up for this request. Retry its failed tasks.';
+  return (refusal.open || refusal.clue || isPartial(refusal) || connection.state === 'unknown') && inPlainWords(refusal).advice;
+}
+
+/** @param {Refusal} refusal @param {Connection} connection */
+function failureItem(refusal, connection) {
+  const {what, isTechnical} = inPlainWords(refusal), {subject} = refusal, advice = adviceFor(refusal, connection);
+  return make('li', null, make('b', null, what), connection.state !== 'unknown' && !refusal.open && standingOf(refusal),
+    isTechnical && make('p', null, `Reason: ${refusal.detail.replaceAll('`', '')}.`), advice && make('p', null, advice),
     make('small', null, when(refusal.time), refusal.count > 1 && `, ${count(refusal.count)} times`,
       subject && !what.includes(quoted(subject)) && ` · about ${quoted(subject)}`));
 }
@@ -136,11 +149,11 @@ function failureFold(id) {
     more.hidden = list.children.length <= SHOWN_FIRST;
     setText(more, showsAll ? 'Show fewer' : `Show all ${list.children.length}`);
   }
-  /** @param {string} text @param {Refusal[]} refusals @param {boolean} isKnown */
-  function show(text, refusals, isKnown) {
+  /** @param {string} text @param {Refusal[]} refusals @param {Connection} connection */
+  function show(text, refusals, connection) {
     element.hidden = refusals.length === 0;
     setText(title, text);
-    update(list, [refusals, isKnown], () => refusals.map(refusal => failureItem(refusal, isKnown)));
+    update(list, [refusals, connection.state, connection.block], () => refusals.map(refusal => failureItem(refusal, connection)));
     shorten();
   }
   return {element, actions, show};
@@ -154,18 +167,17 @@ export function failuresIn(parent, host) {
   const current = failureFold('open-failures'), earlier = failureFold('earlier-failures');
   let unfolds = false;
   parent.append(current.element, earlier.element);
-  return (/** @type {import('./connection.js').Facts} */ {info, connection, refusals = [], source}) => {
-    const isKnown = Boolean(connection) && connection?.state !== 'unknown';
+  return (/** @type {import('./connection.js').Facts} */ {info, connection = UNKNOWN, refusals = [], source}) => {
     // A source reports the failures of its runs itself.
     const all = merged(refusals.filter(({open}) => open || !source)), open = all.filter(it => it.open);
     parent.hidden = all.length === 0;
-    current.show(`${counted(open.length, 'failed request needs', 'failed requests need')} attention`, open, isKnown);
-    earlier.show(isKnown ? 'Earlier failed requests' : 'Failed requests', all.filter(it => !it.open), isKnown);
-    // If the status already says what keeps the provider out, the list is only the detail.
-    const isMainNews = open.length > 0 && !connection?.block;
+    current.show(`${counted(open.length, 'failed request needs', 'failed requests need')} attention`, open, connection);
+    earlier.show(connection.state === 'unknown' ? 'Failed requests' : 'Earlier failed requests', all.filter(it => !it.open), connection);
+    // The status says what keeps the provider out, and a notice names the people. The list is then only their detail.
+    const isMainNews = !connection.block && open.some(it => connection.people_total === 0 || !isAftermath(it, connection));
     if (isMainNews !== unfolds)
       current.element.open = unfolds = isMainNews;
-    const dismisses = isMainNews && connection?.people_total === 0;
+    const dismisses = isMainNews && connection.people_total === 0;
     update(current.actions, [dismisses, info.warnings.length], () => [dismisses && settleButton(host, info)]);
   };
 }

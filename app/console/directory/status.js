@@ -58,7 +58,7 @@ const sendsFiles = ({source, provider}) => source ? source.type === 'file' : isF
 function haltOf(context) {
   const {info, connection: {state}} = context;
   if (info.closed)
-    return {headline: 'This connection is closed', remark: 'Nothing arrives any more. To open it again, connect your provider with a new token.',
+    return {kind: 'unknown', headline: 'This connection is closed', remark: 'Nothing arrives any more. To open it again, connect your provider with a new token.',
       forStaff: 'The provider’s tokens and the set-up links were revoked, so nothing arrives any more. Users and groups stay. A new token for the provider reopens the directory.'};
   if (info.frozen)
     return {kind: 'warn', headline: 'Paused for maintenance', remark: 'For now, users, groups and tokens cannot be changed. ' +

@@ -76,7 +76,7 @@ function obstaclesOf({user, allowed}, enters, {connection, domains, report}) {
   const amber = (/** @type {string} */ text) => make('p', {class: 'marked'}, text);
   const reported = reportedPerson(report, {id: user.id, active: allowed}, true), loss = lossOf(connection, user.id);
   return ranked([
-    {rank: RANK.harms, element: loss && amber(`This person ${loss} Retry that in your provider.`)},
+    {rank: RANK.harms, element: loss && amber(`This person ${loss} Send the person again from your provider.`)},
     {rank: RANK.harms, element: reported},
     {rank: RANK.doubts, element: !reported && !allowed && mayKeepAccess(report) &&
       amber('This person may still have access, because the application has not confirmed that all leavers are out. Check that there.')},
