@@ -9,7 +9,7 @@ import {openAs} from './warnings.js';
 const ACME = '/directories/acme';
 const SENTENCES = {
   none: 'The application has not reported whether people who left have lost their access. Check that there.',
-  disconnected: 'On TIME, the application stopped following your provider. People’s data keeps arriving here, but people who leave may keep their access.',
+  disconnected: 'On TIME, the application stopped following your provider. People who leave may keep their access.',
   remaining: 'On TIME, 1 person who had left still had access. If this lasts, tell support.',
   unconfirmed: 'The application has not yet confirmed the latest removals.( They have waited since TIME.)? If that takes over ten minutes, tell support.',
   unmanaged: 'On TIME, the application had applied the removals that it could match. ' +

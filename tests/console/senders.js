@@ -44,14 +44,15 @@ export async function pocketIdToken() {
   const okta = await copy(page, 'Authorization');
   await choose(page, 'Pocket ID');
   await has(page, 'Steps for Pocket ID');
+  await has(page, 'was replaced');
   assert.ok(!(await page.locator('#steps').textContent()).includes(okta));
-  await button(page, 'Create a token').click();
   const created = await copy(page, 'SCIM Token');
   assert.equal(await nameOf(created), 'pocket-id');
 
+  await send('POST', '/tokens', {name: 'okta', role: 'write', directory: 'acme'});
   await openStep(page, 'Tokens');
   await page.getByRole('button', {name: /^Rotate token \d+, okta/}).click();
-  await has(page, 'Steps for Pocket ID');
+  await has(page, 'In Pocket ID, replace the old token');
   const rotated = await copy(page, 'SCIM Token');
   assert.notEqual(rotated, created);
   assert.equal(await nameOf(rotated), 'pocket-id');

@@ -31,7 +31,7 @@ async function google() {
   await mock('group', ['desk', 'noor']);
   await mock('group', ['staff', 'old', 'desk', 'noor', ...temps]);
   await choose(page, 'Google Workspace');
-  await has(page, 'Match people by externalId');
+  await has(page, 'match your people by their external IDs');
   await send('PATCH', '/directories/acme', {match: 'externalId'});
   await button(page, 'Enter the administrator').click();
   await field(page, 'Administrator’s email').fill('it@acme.example');

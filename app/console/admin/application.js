@@ -25,7 +25,7 @@ function summaryOf({connected, unconfirmed_since: since}) {
   if (connected === null)
     return make('p', {class: 'quiet'}, 'No report has arrived, so nobody checks that leavers lose their access. Your developers can switch reports on in the application.');
   if (!connected)
-    return make('p', {class: 'marked'}, 'The application has disconnected this customer. That revokes no token, so the provider’s data keeps arriving until the directory is closed.');
+    return make('p', {class: 'marked'}, 'The application has disconnected this customer.');
   if (since)
     return make('p', {class: 'marked'}, 'Removals have been unconfirmed since ', when(since),
       '. If this lasts, check that the application’s periodic job runs, and read its errors.');

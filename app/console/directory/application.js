@@ -69,7 +69,7 @@ export function reportInWords(report, lastRemoval = 0, provider = undefined) {
   const {connected, remaining, unmanaged} = report;
   const time = textOf(report.received);
   if (!connected)
-    return {text: `On ${time}, the application stopped following ${senderOf(provider)}. People’s data keeps arriving here, but people who leave may keep their access.`, isInDoubt: true};
+    return {text: `On ${time}, the application stopped following ${senderOf(provider)}. People who leave may keep their access.`, isInDoubt: true};
   if (remaining)
     return {text: `On ${time}, ${counted(remaining, 'person', 'people')} who had left still had access. If this lasts, tell support.`, isInDoubt: true};
   if (report.unconfirmed_since || lastRemoval > report.newest)
