@@ -95,9 +95,22 @@ async function useConsole(base, hasScim) {
 /** Stops a part of the node and waits for its end. @param {string} pidFile */
 const stop = pidFile => shell(`p=$(cat $N/${pidFile}); kill $p; while grep -qs . /proc/$p/cmdline; do sleep 0.05; done`);
 
+/** The other pages of the proxy's origin could read a stored token. */
+async function storesNoToken() {
+  const {token} = await send('POST', '/tokens', {name: 'sam', role: 'support'}), page = await open({base: `${proxy}/people`});
+  await titled(page, 'Users');
+  await button(page, 'Sign in').click();
+  await field(page, 'Token').fill(token);
+  await page.keyboard.press('Enter');
+  await has(page, 'Signed in as sam');
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+  await page.close();
+}
+
 /** Without any setting, and with proxy_pass alone. @type {() => Promise<void>} */
 export const subPath = () => behindProxy('', async () => {
   await useConsole(`${proxy}/people`, true);
+  await storesNoToken();
 
   const {token} = await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'default'});
   const setup = await openLink(`${proxy}/people/setup#${token}`);

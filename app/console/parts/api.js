@@ -233,14 +233,14 @@ export function explain(answer, writes = false) {
     return 'This directory is frozen, so nothing was changed. An administrator can thaw it on its Overview.';
   if (body?.reason === 'format')
     return 'This works once all of Rollcall’s hosts have been upgraded.';
+  const cause = reason.replace(/;.*/s, '.');   // What follows a semicolon is advice for a program, and not for a visitor of this page.
   return {
     0: writes ? `No answer came. ${perhaps}` : 'No answer came.',
     401: 'Sign in first.',
     403: `Not allowed. ${reason}`,
-    // What follows a semicolon is advice for a program, and not for a visitor of this page.
-    404: reason.replace(/;.*/, '.') || `${base}${path.split('?')[0]} is not found. Check the proxy.`,
+    404: cause || `${base}${path.split('?')[0]} is not found. Check the proxy.`,
     429: 'There are too many requests. Try again in a second.',
-    503: `Rollcall is not available just now${writes ? ', so nothing was changed' : ''}. Try again soon.`,
+    503: `Rollcall is not available just now${writes ? ', so nothing was changed' : ''}. ${cause} Try again soon.`,
     504: `No answer came in time. ${writes ? perhaps : ''}`,
     507: 'This directory is full. Delete users, or have an administrator raise its quota.',
   }[status] ?? `Not done. ${field && `Check “${field.replaceAll('_', ' ')}”. `}${reason || `The status was ${status}.`}`;
