@@ -229,6 +229,9 @@ export function faultOf({body}) {
 export function explain(answer, writes = false) {
   const {path, status, body} = answer, {field, reason} = faultOf(answer);
   const perhaps = 'The change may have been saved. You can safely try again: it will not be applied twice.';
+  const noun = /\/scim\/v2\/(User|Group)s\/\w+(\?|$)/.exec(path)?.[1].toLowerCase();
+  if (status === 404 && noun)
+    return `There is no such ${noun}.`;
   if (body?.reason === 'frozen')
     return 'This directory is frozen, so nothing was changed. An administrator can thaw it on its Overview.';
   if (body?.reason === 'format')
