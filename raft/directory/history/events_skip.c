@@ -1,5 +1,7 @@
 #include "raft/directory/history/events_skip.h"
 
+#include <string.h>
+
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/store_private.h"
@@ -88,34 +90,53 @@ static void pass_other_types(const struct state_view *view, const struct events_
 /* --- by reading ------------------------------------------------------------------------------- */
 
 /* Every event must be tested for its time, because events are not sorted by it: a new leader's
- * clock may be behind. */
-bool events_skip_admits(const struct event_choice *choice, const struct event_row *event)
+ * clock may be behind. `actor_len` is the length of the filter's actor. */
+static inline bool admits(const struct event_choice *choice, size_t actor_len,
+                          const struct event_row *event)
 {
     const struct event_filter *filter = &choice->filter;
     return (choice->types == 0 || (choice->types >> event->type & 1) != 0) &&
            event->time_ms >= filter->from_ms &&
            (filter->until_ms == 0 || event->time_ms < filter->until_ms) &&
-           (filter->actor[0] == '\0' || bytes_equal(event->actor, bytes_of_text(filter->actor)));
+           (actor_len == 0 || (event->actor.len == actor_len &&
+                               memcmp(event->actor.at, filter->actor, actor_len) == 0));
 }
 
-/* A stored number is a byte with its length, and then that many bytes (protocol/key.h). */
-static void pass_number(struct reader *in)
+bool events_skip_admits(const struct event_choice *choice, const struct event_row *event)
+{
+    return admits(choice, strlen(choice->filter.actor), event);
+}
+
+/* These two are key_get_number for stored bytes, which need no validation. A number is a byte with
+ * its length, and then that many bytes. A value omits its last fields if they are empty. */
+static inline void pass_number(struct reader *in)
 {
     if (in->at < in->end)
         in->at += 1 + in->at[0];
 }
 
-/* Decodes the first fields of TABLE_EVENTS_FIELDS into `event`, and leaves the others alone. A
- * stored value omits its last fields if they are empty, and the reader then yields zeros. */
-static void read_head(struct bytes value, struct event_row *event)
+static inline uint64_t take_number(struct reader *in)
 {
-    struct reader in = reader_of(value);
+    uint64_t number = 0;
+    for (unsigned len = in->at < in->end ? *in->at++ : 0; len > 0; len--)
+        number = number << 8 | *in->at++;
+    return number;
+}
+
+/* Decodes the fields that `admits` tests, which are among the first of TABLE_EVENTS_FIELDS. */
+static inline void read_head(struct bytes value, bool needs_time, struct event_row *event)
+{
+    struct reader in = {.at = value.at, .end = value.at + value.len};
     pass_number(&in); /* version */
-    event->time_ms = key_get_number(&in);
+    if (needs_time)
+        event->time_ms = take_number(&in);
+    else
+        pass_number(&in);
     pass_number(&in); /* nonce */
-    event->type = key_get_number(&in);
+    event->type = take_number(&in);
     pass_number(&in); /* ref */
-    event->actor = get_raw(&in, key_get_number(&in));
+    event->actor.len = take_number(&in);
+    event->actor.at = in.at;
 }
 
 /* A cursor over TABLE_EVENTS, for a reader of INDEX_ALL_EVENTS. Long runs of that index often
@@ -125,8 +146,9 @@ struct follower {
     uint64_t run;                 /* how many neighbouring rows came directly before it */
     struct map_cursor cursor;
 };
-#define RUN_MIN 4u /* A cursor costs several lookups, so it begins only after so many neighbours. \
-                    */
+#define RUN_MIN                                                                       \
+    4u /* A cursor costs several lookups, so it begins only after so many neighbours. \
+        */
 
 /* Gives the stored value of the event under a key of INDEX_ALL_EVENTS. Returns false if the key is
  * that of a directory's deletion. */
@@ -134,10 +156,10 @@ static bool follow(const struct state_view *view, struct follower *follower, str
                    struct bytes *ret_value)
 {
     uint8_t buffer[CHANGE_KEY_BYTES_MAX];
-    struct reader in = reader_of(bytes_from(key, 1));
+    struct reader in = {.at = key.at + 1, .end = key.at + key.len};
     struct map_row row;
     pass_number(&in); /* version */
-    uint64_t sequence = key_get_number(&in), directory = key_get_number(&in);
+    uint64_t sequence = take_number(&in), directory = take_number(&in);
     if (directory-- == 0)
         return false;
     bool is_next = directory == follower->directory && sequence == follower->sequence + 1;
@@ -167,6 +189,8 @@ static void pass_rejected(const struct state_view *view, const struct event_choi
     struct follower follower = {.directory = UINT64_MAX};
     struct event_row event = {0};
     struct map_cursor cursor;
+    size_t actor_len = strlen(choice->filter.actor);
+    bool needs_time = choice->filter.from_ms != 0 || choice->filter.until_ms != 0;
     uint64_t count = 0;
     if (length_of(block) > most)
         block = ahead->backwards ? (struct map_range){block.end - most, block.end}
@@ -175,8 +199,8 @@ static void pass_rejected(const struct state_view *view, const struct event_choi
     for (struct map_row row; map_next(&cursor, &row);) {
         bool is_event = ahead->map == &view->rows || follow(view, &follower, row.key, &row.value);
         if (is_event)
-            read_head(row.value, &event);
-        if (is_event && event.type != EVENT_LOST && !events_skip_admits(choice, &event))
+            read_head(row.value, needs_time, &event);
+        if (is_event && event.type != EVENT_LOST && !admits(choice, actor_len, &event))
             count++;
         else if (ahead->backwards)
             count = 0;
