@@ -1,5 +1,6 @@
 """Erasures of users whose texts are in other places too. remains.py searches for them."""
 import threading
+from urllib.parse import quote
 
 import model
 from directory import Directory
@@ -20,6 +21,8 @@ def erase(d: Directory, user: str, is_late: bool = False) -> None:
               if ENTERPRISE in row} | {user: None}, *repeated)
     last = d.follow(f"/events?user={user}&type=user.deleted")[0][-1]
     assert last["data"].get("erased") is True, last
+    found = d.ask("GET", f"/users?person={quote(stem)}").json
+    assert user not in [str(one["id"]) for one in found], f"a search finds the erased {stem}"
     for path in (f"/events?user={user}", "/changes?view=scim"):
         assert stem not in str(d.follow(path)), f"{d.root}{path} still has the erased {stem}"
 

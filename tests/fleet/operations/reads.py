@@ -31,6 +31,22 @@ def find_user(a: Actor, d: Directory) -> None:
     assert found == [user], f"{text} finds {found} instead of {user}"
 
 
+@operation("provider", 2)
+def find_person(a: Actor, d: Directory) -> None:
+    """Support finds a user, here and at every customer, and then sees that it was deleted."""
+    person = d.person()
+    user = d.add_user(person)
+    query = "?person=" + quote(a.choice([person["userName"].upper(), person["externalId"],
+                                         person["emails"][0]["value"]]))
+    for match in "current", "deleted":
+        if match == "deleted":
+            d.delete(user)
+        here = d.ask("GET", "/users" + query, token=a.fleet.read_token).json
+        listed = d.client.ask("GET", "/directories" + query, owner=d.name).json
+        assert [(str(one["id"]), one["match"]) for one in here] == [(user, match)], (query, here)
+        assert [(one["name"], one["people"]) for one in listed] == [(d.name, here)], (query, listed)
+
+
 @operation("reader", 10)
 def read_large_page(a: Actor, d: Directory) -> None:
     read(a, d, "/scim/v2/Users?count=1000" + a.choice(["", "&attributes=userName,roles.type"]))

@@ -70,6 +70,7 @@ void customer_change_member(struct customer *c);
 void customer_remove_many(struct customer *c);
 void customer_import_user(struct customer *c);
 void customer_read_directory(struct customer *c);
+void customer_find_person(struct customer *c);
 
 /* roles.c */
 struct bytes customer_any_role(void);

@@ -120,6 +120,7 @@ static void operate(struct customer *c)
         {customer_change_domain, 16},  {customer_list_domains, 1},
         {customer_report, 14},         {customer_announce_or_withdraw, 1},
         {customer_claim_group, 3},     {customer_replace_group, 4},
+        {customer_find_person, 2},
     };
     uint64_t sum = 0;
     size_t i = 0;

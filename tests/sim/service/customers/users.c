@@ -1,6 +1,7 @@
 /* The operations that write and read users and groups. */
 #include "raft/directory/protocol/program.h"
 #include "raft/directory/protocol/declared.h"
+#include "raft/directory/protocol/overview.h"
 #include "tests/sim/service/customers/customer.h"
 
 #include <stdio.h>
@@ -225,6 +226,30 @@ static void read_events_by_link(struct customer *c, const struct users_answer *a
     c->is_intruder = CHANCE(3);
     follow.events.order = c->is_intruder ? EVENTS_ASCENDING : EVENTS_DESCENDING;
     customer_ask(c, (struct call){CALL_FOLLOW, .follow = follow});
+}
+
+/* Only this directory's users can have the email, so no answer may show another's mark. The word
+ * `mark` finds every deleted user. */
+void customer_find_person(struct customer *c)
+{
+    struct writer packed = writer_of(c->whole, sizeof(c->whole));
+    struct call_list ask = {.consistency = CHANCE(2) ? CALL_STALE : CALL_LINEARIZABLE};
+    snprintf(c->mark, sizeof(c->mark), "mark-%u-%u@example.org", c->name,
+             (unsigned)service_below(4));
+    if (CHANCE(2)) {
+        ask.by = CALL_BY_PERSON;
+        ask.text = bytes_of_text(CHANCE(2) ? c->mark : "mark");
+        ask.scope = c->scope;
+    } else {
+        overview_query_put(&packed, &(struct overview_query){ADMIN_DIRECTORY, TOKEN_ADMIN,
+                                                             .search = bytes_of_text(c->mark),
+                                                             .seeks_person = true});
+        ask.by = CALL_BY_OVERVIEW;
+        ask.text = writer_bytes(&packed);
+        ask.limit = 2;
+        c->is_intruder = false;
+    }
+    customer_ask(c, (struct call){CALL_LIST, .list = ask});
 }
 
 void customer_read_directory(struct customer *c)
