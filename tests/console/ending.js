@@ -50,7 +50,7 @@ export async function unremovableMembers() {
   await has(step, 'before the latest changes');
   await askToGoLive(page);
   await has(dialog(page).locator('.marked'), /may be unable to remove 4 members\. They may be owners, .* Ask help@notes\.example/);
-  await has(dialog(page).locator('.marked'), 'A change from the provider has failed.');
+  await has(dialog(page).locator('.marked'), /bob@acme\.test is still active and unchanged/);
   await isForCustomers(page, 'dialog-ending-unremovable');
   await dialog(page).getByLabel('Deactivate 1 account').check();
   await button(dialog(page), 'Go live').click();

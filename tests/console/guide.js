@@ -192,6 +192,7 @@ async function dismissesWarningsOnRoles(page, scim) {
   await addRole('Reader');
   await scim('DELETE', '/Groups/g1');
   const plain = await newLink(false), titles = ['Roles were lost', 'App roles are never taken away'];
+  await plain.getByText('1 more notice').click();
   for (const title of titles)
     await has(plain.locator('#warnings'), title);
   assert.equal(await button(plain, 'Dismiss').count(), 0);

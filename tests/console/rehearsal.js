@@ -111,8 +111,8 @@ export async function path() {
 
   await assert.rejects(scim('POST', '/Users', {userName: 'eve', externalId: undefined}));
   await assert.rejects(scim('PATCH', '/Users/1', replace('externalId', 'other')));
-  await has(page, /eve.” could not be added: externalId is missing/);
-  await has(page, 'could not be changed: the external ID does not fit');
+  await has(page, /eve.” could not be added: the external ID is missing/);
+  await has(page, 'could not be changed: the external ID has changed');
   await assert.rejects(scim('PATCH', '/Users/4', replace('externalId', 'dee')));
   await has(page, 'If it is the same person, ask support to reactivate the account');
 }

@@ -47,7 +47,7 @@ export const ROLES_REPLACED = ['Existing administrators may be demoted.',
  * @param {import('./application.js').Report} [report]
  */
 export const afterCorrection = report => report?.connected
-  ? 'After a correction, wait until the name has gone from the list before you go live. That can take ten minutes. If it stays, ask support.'
+  ? 'If you have just corrected an email, wait until the name has gone from the list before you go live. That can take ten minutes. If it stays, ask support.'
   : 'This list may not change when you correct an email, or when support agrees to keep somebody. In that case, ask support whether the person stays.';
 
 /** What the dialog says while the IDs are in doubt: if the application checks sign-ins, and if it does not. */
@@ -200,21 +200,20 @@ const doubtOf = info => asksForSignIn(info) ? UNPROVEN_IDS : WRONG_IDS;
 function findingsOf(host, review, {warning, provider}) {
   const {contact = () => 'the application’s developers'} = host;
   const {choices, connection, report, misses} = review, {info} = choices, doubt = doubtOf(info), list = findingList(true);
-  const marked = (/** @type {string | false | undefined} */ text) => text && make('p', {class: 'marked'}, text);
   list.show([
     blockInWords(connection),
     lostInWords(host, review),
     arrivedOf(info) === 0 && doubtInWords(['Nobody has been provisioned,', 'so nobody would be active.']),
     lacksEvidence(info) && doubtInWords([doubt.finding, `If they are wrong, going live can ${doubt.harm}.`]),
     unconfirmedInWords(report),
-    ...gapsOf(choices).map(marked),
+    ...gapsOf(choices).map(gap => doubtInWords([gap])),
     waitingNotice(report, host),
     review.removal,
     unremovableInWords(report, info, contact, provider),
     review.people,
     recentInWords(misses),
     ...reasonsIn(openReports(misses?.newest ?? [], info)).map(causeInWords),
-    marked(warning),
+    warning && make('p', {class: 'marked'}, warning),
     review.attributes,
     replacementNotice(choices),
     misses && (atRiskInWords(misses) || earlierInWords(misses.newest, info)),
@@ -222,18 +221,21 @@ function findingsOf(host, review, {warning, provider}) {
   return list.element;
 }
 
-/** @param {Host} host @param {Review} review @param {Known} known @param {{done: () => unknown, outdated: () => unknown}} on */
-function confirm(host, review, known, on) {
+/**
+ * @param {Host} host @param {Review} review @param {Known} known @param {boolean} hasChanged
+ * @param {{done: () => unknown, outdated: () => unknown}} on
+ */
+function confirm(host, review, known, hasChanged, on) {
   const {directory, explain, isForCustomer} = host, {choices, connection, total, index} = review;
   const isUnproven = lacksEvidence(choices.info), doubt = doubtOf(choices.info), sender = isFile(known.provider) ? 'your file' : 'the provider';
   const risks = make('input', {type: 'checkbox'}), agrees = make('input', {type: 'checkbox'});
-  return writeDialog({
+  const lead = make('div', {tabindex: -1, class: 'lead'}, hasChanged && make('p', {class: 'notice'}, `${CHANGED} Check it again.`),
+    make('p', null, `From now on, ${sender} decides who is active${givesRoles(choices) ? ', and with which roles' : ''}. `,
+      isForCustomer ? 'You cannot undo this here.' : 'Going back activates nobody again.'));
+  writeDialog({
     title: ['Go live?'], action: 'Go live', danger: total > 0 || isUnproven,
     explainPlainly: isForCustomer ? explain : undefined,
-    content: [
-      make('p', null, `From now on, ${sender} decides who is active${givesRoles(choices) ? ', and with which roles' : ''}. `,
-        isForCustomer ? 'You cannot undo this here.' : 'Going back activates nobody again.'),
-      ...lossesInWords(host, review, sender), findingsOf(host, review, known),
+    content: [lead, ...lossesInWords(host, review, sender), findingsOf(host, review, known),
       isUnproven && make('label', null, risks, doubt.consent),
       total > 0 && make('label', null, agrees, `Deactivate ${counted(total, 'account')}`)],
     call() {
@@ -255,6 +257,9 @@ function confirm(host, review, known, on) {
       on.done();
     },
   });
+  // The focus on a tick box would scroll the names out of sight.
+  lead.focus({preventScroll: true});
+  lead.closest('dialog')?.scrollTo(0, 0);
 }
 
 /**
@@ -274,10 +279,8 @@ export async function goLive(host, then, known = {}, hasChanged = false) {
     return stopForKeys(doubtOf(info).harm);
   if (refusedIn(review.connection).length > 0)
     return stopForCreations(host, review, () => goLive(host, then, known));
-  const {warn} = confirm(host, review, known, {done: then, outdated() {
+  confirm(host, review, known, hasChanged, {done: then, outdated() {
     toast(CHANGED);
     goLive(host, then, known, true);
   }});
-  if (hasChanged)
-    warn(`${CHANGED} Check it again.`);
 }

@@ -58,7 +58,6 @@ function showLoss(progress, link) {
   const {info, report} = progress, unclaimed = unclaimedOf(info);
   setText($('loss-title'), info.live === false ? 'Who loses access' : `Accounts outside ${senderOf(progress.provider)}`);
   setText($('loss'), lossInWords(progress, link));
-  $('loss').classList.toggle('harms', unclaimed > 0);
   update($('remedies'), [unclaimed > 0, info.live, info.was_live, report?.connected, progress.provider?.id], () => unclaimed > 0 ? remediesInWords(progress, link) : []);
   $('unclaimed').hidden = info.live !== false && unclaimed === 0;
 }

@@ -94,7 +94,7 @@ function showActions(open, progress, details, link) {
   $('go-live').hidden = open !== 'end' || !mayMap || info.live !== false;
   // A file's groups are often mere departments, so the default role may be all that its people need.
   const isReady = due?.id === 'end' || due?.id === 'roles' && progress.choseFile && Boolean(info.default_role);
-  $('go-live').classList.toggle('primary', isReady && !hasWrongKeys(info) && !proposes);
+  $('go-live').classList.toggle('primary', isReady && progress.connection.people_total === 0 && !hasWrongKeys(info) && !proposes);
   $('preview').hidden = $('go-live').hidden || !hasArrived;
   $('review').hidden = open !== 'people' || !details.choices;
   $('change-roles').hidden = open !== 'people' || !details.choices?.roles.length;

@@ -51,7 +51,7 @@ function adviceOf(directory, assessment, asks) {
     return make('p', {class: !findsManagers && 'marked'}, make('b', null, 'Who is the manager of ', nameOf(directory, conflict.person), '?'),
       ' Your provider sent “', named(shortened(conflict.person.sent ?? '')), '”, which fits different people. Choose by the name, not by the count.');
   if (!inUse.by && assessment.choices[0].found > 0)
-    return make('p', {class: 'marked'}, 'The external IDs were released, so nobody has a manager until you choose again. Check the names first.');
+    return make('p', {class: 'marked'}, 'The external IDs have changed, so nobody has a manager until you choose again. Check the names first.');
   if (proposalOf(assessment) || findsManagers)
     return false;
   if (assessment.isUndecided)
