@@ -29,10 +29,11 @@ def hire(d: Directory, name: str, **attributes: Any) -> str:
 
 
 def await_notes() -> None:
-    """Waits until the worker has noted all earlier requests. It sends its notes together."""
+    """Waits until the worker has noted all earlier requests. It sends its notes together.
+    If they do not fit one batch, it sends failures first, so the witness is a success."""
     witness = new_directory()
-    witness.send(400, "POST", "/Users", {})
-    wait_until(lambda: ask(200, "GET", witness.root + "/refusals"))
+    witness.read("/Users")
+    wait_until(lambda: ask(200, "GET", witness.root)["last_request"])
 
 
 def warns(d: Directory, **expected: Object) -> None:

@@ -21,6 +21,7 @@
 
 #include "app/worker/http/deactivation.h"
 #include "app/worker/http/exchange.h"
+#include "app/worker/http/note_queue.h"
 #include "app/worker/http/route.h"
 #include "app/shared/scim/fault.h"
 #include "raft/base/loan.h"
@@ -35,31 +36,15 @@
 #define PATH_END_BYTES   28u /* enough for "/Groups/", an id and a slash */
 #define PACKED_BYTES_MAX (NOTE_FACTS_BYTES_MAX + NOTE_BYTES_MAX)
 
-struct waiting_note {
-    /* `home` is a hash of the note's directory. `kind` is a hash of its content without time and
-     * count, by which equal notes are merged. */
-    uint64_t home, kind;
-    uint64_t time_us, count, index;
-    bool is_sign_in;
-    bool is_listed; /* The note will appear in /refusals or /sign-ins. */
-    /* Notes with a lower turn are sent first. The more notes a directory already has in the queue,
-     * the higher the turn of its next listed note. */
-    uint32_t turn;
-    size_t len;
-    uint8_t packed[];
-};
-
 struct notes {
     struct node_client *node;
     uv_timer_t timer;
     uint64_t sent_ms;
     struct node_call call;
-    size_t count;
-    struct waiting_note *waiting[NOTES_WAITING_MAX];
+    struct note_queue queue;
     struct {
         uint64_t hash, wall_ms;
-    } uses[USES];          /* recently noted uses; a hash collision only causes an extra note */
-    uint16_t places[USES]; /* a cache that maps a note's `kind` to its index in `waiting` */
+    } uses[USES]; /* recently noted uses; a hash collision only causes an extra note */
     uint8_t command[NOTES_ENTRY_BYTES + USERS_COMMAND_BYTES_MAX];
 };
 
@@ -70,7 +55,7 @@ static void on_timer(uv_timer_t *timer);
 static void schedule(struct notes *notes)
 {
     uint64_t now_ms = uv_now(notes->timer.loop), due_ms = notes->sent_ms + NOTES_PAUSE_MS;
-    if (notes->count > 0 && notes->call.state == NODE_CALL_CLOSED &&
+    if (notes->queue.count > 0 && notes->call.state == NODE_CALL_CLOSED &&
         !uv_is_active((uv_handle_t *)&notes->timer))
         (void)uv_timer_start(&notes->timer, on_timer, due_ms > now_ms ? due_ms - now_ms : 1, 0);
 }
@@ -85,14 +70,6 @@ static void on_written(struct node_call *call, const struct node_answer *answer)
     if (answer == NULL || answer->kind != NODE_WRITTEN)
         memset(notes->uses, 0, sizeof(notes->uses));
     schedule(notes);
-}
-
-/* Sorts by descending turn, because notes are sent from the end of the array. */
-static int compare_turns(const void *first, const void *second)
-{
-    uint32_t a = (*(struct waiting_note *const *)first)->turn,
-             b = (*(struct waiting_note *const *)second)->turn;
-    return (a < b) - (a > b);
 }
 
 static void put_waiting(struct writer *out, const struct waiting_note *waiting)
@@ -122,9 +99,10 @@ static void on_timer(uv_timer_t *timer)
     LENT struct writer batch = writer_of(packed[0], NOTES_ENTRY_BYTES);
     LENT struct writer sign_ins = writer_of(packed[1], NOTES_ENTRY_BYTES);
     struct writer out = writer_of(notes->command, sizeof(notes->command));
-    qsort(notes->waiting, notes->count, sizeof(struct waiting_note *), compare_turns);
-    while (notes->count > 0 && writer_room(&batch) >= writer_len(&sign_ins) + PACKED_BYTES_MAX) {
-        struct waiting_note *next = notes->waiting[--notes->count];
+    note_queue_begin_batch(&notes->queue);
+    while (notes->queue.count > 0 &&
+           writer_room(&batch) >= writer_len(&sign_ins) + PACKED_BYTES_MAX) {
+        struct waiting_note *next = note_queue_take(&notes->queue);
         put_waiting(next->is_sign_in ? &sign_ins : &batch, next);
         free(next);
     }
@@ -156,62 +134,16 @@ struct notes *notes_open(uv_loop_t *loop, struct node_client *node)
 
 /* --- gathering -------------------------------------------------------------------------------- */
 
-/* Finds the queued note that equals `like`, or adds it. Returns its slot in `waiting`, or NULL if
- * memory runs out. If the directory has too many notes, its oldest note is dropped. If the whole
- * queue is full, the note that would be sent last is dropped, which belongs to a busy directory. */
-static struct waiting_note **place(struct notes *notes, const struct waiting_note *like,
-                                   struct bytes packed)
-{
-    struct waiting_note **oldest = NULL, **latest = notes->waiting;
-    uint32_t own = 0, most = like->is_sign_in ? NOTE_MISSES_MAX + 1 : NOTE_REFUSALS_MAX;
-    for (struct waiting_note **it = notes->waiting; it < notes->waiting + notes->count; it++) {
-        latest = (*it)->turn > (*latest)->turn ? it : latest;
-        if ((*it)->home != like->home || (*it)->is_sign_in != like->is_sign_in)
-            continue;
-        if ((*it)->kind == like->kind)
-            return it;
-        own++;
-        if ((*it)->is_listed && (oldest == NULL || (*it)->time_us < (*oldest)->time_us))
-            oldest = it;
-    }
-    struct waiting_note *fresh = malloc(sizeof(*fresh) + packed.len);
-    if (fresh == NULL)
-        return NULL;
-    *fresh = *like;
-    /* Lower turns are sent first. Sign-ins are frequent, so their turns start at 2, which keeps
-     * them from delaying any directory's first refusal. */
-    fresh->turn = (like->is_listed ? own : 0) + (like->is_sign_in ? 2 : 0);
-    fresh->len = packed.len;
-    memcpy(fresh->packed, packed.at, packed.len);
-    struct waiting_note **slot = own > most && oldest != NULL        ? oldest
-                                 : notes->count == NOTES_WAITING_MAX ? latest
-                                                                     : NULL;
-    if (slot != NULL)
-        free(*slot);
-    else
-        slot = &notes->waiting[notes->count++];
-    *slot = fresh;
-    notes->places[like->kind % USES] = (uint16_t)(slot - notes->waiting);
-    return slot;
-}
-
-/* Returns the slot of the queued note of this kind if the cache knows it, and otherwise NULL. */
-static struct waiting_note **find_cached(struct notes *notes, uint64_t kind)
-{
-    struct waiting_note **slot = &notes->waiting[notes->places[kind % USES]];
-    return slot < notes->waiting + notes->count && (*slot)->kind == kind ? slot : NULL;
-}
-
-/* Counts one more request for the note in this slot, which may be NULL. */
-static void count(struct notes *notes, struct waiting_note **slot, uint64_t index)
+/* Counts one more request for a queued note, which may be NULL. */
+static void count(struct notes *notes, struct waiting_note *waiting, uint64_t index)
 {
     uv_timeval64_t now;
-    if (slot == NULL)
+    if (waiting == NULL)
         return;
     (void)uv_gettimeofday(&now);
-    (*slot)->time_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_usec;
-    (*slot)->index = index;
-    (*slot)->count++;
+    waiting->time_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_usec;
+    waiting->index = index;
+    waiting->count++;
     schedule(notes);
 }
 
@@ -225,7 +157,8 @@ static void add(struct notes *notes, struct note note, struct note_facts facts, 
                                 kind != 0 ? kind
                                           : siphash((struct siphash_key){0}, writer_bytes(&out)),
                                 .is_listed = note.refusal.status != 0};
-    count(notes, place(notes, &like, writer_bytes(&out)), node_client_index(notes->node));
+    count(notes, note_queue_place(&notes->queue, &like, writer_bytes(&out)),
+          node_client_index(notes->node));
 }
 
 void notes_take_sign_in(struct notes *notes, const struct exchange *x,
@@ -252,16 +185,16 @@ void notes_take_sign_in(struct notes *notes, const struct exchange *x,
         note.key = json_utf8_cut(bytes_from(question, 1), NOTE_KEY_BYTES_MAX);
         kind = siphash((struct siphash_key){home, note.user}, note.key);
     }
-    struct waiting_note **slot = find_cached(notes, kind);
-    if (slot == NULL) {
+    struct waiting_note *waiting = note_queue_find_cached(&notes->queue, kind);
+    if (waiting == NULL) {
         uint8_t packed[NOTE_BYTES_MAX];
         struct writer out = writer_of(packed, sizeof(packed));
         struct waiting_note like = {home, kind, .is_sign_in = true,
                                     .is_listed = is_report || note.user != 0};
         put_sign_in(&out, note);
-        slot = place(notes, &like, writer_bytes(&out));
+        waiting = note_queue_place(&notes->queue, &like, writer_bytes(&out));
     }
-    count(notes, slot, chunk->index);
+    count(notes, waiting, chunk->index);
 }
 
 static void copy_text(char *to, size_t size, struct bytes text)
@@ -291,7 +224,9 @@ void notes_read_body(struct exchange *x)
 {
     const struct request *request = &x->request;
     bool changes = request->method == METHOD_PUT || request->method == METHOD_PATCH;
-    x->noted.deactivates = changes && x->target.token.len > 0 && deactivation_is_in(request->body);
+    /* The node has not checked a replicated token yet, so its role is still unknown. */
+    bool may_be_provider = x->target.token.len > 0 || x->scope.role == TOKEN_WRITE;
+    x->noted.deactivates = changes && may_be_provider && deactivation_is_in(request->body);
 }
 
 /* Returns true if the segment is a fixed word of Rollcall's paths, an id, or a UUID, and so neither
@@ -474,9 +409,9 @@ static void add_use(struct notes *notes, const struct exchange *x, struct note n
         notes->uses[hash % USES].hash = hash;
         notes->uses[hash % USES].wall_ms = wall_ms;
     }
-    struct waiting_note **slot = find_cached(notes, hash);
-    if (slot != NULL)
-        count(notes, slot, node_client_index(notes->node));
+    struct waiting_note *waiting = note_queue_find_cached(&notes->queue, hash);
+    if (waiting != NULL)
+        count(notes, waiting, node_client_index(notes->node));
     else
         add(notes, note, (struct note_facts){.flags = flags}, hash);
 }

@@ -9,7 +9,6 @@
 #include "app/shared/node/node_client.h"
 #include "raft/directory/protocol/note.h"
 
-#define NOTES_WAITING_MAX 1024u
 #define NOTES_ENTRY_BYTES (32u << 10)
 #define NOTES_PAUSE_MS    1000u
 /* Once a use of a token or directory is noted, further uses are not noted for this long. A `write`
