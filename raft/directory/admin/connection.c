@@ -56,8 +56,9 @@ static struct note_sender sender_of(const struct applying *entry,
         struct provider_token token = {larger(revoked.token, 1), revoked.name,
                                        revoked.role != TOKEN_NONE ? revoked.role : TOKEN_WRITE,
                                        revoked.bound.len > 0};
-        return (struct note_sender){token, REFUSED_REVOKED_TOKEN,
-                                    cut_off_ignores(entry, directory, hash)};
+        bool is_superseded = cut_off_ignores(entry, directory, hash) &&
+                             !cut_off_was_current(view, directory->number, &revoked, note);
+        return (struct note_sender){token, REFUSED_REVOKED_TOKEN, is_superseded};
     }
     if ((facts.flags & NOTE_SUCCEEDED) != 0) /* A worker of 0.14.0 sets only this flag. */
         facts.flags |= NOTE_WRITER | NOTE_BOUND;
@@ -128,6 +129,16 @@ static void take_write(struct applying *entry, struct directory_row *directory, 
         view_put(entry->view, &(struct row){TABLE_DIRECTORIES, .directory = *directory});
 }
 
+/* The vendor's application may read with an unbound `write` token, also while the provider's bound
+ * token is refused. So only a write shows that the provider has changed to an unbound token. */
+static bool is_bystander(const struct state_view *view, const struct directory_row *directory,
+                         enum provider_kind kind, struct note_facts facts)
+{
+    return (kind == PROVIDER_UNBOUND || kind == PROVIDER_OF_FILE) &&
+           (facts.flags & NOTE_WROTE) == 0 &&
+           directory_connection(view, directory->number).token_kind == PROVIDER_BOUND;
+}
+
 bool connection_take_note(struct applying *entry, struct directory_row *directory,
                           const struct note *note, struct note_facts facts,
                           struct refusal_verdict *ret_verdict)
@@ -139,6 +150,7 @@ bool connection_take_note(struct applying *entry, struct directory_row *director
     bool is_closed = directory_profile(view, directory->number).provider_state == PROVIDER_CLOSED;
     bool is_upload = kind == PROVIDER_TEMPORARY && sender.token.id != SOURCE_TOKEN_ID;
     if (is_of_staff(sender.token) || (is_upload && has_failed) ||
+        (!has_failed && is_bystander(view, directory, kind, facts)) ||
         (is_closed && (kind != PROVIDER_NONE || sender.is_superseded)))
         return false;
     *ret_verdict = (struct refusal_verdict){
@@ -199,6 +211,11 @@ static struct token_row last_worker(const struct state_view *view, struct bytes 
     return last;
 }
 
+static struct warning_values cut_of(const struct profile_row *profile)
+{
+    return warning_states_get(profile->warning_states, WARNING_CUT_OFF).values;
+}
+
 static void adopt_token(const struct state_view *view, const struct directory_row *directory,
                         const struct profile_row *profile, struct connection_row *connection)
 {
@@ -210,7 +227,9 @@ static void adopt_token(const struct state_view *view, const struct directory_ro
         set_token(connection, token, provider_kind_of(view, directory, token));
     else if (sources_get(view, directory->number).type != SOURCE_NONE)
         connection->token_kind = PROVIDER_TEMPORARY;
-    else /* The token that worked is gone. */
+    else if (profile->match != MATCH_USER_NAME || cut_of(profile).from_ms != 0)
+        /* The token that worked is gone. Matching by userName also admits unbound tokens, which a
+         * backup of one directory lacks, so only `cut_off` shows that there. */
         connection->token_kind = PROVIDER_BOUND;
 }
 
@@ -223,7 +242,7 @@ void connection_adopt(struct state_view *view, struct directory_row directory)
     bool has_users = search_count(view, directory.number) > 0;
     if (profile.provider_state == PROVIDER_WORKED || profile.provider_state == PROVIDER_DISMISSED)
         adopt_token(view, &directory, &profile, &connection);
-    struct warning_values cut = warning_states_get(profile.warning_states, WARNING_CUT_OFF).values;
+    struct warning_values cut = cut_of(&profile);
     if (cut.from_ms != 0 && !warning_cut_cause_waits(cut.cause)) {
         connection.block = cut.cause == CUT_WRONG_URL ? REFUSED_WRONG_URL : REFUSED_REVOKED_TOKEN;
         connection.block_us = 1000 * cut.from_ms;

@@ -8,6 +8,7 @@
  *  3. A request with a superseded token (cut_off.h) is listed, but changes nothing else.
  *  4. The failures of staff, and those of the set-up page's upload tokens, are not even listed.
  *  5. In a closed directory, the former provider's requests store nothing.
+ *  6. If the last pass had a bound token, an unbound token passes only once it has written.
  *
  * marks.h derives the state from these facts, and history/open_refusals.h says which refusals still
  * need attention. Functions that take an entry or a writable view invalidate borrowed rows.
@@ -23,7 +24,7 @@ struct refusal_verdict;
 /* --- connection.c ----------------------------------------------------------------------------- */
 
 /* Decides whose request a note reports, and records a pass or a block. Returns false if nothing
- * more is to be stored about the request (rules 4 and 5). */
+ * more is to be stored about the request (rules 4 to 6). */
 bool connection_take_note(struct applying *entry, struct directory_row *directory,
                           const struct note *note, struct note_facts facts,
                           struct refusal_verdict *ret_verdict);

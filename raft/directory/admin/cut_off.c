@@ -5,6 +5,7 @@
 #include "raft/directory/admin/provider.h"
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
+#include "raft/directory/history/recent.h"
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/scim/matching.h"
 
@@ -62,6 +63,15 @@ bool cut_off_ignores(const struct applying *entry, const struct directory_row *d
         return true;
     return revoked.role == TOKEN_READ ||
            revoked.token < directory_profile(entry->view, directory->number).writer;
+}
+
+bool cut_off_was_current(const struct state_view *view, uint64_t directory,
+                         const struct revoked_row *revoked, const struct note *note)
+{
+    uint64_t time_ms = note->refusal.time_us / 1000;
+    return (revoked->version > note->index && revoked->time_ms >= time_ms) ||
+           recent_has_any(view, directory, RECENT_WRITER, RECENT_WRITER | revoked->token,
+                          note->index, time_ms);
 }
 
 /* --- the cause -------------------------------------------------------------------------------- */
@@ -181,6 +191,13 @@ static uint64_t follow_success(const struct applying *entry, const struct direct
     return profile.writer;
 }
 
+/* A directory's first write supersedes nobody, unless one of its tokens was revoked before. */
+static bool may_supersede(const struct applying *entry, uint64_t recorded)
+{
+    struct row revoked = ROW(TABLE_REVOKED, revoked, .directory = entry->directory.number);
+    return recorded != 0 || view_find_from(entry->view, &revoked, 1);
+}
+
 /* Tracks in the profile's `writer` which token the provider uses (rule 2 of cut_off.h). A write
  * with a newer token (a higher id) always takes over. An older token takes over only if the
  * recorded one is idle, for example because somebody merely tested it. A sync from Google has no
@@ -197,10 +214,13 @@ static void follow_writer(const struct applying *entry, uint64_t recorded)
     bool is_at_work = bytes_equal(writer.directory, entry->directory.name) &&
                       entry->clock_ms <= writer.worked_ms + CUT_OFF_TRUST_MS;
     bool returns = entry->is_bound && !is_at_work;
-    if (id > row.profile.writer || returns) {
-        row.profile.writer = id;
-        view_store(view, &row);
-    }
+    if (id < recorded && !returns)
+        return;
+    row.profile.writer = id;
+    view_store(view, &row);
+    if (view->counters.format >= FORMAT_CONNECTION && id > recorded &&
+        may_supersede(entry, recorded))
+        recent_add(entry, entry->directory.number, RECENT_WRITER | recorded);
 }
 
 /* Only the replay of formats before FORMAT_CONNECTION uses this. A write with an unbound token then

@@ -9,7 +9,7 @@
  *     later.
  *  4. A request with a revoked token or to a wrong URL raises the warning at once, unless a valid
  *     token has just succeeded. From FORMAT_CONNECTION on, the revoked token then raises it after
- * an hour without a success.
+ *     an hour without a success.
  *  5. The warning's values are the time and the kind of the cause. It has a `since_ms` only while
  *     the directory is unfrozen, and is or was live. Connecting a source clears the cause.
  *
@@ -51,5 +51,9 @@ void cut_off_adopt(struct state_view *view, const struct directory_row *director
  * either was read-only or has been replaced by a newer token. */
 bool cut_off_ignores(const struct applying *entry, const struct directory_row *directory,
                      struct bytes secret);
+/* A worker reports a request with a delay. From FORMAT_CONNECTION on, this returns true if the
+ * token was revoked or superseded only after the note's request, which therefore still counts. */
+bool cut_off_was_current(const struct state_view *view, uint64_t directory,
+                         const struct revoked_row *revoked, const struct note *note);
 
 #endif

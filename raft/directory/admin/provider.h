@@ -5,7 +5,7 @@
  *    of one of its access tokens;
  *  - the token of a Google run;
  *  - an unbound `write` token, also of the token file, but only if the directory matches by
- * userName and has no bound `write` token. The console's session token does not count.
+ *    userName and has no bound `write` token. The console's session token does not count.
  *
  * A closed directory has no provider.
  */

@@ -3,8 +3,8 @@
  *
  *  1. A refusal whose cause blocks is open until a later request passes.
  *  2. A refused change is a write that names a user or group, or got 400 or 413. The provider's
- *     next accepted write of that user or group settles it, and so does the end of
- * OPEN_REFUSALS_MS. A creation is matched by its name, unless its clue is current (clues.h).
+ *     next accepted write of that user or group settles it, or it ends after OPEN_REFUSALS_MS.
+ *     A creation is matched by its name, unless its clue is current (clues.h).
  *  3. Any other refusal ends with the provider's next accepted write, or after the same time.
  *  4. A refusal of a user or group that is unsettled (unsettled.h) is open for as long as that.
  *  5. A source reports its own failures, so in a directory with a source only rule 1 applies.

@@ -15,10 +15,15 @@
 /* This bit is added to a user's reference if the write decided the user's access, for example by
  * setting `active` (unsettled.h). */
 #define RECENT_DECISION (UINT64_C(1) << 62)
+/* This bit is added to a directory's `writer` when a newer token replaces it (admin/cut_off.h). */
+#define RECENT_WRITER (UINT64_C(1) << 61)
 
-void recent_add(struct applying *entry, uint64_t directory, uint64_t act);
+void recent_add(const struct applying *entry, uint64_t directory, uint64_t act);
 /* Returns true if the act last happened after entry `index`, and not before this time. */
 bool recent_has(const struct state_view *view, uint64_t directory, uint64_t act, uint64_t index,
                 uint64_t time_ms);
+/* Does the same for the acts from `first` to `last`. It examines only the lowest few. */
+bool recent_has_any(const struct state_view *view, uint64_t directory, uint64_t first,
+                    uint64_t last, uint64_t index, uint64_t time_ms);
 
 #endif

@@ -7,9 +7,10 @@ from urllib.parse import urlencode
 import pytest
 
 from harness import shell
-from scim import Directory, Object, patch_body, request, same
+from scim import FRONT, Directory, Object, patch_body, request, same
 from timeline import await_notes, hire, new_directory, on_timeline, warns
 from vendor import account, ask, bearer, configure, fitting, map_group, shown
+from web import CLOSE
 from webhooks import name_of
 
 pytestmark = [
@@ -75,6 +76,8 @@ def test_a_connection_waits_and_then_works(d):
     assert _is(d, "good", people=[], people_total=0)["wrote"]
     _revoke(d)
     _is(d, "blocked", "no_token", token="idp")
+    for role in "read", "setup":
+        same(ask(200, "GET", d.root + "/connection", None, bearer(d, role))["causes"], ["no_token"])
     bearer(d, "write")
     _is(d, "waiting")
 
@@ -118,6 +121,19 @@ def test_an_unbound_token_is_the_provider_only_if_no_other_can_be(d):
     _is(d, "good")
     configure(d, match="externalId")
     same(ask(200, "GET", d.root + "/connection")["state"], "waiting")
+
+
+@on_timeline
+def test_an_unbound_tokens_read_ends_no_block_of_a_bound_one(d):
+    configure(d, match="userName")
+    hire(d, "ann")
+    _revoke(d)
+    d.send(401, "GET", "/Users")
+    d.bearer = bearer(None, "write", name="script")
+    d.read("/Users")
+    _is(d, "blocked", "no_token", "blocked", "cut_off", "refused_recently", token="idp")
+    hire(d, "bob")
+    _is(d, "good", token="script")
 
 
 @on_timeline
@@ -251,6 +267,23 @@ def test_a_refused_file_blocks_its_source(d):
     d.send(200, "GET", "/Users", None, bearer(d, "write"))
     _is(d, "good")
     same(_refusals(d), [("missing_name", False), ("revoked_token", False)])
+
+
+@on_timeline
+def test_a_file_that_is_too_large_blocks_its_source(d):
+    """nginx refuses both bodies, and asks a worker only for the answer."""
+    run = ask(201, "POST", d.root + "/source/runs", {"type": "file"}, d.bearer)["run"]
+    hire(d, "ann")
+    ask(204, "PUT", f"{d.root}/source/runs/{run}", {"users": 1}, d.bearer)
+    file, header = b"x" * (2**24 + 1), d.bearer | {"Content-Type": "text/csv"} | CLOSE
+    ask(413, "POST", d.root + "/source/preview", file, header)
+    _is(d, "good")
+    for port in FRONT, FRONT + 1:
+        for body in file, iter([file]):
+            ask(413, "PUT", d.root + "/source/file", body, header, port)
+            _is(d, "blocked", "blocked", "refused_recently", "source", block="large_file")
+            d.read("/Users")
+            _is(d, "good")
 
 
 # --- refused changes ----------------------------------------------------------------------------

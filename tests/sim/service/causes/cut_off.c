@@ -14,6 +14,7 @@
  */
 #include "raft/base/siphash.h"
 #include "raft/directory/admin/admin_private.h"
+#include "raft/directory/admin/cut_off.h"
 #include "raft/directory/admin/sources.h"
 #include "tests/sim/service/causes/models.h"
 #include "tests/sim/service/identities.h"
@@ -105,6 +106,7 @@ static void follow_revocation(const struct step *step, struct cause_model *model
         if (row.secret.token == token)
             facts_put(&model->revoked,
                       (struct fact){.ref = key_of(row.secret.hash), .value = token});
+    model->rotated = step->view->index;
     uint64_t worked_ms = value_of(&model->worked, token);
     struct fact other = last_success(step->view, step, model);
     /* A valid token that a newer one has replaced for over five minutes no longer works. */
@@ -163,6 +165,15 @@ bool causes_is_superseded(const struct step *step, const struct cause_model *mod
     if (!is_revoked(step))
         return false;
     uint64_t token = value_of(&model->revoked, key_of(step->facts.secret));
+    struct revoked_row revoked;
+    struct note note = step->note;
+    if (note.refusal.time_us / 1000 > step->now_ms)
+        note.refusal.time_us = step->now_ms * 1000;
+    /* If a rotation has overtaken the note, the product decides by the clocks. */
+    if (causes_has_connections(step) && note.index < model->rotated &&
+        tokens_find_revoked(step->view, step->facts.secret, &revoked) &&
+        cut_off_was_current(step->view, model->number, &revoked, &note))
+        return false;
     return token < model->writer;
 }
 
@@ -232,6 +243,8 @@ static void follow_write(const struct step *step, struct cause_model *model)
     succeed(step, model, step->token.id, step->clock_ms);
     bool is_at_work = view_get(step->view, &last) && is_provider(step, &last.token) &&
                       step->clock_ms <= value_of(&model->worked, model->writer) + TRUST_MS;
+    if (writer > model->writer)
+        model->rotated = step->view->index;
     if (writer > model->writer || !is_at_work)
         model->writer = writer;
 }

@@ -63,6 +63,7 @@ struct cause_model {
     struct facts worked;  /* by token: the time of its last success */
     struct facts revoked; /* by the hash of a secret: its token */
     uint64_t writer;      /* the newest token that has written */
+    uint64_t rotated;     /* the last entry that changed `writer`, or revoked a token */
     bool has_worked, is_cut_dismissed;
     uint64_t cut_ms, cut_cause; /* when `cut_off` begins, or 0 */
 

@@ -61,11 +61,11 @@ static void write_as(const char *actor)
 
 static uint64_t issue_token(void)
 {
-    struct users_command command = ADMIN(
-        ADMIN_CREATE, {ADMIN_TOKEN, .token = {.name = T("idp"),
-                                              .role = TOKEN_WRITE,
-                                              .directory = T("acme"),
-                                              .hash = T("0123456789abcdef0123456789abcdef")}});
+    struct users_command command =
+        ADMIN(ADMIN_CREATE, {ADMIN_TOKEN, .token = {.name = T("idp"),
+                                                    .role = TOKEN_WRITE,
+                                                    .directory = T("acme"),
+                                                    .hash = hash_of(1)}});
     command.keyed = true;
     return run(&s, command).object.now.token.id;
 }
@@ -152,8 +152,57 @@ Test(connection, an_upgrade_derives_the_block_from_the_warning)
     succeed(passed(token, NOTE_SUCCEEDED));
     succeed(ADMIN(ADMIN_DELETE, {ADMIN_TOKEN, .token.id = token}));
     succeed(noted(NOTE_DENIED_TOKEN, (struct refusal){.status = 401},
-                  (struct note_facts){.secret = T("0123456789abcdef0123456789abcdef")}));
+                  (struct note_facts){.secret = hash_of(1)}));
     rise();
     must(directory_connection(s.view, 1).block == REFUSED_REVOKED_TOKEN);
     must(state() == CONNECTION_BLOCKED);
+}
+
+static void write_with(uint8_t secret)
+{
+    s.token = secret;
+    s.time_ms++;
+    must(patch_user(&s, 1, "title", "'Nurse'").kind == USERS_SCIM_DONE);
+    s.token = 0;
+}
+
+static struct users_command denied_removal(uint8_t secret)
+{
+    struct refusal refusal = {.status = 401, .method = T("DELETE"), .path = T("/Users/1")};
+    return noted(NOTE_DENIED_TOKEN, refusal, (struct note_facts){.secret = hash_of(secret)});
+}
+
+static void begin_with_three_tokens(void)
+{
+    rise();
+    for (uint8_t secret = 1; secret <= 3; secret++)
+        (void)add_token(&s, (struct users_add_token){.role = TOKEN_WRITE,
+                                                     .directory = T("acme"),
+                                                     .hash = hash_of(secret)});
+    write_with(1);
+}
+
+Test(connection, a_removal_counts_if_its_token_is_superseded_only_before_its_note)
+{
+    begin_with_three_tokens();
+    succeed(ADMIN(ADMIN_DELETE, {ADMIN_TOKEN, .token.id = 1}));
+    struct users_command late = denied_removal(1);
+    write_with(2);
+    succeed(late);
+    must(stands(WARNING_REFUSED) && state() == CONNECTION_ATTENTION);
+    dismiss(WARNING_REFUSED);
+    late = denied_removal(1);
+    write_with(3);
+    succeed(late);
+    must(state() == CONNECTION_GOOD);
+}
+
+Test(connection, a_removal_counts_if_its_token_is_revoked_only_before_its_note)
+{
+    begin_with_three_tokens();
+    write_with(2);
+    struct users_command late = denied_removal(1); /* The token may have expired. */
+    succeed(ADMIN(ADMIN_DELETE, {ADMIN_TOKEN, .token.id = 1}));
+    succeed(late);
+    must(stands(WARNING_REFUSED));
 }
