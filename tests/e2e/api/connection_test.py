@@ -321,6 +321,8 @@ def test_a_use_and_an_expiry_are_recorded(d: Directory) -> None:
     (refusal,) = wait_until(lambda: request("GET", d.root + "/refusals").json)
     same([refusal["status"], refusal["token"]], [401, "brief"])
     assert refusal["detail"].startswith("this token has expired")
+    same(request("GET", "/whoami", None, brief).json["reason"], "expired")
+    assert "reason" not in request("GET", "/whoami", None, _bearer("rc_unknown")).json
 
 
 def test_misses_strangers_and_secrets_stay_out(d: Directory) -> None:
