@@ -138,8 +138,9 @@ const struct ctl_command ctl_commands[] = {
      .takes = BIT(SOCKET),
      .run = ctl_directory_remove,
      .summary = "delete a directory with all that it holds",
-     .details = "If the customer is connected, Rollcall's library removes all provisioned members "
-                "from your application, even owners. To keep them, call `disconnect` there first.",
+     .details = "If the customer is connected and your application receives webhooks, Rollcall's "
+                "library removes all provisioned members from it, even owners. To keep them, call "
+                "`disconnect` there first.",
      .example = "acme"},
     {.words = {"domain", "list"},
      .arguments = "DIRECTORY",

@@ -92,6 +92,10 @@ static uint32_t format_of_fields(const struct users_command *command)
 {
     if (command->kind == USERS_DELIVERED)
         return webhook_reports_format(command->delivered.reports);
+    /* An earlier format would take the directory live without the check that its sender expects. */
+    if (command->kind == USERS_ADMIN && command->admin.wanted.type == ADMIN_DIRECTORY &&
+        command->if_match.kind == CONDITION_LIST)
+        return FORMAT_CONNECTION;
     if (command->is_of_support ||
         (command->kind == USERS_ADD_TOKEN && command->add_token.role == TOKEN_SUPPORT))
         return FORMAT_SUPPORT;

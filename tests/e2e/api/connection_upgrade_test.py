@@ -52,6 +52,8 @@ def test_an_upgrade_keeps_a_working_connection_good() -> None:
         wait_until(lambda: _state(d, host) == "unknown")
         refusal = request("POST", d.root + "/close", None, CLOSE, FRONT + host)
         same([refusal.status, refusal.json["reason"]], [503, "format"])
+    refusal = request("PATCH", d.root, {"live": True, "seen": 1}, CLOSE, FRONT + 2)
+    same([refusal.status, refusal.json["reason"]], [503, "format"])
     for host in 1, 3:
         _restart(host, NEW_PROGRAMS)
     wait_until(lambda: _state(d, 2) == "good")

@@ -72,6 +72,19 @@ def test_a_terminal_is_asked_first(d):
     assert "call `disconnect`" in _ctl(f"directory remove {name_of(d)}", 1, terminal)
 
 
+def test_going_live_deactivates_nobody_who_was_added_during_the_question(d):
+    configure(d, live=False)
+    ann = account(d, ANN)
+    keyboard, terminal = pty.openpty()
+    with subprocess.Popen(CTL + ["directory", "go-live", name_of(d)], stdin=terminal, text=True,
+                          stderr=subprocess.PIPE) as ctl:
+        assert any("deactivates" in line for line in ctl.stderr)
+        bob = account(d, BOB)
+        os.write(keyboard, name_of(d).encode() + b"\n")
+        assert "added or changed meanwhile" in ctl.stderr.read()
+    same([ctl.returncode, unclaimed(d)], [1, [ann, bob]])
+
+
 def test_a_provider_claims_what_was_imported(d):
     configure(d, match="externalId")
     _import(d, f"username,email,groups\nann,{ANN},Admins\nbob,{BOB},Admins\n")

@@ -161,9 +161,10 @@ void directories_delete(struct exchange *x)
              !bytes_equal(writer_bytes(&confirm), name))
         respond_problem(x, PROBLEM_INVALID_PARAMETER,
                         "this deletes all users, groups and tokens of the directory, and only a "
-                        "backup brings them back; Rollcall's library then removes all provisioned "
-                        "members from your application, even owners, unless it calls `disconnect` "
-                        "first: add `?confirm=` and the directory's name");
+                        "backup brings them back; if your application receives webhooks, "
+                        "Rollcall's library then removes all provisioned members from it, even "
+                        "owners, unless it calls `disconnect` first: add `?confirm=` and the "
+                        "directory's name");
     else if (fields_read(x, ADMIN_DIRECTORY, ADMIN_DELETE, &r))
         objects_submit(x, &r, on_written);
 }
