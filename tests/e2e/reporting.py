@@ -22,7 +22,7 @@ def is_confirmed(d: Directory) -> bool:
 
 
 def has_no_report(d: Directory) -> bool:
-    return [name for name, value in stored(d).items() if value is not None] == ["newest"]
+    return [name for name, value in stored(d).items() if value not in (None, [], {})] == ["newest"]
 
 
 def deactivate(d: Directory, user: str) -> None:

@@ -15,6 +15,8 @@ class Report(NamedTuple):
     sequence: int | None = None
     remaining: int | None = None
     unmanaged: int | None = None
+    people: list[Object] | None = None
+    totals: dict[str, int] | None = None
     needed: int = 0
     is_unconfirmed: bool = False
     since: str | None = None  # `unconfirmed_since`, once a read has shown it
@@ -29,7 +31,7 @@ class Report(NamedTuple):
         return self
 
     def after_report(self, body: Object) -> "Report":
-        new = self._replace(**body, is_unconfirmed=True)
+        new = self._replace(**{"people": None, "totals": None} | body, is_unconfirmed=True)
         if new.remaining:
             return new
         if new.sequence >= self.needed:
@@ -42,6 +44,9 @@ def check(d: "Directory") -> int:
     shown, wanted, known = d.ask("GET", "/report").json, d.report, d.last if d.first else 0
     since, problem = shown["unconfirmed_since"], f"{d.name} shows {shown} instead of {wanted}"
     assert all(shown[name] == getattr(wanted, name) for name in FIELDS), problem
+    assert shown["totals"] == (wanted.totals or {}), problem
+    assert shown["people"] == [one | {"name": d.rows.get(one["user"], {}).get("userName")}
+                               for one in wanted.people or []], problem
     assert (shown["received"] is None) == (wanted.connected is None), problem
     assert bool(since) == wanted.is_unconfirmed and wanted.since in (None, since), problem
     if d.first and shown["newest"] != known:

@@ -17,6 +17,9 @@
  *  8. From FORMAT_DEFAULTS on, a connected report belongs to the name of its token, the `reporter`.
  *     Every other sender is refused, so that a healthy application cannot confirm the removals of a
  *     broken one. A report without a token, as in a trial, belongs to nobody.
+ *  9. From FORMAT_DEFAULTS on, a connected report may have `people` and `totals`
+ *     (protocol/report.h). They raise no warning, and their ids need not be those of users. Each
+ *     report replaces both.
  */
 #ifndef ROLLCALL_DIRECTORY_ADMIN_REPORT_H
 #define ROLLCALL_DIRECTORY_ADMIN_REPORT_H

@@ -261,7 +261,7 @@ void workers_upkeep_applied(struct workers *workers, const struct users_command 
 
 /* Sets what a global list walks over, and who may read it. Returns false if it is malformed. */
 bool workers_select_objects(struct open_call *open);
-void workers_send_users(struct open_call *open, const struct directory_row *directory);
+void workers_send_users(struct open_call *open, const struct grant *grant);
 void workers_send_audit(struct open_call *open);
 void workers_send_overview(struct open_call *open);
 void workers_send_person(struct open_call *open);

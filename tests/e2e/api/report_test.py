@@ -28,7 +28,8 @@ def test_a_report_is_stored_without_event_or_audit_record(d: Directory) -> None:
     confirm(d, unmanaged=2**53 - 1, needed=99, newest=99, sequences=[{}])
     report = stored(d)
     assert report.pop("received")
-    same(report, connected(newest, unmanaged=2**53 - 1, unconfirmed_since=None, newest=newest))
+    same(report, connected(newest, unmanaged=2**53 - 1, unconfirmed_since=None, newest=newest,
+                           totals={}, people=[]))
     ask(204, "PUT", d.root + "/report", DISCONNECTED | {"sequences": 7, "remaining": 1})
     same([stored(d)[name] for name in connected(0)], [False, None, None, None])
     same(ask(200, "GET", audit)["records"], records)

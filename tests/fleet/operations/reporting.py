@@ -7,7 +7,9 @@ from operations.own_roles import manager
 from operations.roles import link_of
 
 WRONG_FIELDS = [{"sequence": -1}, {"sequence": 1 << 53}, {"remaining": 0.5}, {"unmanaged": "1"},
-                {"remaining": None}, {"connected": 1}]
+                {"remaining": None}, {"connected": 1}, {"people": [{"user": "1"}]},
+                {"totals": {"seat": -1}}]
+REASONS = ["still_member", "pending", "seat", "domain"]
 
 
 @operation("provider", 6)
@@ -17,6 +19,10 @@ def send_report(a: Actor, d: Directory) -> None:
     stored, needed = d.report.sequence, d.report.needed
     sequence = max(stored, a.choice([stored, needed - 1, needed, reports.check(d)]))
     body = reports.body_of(sequence, a.choice([0, 0, 2]), a.randrange(3))
+    if a.randrange(2):
+        users = a.sample(d.ids("user"), min(len(d.ids("user")), 3))
+        body["people"] = [{"user": user, "reason": a.choice(REASONS)} for user in users]
+        body["totals"] = {reason: 1 + a.randrange(200) for reason in a.sample(REASONS, 2)}
     reports.send(d, body)
 
 

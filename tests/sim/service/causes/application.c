@@ -10,9 +10,12 @@
  *  4. The warning stands from an hour after that time.
  *  5. A dismissal, a restore, a load and a reclaim leave no report.
  *  6. From FORMAT_DEFAULTS on, only the name that has sent a connected report can replace it.
+ *  7. Only an accepted report changes the people and totals, and replaces both. A person has a name
+ *     exactly while the user exists. A reader who is not staff gets no people.
  */
-#include "raft/directory/admin/query.h"
+#include "raft/directory/admin/report_read.h"
 #include "raft/directory/history/sequence.h"
+#include "raft/directory/store/links.h"
 #include "tests/sim/service/causes/models.h"
 
 #include <inttypes.h>
@@ -69,9 +72,7 @@ static void follow_admin(const struct step *step, struct report_row *report)
     const struct users_admin *asked = &step->command->admin;
     enum users_answer_kind answer = step->answer->kind;
     if (asked->wanted.type == ADMIN_REPORT) {
-        bool succeeds = step->command->scope.token.len == 0 &&
-
-                        take_report(step, report);
+        bool succeeds = step->command->scope.token.len == 0 && take_report(step, report);
         RULE(world_now, succeeds == (answer == USERS_DONE), "a report wrongly gets answer %u",
              answer);
     }
@@ -119,6 +120,45 @@ static void compare(const struct step *step, const struct report_row *wanted)
          shown->unconfirmed_ms, wanted->unconfirmed_ms);
 }
 
+/* Returns the details that this role reads, and leaves the names in `ret_names`. They are valid
+ * until the next call for the same view. */
+static struct report_details read_details(const struct step *step, const struct state_view *view,
+                                          enum token_role role, struct reader *ret_names)
+{
+    static uint8_t chunks[2][CALL_CHUNK_BYTES_MAX];
+    struct writer out = writer_of(chunks[view == step->before], CALL_CHUNK_BYTES_MAX);
+    report_pack_details(view, &(struct grant){.token.role = role, .directory = step->directory},
+                        &out);
+    *ret_names = reader_of(writer_bytes(&out));
+    return get_report_details(ret_names);
+}
+
+static void compare_people(const struct step *step, const struct report_row *model)
+{
+    const struct users_admin *asked = &step->command->admin;
+    struct report_details wanted = {0};
+    struct reader names;
+    if (step->is_admin && asked->wanted.type == ADMIN_REPORT && step->answer->kind == USERS_DONE)
+        wanted = (struct report_details){asked->wanted.report.totals,
+                                         .people = asked->wanted.report.people};
+    else
+        wanted = read_details(step, step->before, TOKEN_SUPPORT, &names);
+    if (model->connected == 0)
+        wanted = (struct report_details){0};
+    RULE(world_now, read_details(step, step->view, TOKEN_READ, &names).people.len == 0,
+         "a `read` token gets the people of a report");
+    struct report_details shown = read_details(step, step->view, TOKEN_SUPPORT, &names);
+    RULE(world_now,
+         bytes_equal(shown.people, wanted.people) && bytes_equal(shown.totals, wanted.totals),
+         "the report of directory %u has wrong people", step->name);
+    for (struct reader in = reader_of(shown.people); reader_left(&in) > 0;) {
+        uint64_t user = ref_of(ITEM_USER, get_report_entry(&in).number);
+        bool exists = links_exists(step->view, step->directory.number, user);
+        RULE(world_now, exists == (get_bytes(&names).len > 0), "a reported name is wrong");
+        COUNT(COUNT_GONE_REPORTED_PEOPLE) += !exists;
+    }
+}
+
 void causes_check_application(const struct step *step, struct cause_model *model)
 {
     if (step->command != NULL && step->is_admin)
@@ -126,6 +166,8 @@ void causes_check_application(const struct step *step, struct cause_model *model
     if (step->command != NULL)
         follow_leavers(step, &model->report);
     compare(step, &model->report);
+    if (step->command != NULL && step->before->index != 0)
+        compare_people(step, &model->report);
     struct warning_times shown = WARNING_TIMES(step->profile, WARNING_APPLICATION);
     uint64_t from_ms = model->report.unconfirmed_ms + WAIT_MS;
     bool is_right = model->report.unconfirmed_ms == 0

@@ -19,7 +19,21 @@ static void send_report(struct customer *c, const struct users_answer *answer)
     customer_submit(c, command);
 }
 
-static struct admin_report draw_report(const struct customer *c)
+static void draw_people(struct customer *c, struct admin_report *report)
+{
+    struct writer out = writer_of(c->reported, sizeof(c->reported));
+    for (uint64_t left = CHANCE(20) ? REPORT_PEOPLE_MAX : service_below(4); left > 0; left--)
+        put_report_entry(&out, (struct report_entry){(uint8_t)service_below(REPORT_REASONS),
+                                                     larger(customer_any_id(c, ITEM_USER), 1)});
+    report->people = writer_bytes(&out);
+    const uint8_t *start = out.at;
+    for (enum report_reason reason = 0; reason < REPORT_REASONS; reason++)
+        if (CHANCE(4))
+            put_report_entry(&out, (struct report_entry){(uint8_t)reason, 1 + service_below(500)});
+    report->totals = writer_since(&out, start);
+}
+
+static struct admin_report draw_report(struct customer *c)
 {
     struct row row = {TABLE_REPORTS, .report.directory = c->directory.number};
     (void)view_get(c->view, &row);
@@ -30,6 +44,8 @@ static struct admin_report draw_report(const struct customer *c)
     report.sequence = CHANCE(3) ? newest : edges[service_below(ARRAY_LEN(edges))];
     report.remaining = CHANCE(5);
     report.unmanaged = service_below(3);
+    if (CHANCE(3))
+        draw_people(c, &report);
     return report;
 }
 

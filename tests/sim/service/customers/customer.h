@@ -34,6 +34,9 @@ struct customer {
     struct users_admin
         mapping; /* or a dismissal, a report, or a list of rules, which is in `rules` */
     uint8_t rules[1024];
+    struct condition if_match, if_none_match; /* of `mapping`; a tag is in `tag` */
+    uint8_t tag[8];
+    uint8_t reported[REPORT_PEOPLE_BYTES_MAX + REPORT_TOTALS_BYTES_MAX];
     struct users_admin domain; /* Its value is in `value`. */
     char value[DOMAIN_VALUE_BYTES + 1];
     uint8_t hash[TOKEN_HASH_BYTES], fresh[TOKEN_HASH_BYTES];

@@ -145,6 +145,63 @@ Test(report, a_second_application_confirms_nothing_once_the_format_has_risen)
     must(confirm_as("forum") == USERS_DONE && confirm_as("shop") == USERS_REPORT_TAKEN);
 }
 
+static struct bytes entries(unsigned count, struct report_entry entry)
+{
+    struct writer out = room(count * REPORT_ENTRY_BYTES);
+    for (unsigned i = 0; i < count; i++)
+        put_report_entry(&out, entry);
+    return writer_bytes(&out);
+}
+
+Test(report, people_need_the_newest_format_and_outlast_a_leaver_but_not_the_next_report)
+{
+    struct bytes people = entries(REPORT_PEOPLE_MAX, (struct report_entry){REASON_SEAT, 7});
+    struct bytes totals = entries(1, (struct report_entry){REASON_SEAT, 300});
+    must(run(&s, REPORT(.people = people)).kind == USERS_REJECTED);
+    must(run(&s, REPORT(.totals = totals)).kind == USERS_REJECTED);
+    state_skip(s.state, s.view->index + 1, FORMAT_DEFAULTS);
+    succeed(REPORT(.sequence = newest(), .people = people, .totals = totals));
+    (void)leave();
+    struct row row = {TABLE_REPORTS, .report = report_of(s.view, 1)};
+    must(bytes_equal(row.report.people, people) && bytes_equal(row.report.totals, totals));
+    must(report_row_valid(&row));
+    succeed(REPORT(.sequence = newest()));
+    must(report_of(s.view, 1).people.len == 0 && report_of(s.view, 1).totals.len == 0);
+}
+
+Test(report, malformed_people_are_neither_applied_nor_loaded)
+{
+    const struct report_entry seat = {REASON_SEAT, 1};
+    const struct bytes invalid[] = {
+        bytes_from(entries(1, seat), 1),
+        entries(REPORT_PEOPLE_MAX + 1, seat),
+        entries(1, (struct report_entry){REPORT_REASONS, 1}),
+        entries(1, (struct report_entry){REASON_SEAT, 0}),
+        entries(1, (struct report_entry){REASON_SEAT, USER_ID_MAX + 1}),
+    };
+    state_skip(s.state, s.view->index + 1, FORMAT_DEFAULTS);
+    for (size_t i = 0; i < ARRAY_LEN(invalid); i++) {
+        struct row row = {TABLE_REPORTS, .report = report_of(s.view, 1)};
+        row.report.people = invalid[i];
+        cr_assert(report_row_valid(&row) == false, "row %zu", i);
+        cr_assert(run(&s, REPORT(.people = invalid[i])).kind == USERS_REJECTED, "row %zu", i);
+        cr_assert(run(&s, REPORT(.totals = invalid[i])).kind == USERS_REJECTED, "row %zu", i);
+    }
+    must(run(&s, REPORT(.totals = entries(2, seat))).kind == USERS_REJECTED);
+}
+
+Test(report, a_worker_of_the_last_release_can_decode_it)
+{
+    state_skip(s.state, s.view->index + 1, FORMAT_DEFAULTS);
+    struct users_command command =
+        REPORT(.people = entries(1, (struct report_entry){REASON_SEAT, 1}));
+    command.actor = T("shop");
+    succeed(command);
+    struct admin_walk walk = {.like = {ADMIN_REPORT, .report.directory = 1}};
+    struct admin_object shown;
+    must(admin_next(s.view, &walk, &shown) && admin_format_of(&shown) <= FORMAT_LIVE);
+}
+
 Test(report, it_goes_with_its_directory)
 {
     (void)leave();
