@@ -16,12 +16,13 @@ class Client:
         self.port = port
 
     def ask(self, method: str, path: str, body: Any = None, expect: tuple[int, ...] = (200,), *,
-            owner: str = "", token: str = "", key: str = "", agent: str = "") -> Answer:
+            owner: str = "", token: str = "", key: str = "", agent: str = "",
+            condition: dict[str, str] | None = None) -> Answer:
         """Sends text as a form, and any other body as JSON. Only `owner` may be in the answer.
 
         All tries of a write have one Idempotency-Key, so it happens once whatever is killed.
         """
-        headers = bearer(token) | ({"User-Agent": agent} if agent else {})
+        headers = bearer(token) | ({"User-Agent": agent} if agent else {}) | (condition or {})
         if method != "GET":
             headers["Idempotency-Key"] = f'"{key or uuid.uuid4()}"'
         if isinstance(body, str):

@@ -296,14 +296,15 @@ class Directory:
         self.commit(changes, *events, do_roles_begin=not old.has_been_live, withdrawn=withdrawn)
 
     def choose(self, holder: str | grants.Rule, roles: list[str], token: str = "",
-               key: str = "") -> None:
+               key: str = "", condition: dict[str, str] | None = None) -> None:
         """Sets or ends the mapping of a group, a rule, or the default role."""
         if isinstance(holder, grants.Rule):
             return self.put_rules(grants.rules_in(self.rules() | {holder: roles}), token, key)
         if holder == grants.DEFAULT:
             self.ask("PATCH", "", {"default_role": roles[0] if roles else None})
         elif roles:
-            self.ask("PUT", f"/mappings/{holder}", {"roles": roles}, token=token, key=key)
+            self.ask("PUT", f"/mappings/{holder}", {"roles": roles}, token=token, key=key,
+                     condition=condition)
         else:
             self.ask("DELETE", f"/mappings/{holder}", None, (204,), token=token)
         old = self.choices

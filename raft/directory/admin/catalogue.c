@@ -7,11 +7,15 @@
  * refused, with 409. Deleting a custom role with `unmap` also deletes the mappings and rules that
  * have no role left.
  */
+#include "raft/directory/admin/catalogue.h"
+
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/mapping.h"
+#include "raft/directory/roles/headcount.h"
 #include "raft/directory/roles/replaced.h"
 #include "raft/directory/roles/roles_private.h"
+#include "raft/directory/roles/waiting.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/links.h"
 
@@ -145,6 +149,40 @@ struct admin_object mappings_describe(const struct state_view *view, const struc
     return object;
 }
 
+void mappings_count_active(const struct state_view *view, struct admin_object *object)
+{
+    struct headcount count = headcount_of(view, object->mapping.directory, object->mapping.group);
+    object->sets |= ADMIN_BIT(ADMIN_MAPPING_active_users);
+    object->mapping.active_users = count.users;
+    object->mapping.is_partial = count.is_partial;
+}
+
+/* Sets the refusal, and returns true, if the command's conditions do not hold for these roles. */
+static bool fails_conditions(const struct applying *entry, struct bytes roles,
+                             struct users_answer *ret_refusal)
+{
+    const struct users_command *command = entry->command;
+    if (command->admin.wanted.mapping.is_conditional == 0 ||
+        mapping_conditions_hold(&command->if_match, &command->if_none_match, roles))
+        return false;
+    /* As in rules_apply, this cancels the `etag_base` that apply.c adds to an ETag other than 0. */
+    uint64_t etag = roles.len > 0 ? mapping_etag(roles) - entry->directory.etag_base : 0;
+    *ret_refusal = ANSWER(USERS_CONDITION_FAILED, condition_failed, 0, etag);
+    return true;
+}
+
+struct users_answer mappings_delete_waiting(struct applying *entry, uint64_t group)
+{
+    struct row row = ROW(TABLE_WAITING, waiting, entry->directory.number, .group = group);
+    struct users_answer refusal;
+    if (!view_get(entry->view, &row))
+        return ANSWER(USERS_NOT_FOUND, not_found, group);
+    if (fails_conditions(entry, row.waiting.roles, &refusal))
+        return refusal;
+    waiting_delete(entry, &row);
+    return ANSWER(USERS_DONE, done, group);
+}
+
 /* A PUT without roles deletes the mapping, and succeeds even if the group has none. */
 struct users_answer mappings_prepare(struct applying *entry, struct admin_change *change)
 {
@@ -154,6 +192,9 @@ struct users_answer mappings_prepare(struct applying *entry, struct admin_change
     struct users_answer refusal;
     if (change->before == NULL && !links_group_exists(view, mapping->directory, mapping->group))
         return ANSWER(USERS_NOT_FOUND, not_found, mapping->group);
+    struct bytes old = change->before != NULL ? change->before->mapping.roles : (struct bytes){0};
+    if (fails_conditions(entry, old, &refusal))
+        return refusal;
     if (change->wanted->mapping.roles.len == 0) {
         change->verb = ADMIN_DELETE;
         unsettled_follow_unmapping(entry, mapping->group);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "raft/base/siphash.h"
 #include "raft/directory/protocol/document.h"
 
 /* Returns the text between the quotes of a JSON string, cut to at most `max` bytes. The cut never
@@ -48,4 +49,17 @@ bool mapping_text_valid(struct bytes text)
                 return false;
     }
     return !in.bad;
+}
+
+uint64_t mapping_etag(struct bytes roles)
+{
+    return roles.len == 0 ? 0 : 1 + (siphash((struct siphash_key){0, 0}, roles) >> 12);
+}
+
+bool mapping_conditions_hold(const struct condition *if_match,
+                             const struct condition *if_none_match, struct bytes roles)
+{
+    if (roles.len == 0)
+        return if_match->kind == CONDITION_NONE;
+    return conditions_hold(if_match, if_none_match, mapping_etag(roles));
 }

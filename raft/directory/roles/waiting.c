@@ -105,13 +105,10 @@ void waiting_strip(struct state_view *view, struct row row)
         view_put(view, &row);
 }
 
-bool waiting_delete(struct applying *entry, uint64_t group)
+void waiting_delete(struct applying *entry, const struct row *row)
 {
-    struct row row = ROW(TABLE_WAITING, waiting, entry->directory.number, .group = group);
-    if (!view_get(entry->view, &row))
-        return false;
-    struct admin_object before = waiting_describe(&row);
+    struct admin_object before = waiting_describe(row);
     audit_add(entry, (struct audit_act){"mapping", "deleted", entry->directory.name, &before,
                                         .more = ADMIN_BIT(ADMIN_MAPPING_expires_ms)});
-    return view_delete(entry->view, &row);
+    (void)view_delete(entry->view, row);
 }

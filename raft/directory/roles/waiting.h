@@ -25,8 +25,8 @@ void waiting_return(struct applying *entry, const struct group_row *group);
 /* Removes roles that no longer exist from the saved mapping of a deleted group. If no role is left,
  * the mapping is deleted (rule 3). */
 void waiting_strip(struct state_view *view, struct row row);
-/* Deletes the group's waiting mapping. Returns false if there is none. */
-bool waiting_delete(struct applying *entry, uint64_t group);
+/* Deletes a waiting mapping, with an audit record. */
+void waiting_delete(struct applying *entry, const struct row *row);
 
 struct admin_object waiting_describe(const struct row *row);
 bool waiting_row_valid(const struct row *row);

@@ -97,11 +97,13 @@ def test_a_link_maps_a_group_and_the_role_is_then_in_use(d):
     same(_ask(200, "GET", "/whoami", None, link)["may_map"], True)
     assert "used" in [role["name"] for role in _ask(200, "GET", "/roles", None, link)]
     assert "may_map" in _map(403, d, group, ["used"], d.bearer)["detail"]
-    same(_map(200, d, group, ["used", "used"], link), {"group": group, "roles": ["used"]})
+    mapped = _map(200, d, group, ["used", "used"], link)
+    version = mapped.pop("version")
+    same(mapped, {"group": group, "roles": ["used"]})
     d.patch(group, ("replace", "displayName", "cooks"))
-    same(_ask(200, "GET", d.root + "/mappings", None, link), [{
-        "group": group, "displayName": "cooks", "members": 3, "users": 2, "groups": 1,
-        "roles": ["used"]}])
+    [listed] = _ask(200, "GET", d.root + "/mappings", None, link)
+    same(listed, {"group": group, "displayName": "cooks", "members": 3, "users": 2, "groups": 1,
+                  "active_users": 2, "roles": ["used"], "version": version})
     assert name in _ask(409, "DELETE", "/roles/used")["detail"]
     d.delete(group)
     _ask(204, "DELETE", "/roles/used")

@@ -256,6 +256,8 @@ ROWS += [
 # When `default` has the group g1, and the role r exists.
 MAPPINGS = [
     ("putMapping", "/mappings/g1", JSON, '{"roles":["r"]}', 200),
+    ("putMapping", "/mappings/g1", JSON | {"If-None-Match": "*"}, '{"roles":["r"]}', 412),
+    ("deleteMapping", "/mappings/g1", {"If-Match": '"7"'}, None, 412),
     ("putMapping", "/mappings/g1", JSON, LONG, 413),
     ("putMapping", "/mappings/g1", TEXT, "{}", 415),
     ("putRules", "/rules", JSON, '{"rules":[]}', 200),

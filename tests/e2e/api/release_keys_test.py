@@ -145,7 +145,8 @@ def test_a_mapping_waits_for_its_key(d):
                             ("d", "4", "admin"), ("e", "E", "admin"), ("f", None, "admin")):
         d.delete(map_group(d, d.group(ann, name=name, externalId=key), role))
     page = request("GET", d.root + "/mappings?waiting=true&limit=1&count=true")
-    same(sorted(page.json[0]), ["displayName", "expires", "externalId", "group", "roles"])
+    same(sorted(page.json[0]),
+         ["displayName", "expires", "externalId", "group", "roles", "version"])
     assert page.headers["Rollcall-Total"] == "4" and "waiting=true" in page.headers["Link"]
     same(ask(200, "GET", d.root + "/mappings"), [])
     ask(204, "DELETE", "/roles/passing")

@@ -5,7 +5,7 @@ from urllib.parse import urlencode
 
 from directory import Directory
 from fleet import Actor, operation
-from grants import CATALOGUE, DEFAULT
+from grants import CATALOGUE, DEFAULT, groups_of
 from model import kind_of
 from operations.administration import delete_and_create
 from operations.writes import create_group, group_of
@@ -33,6 +33,30 @@ def map_group(a: Actor, d: Directory) -> None:
     else:
         with link_of(d) as link:
             d.choose(group, roles, link)
+
+
+def condition_on(d: Directory, group: str) -> dict[str, str]:
+    """Reads the mapping as a page does, and returns the header of the page's next write."""
+    if not d.chosen(group):
+        return {"If-None-Match": "*"}
+    shown = d.ask("GET", f"/mappings/{group}")
+    holders = [user for user in d.ids("user")
+               if d.rows[user]["active"] and group in groups_of(d.rows, user)]
+    assert shown.json["active_users"] == len(holders), f"{shown.json} in spite of {holders}"
+    return {"If-Match": shown.json["version"]}
+
+
+@operation("provider", 3)
+def map_group_twice_at_once(a: Actor, d: Directory) -> None:
+    """Two editors have read the same mapping, and the second must not overwrite the first."""
+    group = group_of(a, d)
+    path, read = f"/mappings/{group}", condition_on(d, group)
+    first = [a.choice([role for role in CATALOGUE if [role] != d.chosen(group)])]
+    d.choose(group, first, condition=read)
+    d.ask("PUT", path, {"roles": CATALOGUE}, (412,), condition=read)
+    d.ask("DELETE", path, None, (412,), condition=read)
+    assert condition_on(d, group) != read, f"{path} of {d.name} has kept its version"
+    d.commit({})
 
 
 @operation("provider", 2)

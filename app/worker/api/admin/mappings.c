@@ -3,12 +3,38 @@
 
 #include "app/worker/api/reading.h"
 #include "app/worker/api/writes.h"
+#include "raft/directory/protocol/mapping.h"
 #include "raft/sys/clock.h"
 
 #define NO_SUCH_MAPPING "no group with this id has a mapping in this directory"
 
-static const struct listing_kind kind = {"/mappings", CALL_BY_FIELDS, objects_put,
-                                         objects_put_after, NO_SUCH_MAPPING};
+/* Writes the ETag with its quotes, so that a client can copy it from a list into If-Match. */
+static void add_version(struct writer *out, struct bytes roles)
+{
+    char store[RESPONSE_TAG_BYTES];
+    const char *tag = response_tag(&(struct response){.etag = mapping_etag(roles)}, false, store);
+    if (roles.len > 0)
+        json_add_string(out, "version", bytes_of_text(tag));
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static void put_mapping(struct writer *out, const struct exchange *x,
+                        const struct admin_object *object)
+{
+    fields_put(out, x, object);
+    add_version(out, object->mapping.roles);
+    json_end(out, '}');
+}
+
+static void put_item(struct writer *out, const struct exchange *x, struct reader *in)
+{
+    struct admin_object object = get_admin_object(in);
+    put_mapping(out, x, &object);
+}
+
+static const struct listing_kind kind = {"/mappings", CALL_BY_FIELDS, put_item, objects_put_after,
+                                         NO_SUCH_MAPPING};
 
 static void put_waiting(struct writer *out, const struct exchange *x, struct reader *in)
 {
@@ -17,6 +43,7 @@ static void put_waiting(struct writer *out, const struct exchange *x, struct rea
     /* A "waiting" mapping is one whose group was deleted. It has no member counts, so only the
      * fields that the node has filled in (the bits of `object.sets`) are written. */
     fields_add(out, x, &object, object.sets);
+    add_version(out, object.mapping.roles);
     json_end(out, '}');
 }
 
@@ -44,26 +71,84 @@ void mappings_get_all(struct exchange *x)
     struct admin_object like = admin_empty(ADMIN_MAPPING);
     like.mapping.expires_ms = waits > 0 ? clock_wall_ms() : 0;
     objects_select(x, like);
+    x->call.ask.list.activity = waits > 0 ? ACTIVITY_ANY : ACTIVITY_ACTIVE;
     listing_ask(x, fault);
+}
+
+/* The ETag covers only the roles, and the counts change without it. So the answer is never 304. */
+static void on_read(struct exchange *x, const struct call_users *chunk)
+{
+    uint8_t body[LISTING_ITEM_BYTES_MAX];
+    struct writer out = writer_of(body, sizeof(body));
+    struct reader in = reader_of(chunk->users);
+    struct admin_object object = get_admin_object(&in);
+    node_client_cancel(x->service->node, &x->call);
+    if (in.bad || object.type != ADMIN_MAPPING) {
+        respond_not_found(x, chunk->index, NO_SUCH_MAPPING);
+        return;
+    }
+    put_mapping(&out, x, &object);
+    struct response response =
+        reading_response(x, chunk->index, mapping_etag(object.mapping.roles));
+    response.body = writer_bytes(&out);
+    respond(x, &response);
 }
 
 void mappings_get(struct exchange *x)
 {
-    objects_get(x, &kind, ADMIN_MAPPING);
+    const char *fault = reading_begin(x);
+    objects_select(x, fields_of_path(x, ADMIN_MAPPING));
+    x->call.ask.list.activity = ACTIVITY_ACTIVE;
+    reading_ask(x, fault, on_read, respond_refusal);
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+/* Answers as of a log entry, with the mapping's ETag, or without one if that is 0. */
+static void respond_with_etag(struct exchange *x, const struct users_answer *answer,
+                              struct response response, uint64_t etag)
+{
+    response.at_index = true;
+    response.raft_index = answer->index;
+    response.replayed = answer->replayed;
+    response.etagged = etag != 0;
+    response.etag = etag;
+    respond(x, &response);
+}
+
+static void answer_changed(struct exchange *x, const struct users_answer *answer, uint64_t etag)
+{
+    const char *detail = etag == 0 ? "this group has no mapping any more; to give it one, send "
+                                     "`If-None-Match: *` instead of `If-Match`"
+                                   : "this group's mapping is not the one that you expect; read it "
+                                     "again, and send its `version` in `If-Match`";
+    respond_with_etag(x, answer, response_of_problem(PROBLEM_PRECONDITION_FAILED, detail), etag);
+}
+
+static void answer_stored(struct exchange *x, const struct users_answer *answer)
+{
+    uint8_t body[LISTING_ITEM_BYTES_MAX];
+    struct writer out = writer_of(body, sizeof(body));
+    struct admin_mapping mapping = writes_command(x).admin.wanted.mapping;
+    json_begin(&out, NULL, '{');
+    fields_add_group(&out, "group", mapping.group);
+    role_list_json(&out, "roles", mapping.roles);
+    add_version(&out, mapping.roles);
+    json_end(&out, '}');
+    struct response response = {.status = 200,
+                                .content_type = "application/json",
+                                .cache_control = "no-store",
+                                .body = writer_bytes(&out)};
+    respond_with_etag(x, answer, response, mapping_etag(mapping.roles));
 }
 
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
-    uint8_t body[LISTING_ITEM_BYTES_MAX];
-    struct writer out = writer_of(body, sizeof(body));
     bool is_put = x->request.method == METHOD_PUT;
     if (answer->kind == USERS_DONE && is_put) {
-        struct admin_mapping mapping = writes_command(x).admin.wanted.mapping;
-        json_begin(&out, NULL, '{');
-        fields_add_group(&out, "group", mapping.group);
-        role_list_json(&out, "roles", mapping.roles);
-        json_end(&out, '}');
-        writes_answer_json(x, answer, writer_bytes(&out), (struct bytes){0});
+        answer_stored(x, answer);
+    } else if (answer->kind == USERS_CONDITION_FAILED) {
+        answer_changed(x, answer, answer->condition_failed.etag);
     } else if (answer->kind == USERS_ROLE_FAULT) {
         roles_answer_fault(x, answer, "roles");
     } else if (answer->kind == USERS_OVER_LIMIT) {
@@ -79,10 +164,66 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
+/* The command borrows from the buffer into which it is encoded again, so its roles are copied. */
+static void submit_without_conditions(struct exchange *x, struct users_command command)
+{
+    uint8_t copy[ROLE_LIST_BYTES_MAX];
+    struct writer roles = writer_of(copy, sizeof(copy));
+    struct admin_object *wanted = &command.admin.wanted;
+    put_raw(&roles, wanted->mapping.roles);
+    wanted->mapping.roles = writer_bytes(&roles);
+    admin_keep(wanted, ~ADMIN_BIT(ADMIN_MAPPING_is_conditional));
+    command.if_match = command.if_none_match = (struct condition){.kind = CONDITION_NONE};
+    writes_submit(x, &command, on_written);
+}
+
+static void on_compared(struct exchange *x, const struct call_users *chunk)
+{
+    struct reader in = reader_of(chunk->users);
+    struct admin_object stored = get_admin_object(&in);
+    struct bytes roles = in.bad ? (struct bytes){0} : stored.mapping.roles;
+    struct users_command command;
+    int bad = users_command_decode(x->state->postponed, &command);
+    assert(bad == 0); /* It was encoded here. */
+    node_client_cancel(x->service->node, &x->call);
+    /* Without a mapping, a DELETE gets 404 or concerns a waiting one, which is not compared. */
+    if ((roles.len == 0 && command.admin.verb == ADMIN_DELETE) ||
+        mapping_conditions_hold(&command.if_match, &command.if_none_match, roles))
+        submit_without_conditions(x, command);
+    else
+        answer_changed(x, &(struct users_answer){.index = chunk->index}, mapping_etag(roles));
+}
+
+/* Until the cluster's format has risen, the nodes ignore conditions. The worker then compares them
+ * with a fresh read, which misses only a change between that read and the write. */
+static void on_refused(struct exchange *x, struct node_refusal refusal)
+{
+    if (refusal.reason != CALL_FORMAT) {
+        respond_refusal(x, refusal);
+        return;
+    }
+    struct writer like = writer_of(x->text, sizeof(x->text)); /* `x->command` is in use. */
+    put_admin_object(&like, fields_of_path(x, ADMIN_MAPPING));
+    x->state->postponed = x->call.ask.write.command;
+    x->call.ask = (struct call){.kind = CALL_LIST,
+                                .list = {.scope = x->target,
+                                         .consistency = CALL_LINEARIZABLE,
+                                         .by = CALL_BY_FIELDS,
+                                         .text = writer_bytes(&like)}};
+    reading_ask(x, NULL, on_compared, respond_refusal);
+}
+
 void mappings_write(struct exchange *x)
 {
+    enum admin_verb verb = x->request.method == METHOD_PUT ? ADMIN_PUT : ADMIN_DELETE;
     struct fields_request r;
-    if (fields_read(x, ADMIN_MAPPING, x->request.method == METHOD_PUT ? ADMIN_PUT : ADMIN_DELETE,
-                    &r))
+    if (!fields_read(x, ADMIN_MAPPING, verb, &r))
+        return;
+    bool is_conditional =
+        r.command.if_match.kind != CONDITION_NONE || r.command.if_none_match.kind != CONDITION_NONE;
+    r.command.admin.wanted.mapping.is_conditional = is_conditional;
+    if (is_conditional && r.fault == NULL)
+        writes_submit_or(x, &r.command, on_written, on_refused);
+    else
         objects_submit(x, &r, on_written);
 }

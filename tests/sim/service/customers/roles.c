@@ -1,6 +1,8 @@
 /* The operations on roles, mappings and rules, and the reads that show roles. */
 #include "raft/directory/protocol/login.h"
 #include "raft/directory/store/links.h"
+#include "raft/directory/protocol/mapping.h"
+#include "raft/directory/roles/roles.h"
 #include "tests/sim/service/customers/customer.h"
 
 #include <stdio.h>
@@ -71,7 +73,12 @@ struct bytes customer_some_rules(struct customer *c, uint64_t roles)
 static void put_mapping(struct customer *c, const struct users_answer *answer)
 {
     (void)answer;
-    customer_submit(c, COMMAND(USERS_ADMIN, .admin = c->mapping));
+    struct users_command command = COMMAND(USERS_ADMIN, .admin = c->mapping);
+    if (c->mapping.wanted.type == ADMIN_MAPPING && c->mapping.wanted.mapping.is_conditional != 0) {
+        command.if_match = c->if_match;
+        command.if_none_match = c->if_none_match;
+    }
+    customer_submit(c, command);
 }
 
 void customer_add_link(struct customer *c, bool may_map)
@@ -98,11 +105,27 @@ static void submit_mapping(struct customer *c)
     customer_add_link(c, true);
 }
 
+/* Most conditions are those that a page would send, and fail only if another write comes first. */
+static void choose_conditions(struct customer *c, uint64_t group)
+{
+    struct bytes roles = roles_of_mapping(c->view, c->directory.number, group);
+    struct writer tag = writer_of(c->tag, sizeof(c->tag));
+    put_u64(&tag, mapping_etag(CHANCE(4) ? people_list(one_of(UINT64_MAX)) : roles));
+    struct condition listed = {CONDITION_LIST, writer_bytes(&tag)}, any = {.kind = CONDITION_ANY};
+    c->if_match = c->if_none_match = (struct condition){.kind = CONDITION_NONE};
+    if ((roles.len > 0) != CHANCE(6))
+        c->if_match = CHANCE(6) ? any : listed;
+    else
+        c->if_none_match = CHANCE(6) ? listed : any;
+}
+
 void customer_map_group(struct customer *c)
 {
     struct admin_mapping wanted = {.group = customer_any_id(c, ITEM_GROUP)};
     uint64_t known = people_known(c->view, c->directory.number);
     wanted.roles = CHANCE(4) ? people_list(0) : customer_some_roles(known);
+    wanted.is_conditional = CHANCE(3);
+    choose_conditions(c, wanted.group);
     c->mapping = (struct users_admin){wanted.roles.len > 0 ? ADMIN_PUT : ADMIN_DELETE,
                                       {ADMIN_MAPPING, .mapping = wanted}};
     submit_mapping(c);
@@ -222,10 +245,11 @@ void customer_read_people(struct customer *c)
         list.by = CALL_BY_GROUPS;
         put_raw(&text, bytes_of_text("ARK"));
     } else if (CHANCE(2)) {
+        static const enum admin_type types[] = {ADMIN_MAPPING, ADMIN_MAPPING, ADMIN_OWN_ROLE,
+                                                ADMIN_RULE, ADMIN_REPORT};
         list.by = CALL_BY_FIELDS;
-        put_admin_object(&text, admin_empty(CHANCE(2)   ? ADMIN_MAPPING
-                                            : CHANCE(2) ? ADMIN_OWN_ROLE
-                                                        : ADMIN_RULE));
+        list.activity = CHANCE(2) ? ACTIVITY_ACTIVE : ACTIVITY_ANY;
+        put_admin_object(&text, admin_empty(types[service_below(ARRAY_LEN(types))]));
     } else {
         list.activity = CHANCE(2) ? ACTIVITY_ACTIVE : ACTIVITY_INACTIVE;
     }

@@ -1,5 +1,6 @@
 /* Roles and mappings in the state. tests/e2e/api/catalogue_test.py has their routes. */
 #include "raft/directory/cost.h"
+#include "raft/directory/protocol/mapping.h"
 #include "tests/unit/raft/directory/history/events_support.h"
 
 #include <errno.h>
@@ -44,6 +45,20 @@ Test(catalogue, a_list_is_sorted_and_has_each_name_once)
     must(bytes_equal(writer_bytes(&list), T("a ab b m z zz")));
     for (size_t i = 0; i < ARRAY_LEN(invalid); i++)
         cr_assert(run(&s, mapping(1, invalid[i])).kind == USERS_REJECTED, "row %zu", i);
+}
+
+Test(catalogue, conditions_count_only_in_a_command_that_older_nodes_cannot_decode)
+{
+    struct users_command command = mapping(1, "a");
+    command.if_none_match.kind = CONDITION_ANY;
+    must(run(&s, command).kind == USERS_DONE && run(&s, command).kind == USERS_DONE);
+    command.admin.wanted.mapping.is_conditional = 1;
+    state_skip(s.state, s.view->index + 1, FORMAT_LIVE);
+    must(run(&s, command).kind == USERS_REJECTED);
+    state_skip(s.state, s.view->index + 1, FORMAT_DEFAULTS);
+    struct users_answer answer = run(&s, command);
+    must(answer.kind == USERS_CONDITION_FAILED &&
+         answer.condition_failed.etag == mapping_etag(T("a")));
 }
 
 Test(catalogue, only_a_mapping_with_roles_is_a_choice_and_it_stays_one)
