@@ -2,6 +2,8 @@
 from typing import Any, Callable
 
 Ask = Callable[..., Any]  # It takes a method, a path and a body, and fails on a refusal.
+# Up to 0.14.0, this message named the provider, although staff can cause the warning too.
+BLAMING = "Roles were lost, because your identity provider"
 KINDS = ["mass_removal", "roles_lost", "unclaimed", "quota", "source"]
 
 
@@ -75,7 +77,9 @@ def must_contain(now: Any, old: Any, where: str, ignored: str = "") -> None:
     if where.endswith(".warnings"):
         known = {*KINDS, "restored"} - {ignored}
         now, old = ([one for one in side if one["kind"] in known] for side in (now, old))
-    if isinstance(old, dict) and isinstance(now, dict):
+    if where.endswith(".message") and str(old).startswith(BLAMING):
+        assert now.startswith("Roles were lost, because groups"), f"{where} is {now}"
+    elif isinstance(old, dict) and isinstance(now, dict):
         for key, value in old.items():
             assert key in now, f"{where} lacks {key}"
             must_contain(now[key], value, f"{where}.{key}", ignored)
