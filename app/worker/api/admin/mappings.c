@@ -181,7 +181,7 @@ static void on_compared(struct exchange *x, const struct call_users *chunk)
 {
     struct reader in = reader_of(chunk->users);
     struct admin_object stored = get_admin_object(&in);
-    struct bytes roles = in.bad ? (struct bytes){0} : stored.mapping.roles;
+    struct bytes roles = in.bad ? bytes_of_text("") : stored.mapping.roles;
     struct users_command command;
     int bad = users_command_decode(x->state->postponed, &command);
     assert(bad == 0); /* It was encoded here. */

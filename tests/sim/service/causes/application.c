@@ -123,7 +123,7 @@ static void compare(const struct step *step, const struct report_row *wanted)
 /* Returns the details that this role reads, and leaves the names in `ret_names`. They are valid
  * until the next call for the same view. */
 static struct report_details read_details(const struct step *step, const struct state_view *view,
-                                          enum token_role role, struct reader *ret_names)
+                                          uint8_t role, struct reader *ret_names)
 {
     static uint8_t chunks[2][CALL_CHUNK_BYTES_MAX];
     struct writer out = writer_of(chunks[view == step->before], CALL_CHUNK_BYTES_MAX);
@@ -136,7 +136,7 @@ static struct report_details read_details(const struct step *step, const struct 
 static void compare_people(const struct step *step, const struct report_row *model)
 {
     const struct users_admin *asked = &step->command->admin;
-    struct report_details wanted = {0};
+    struct report_details wanted;
     struct reader names;
     if (step->is_admin && asked->wanted.type == ADMIN_REPORT && step->answer->kind == USERS_DONE)
         wanted = (struct report_details){asked->wanted.report.totals,
