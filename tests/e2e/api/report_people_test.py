@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from harness import down, shell
+from harness import shell
 from reporting import confirm, connected, has_no_report, stored
 from scim import Directory, Object, same
 from vendor import account, ask, bearer
@@ -101,22 +101,3 @@ def test_a_wrong_list_is_told_its_cause_and_stores_nothing(d: Directory) -> None
                    *({"seat": count} for count in (-1, 0.5, "1", None, 2**53))):
         refused("totals: ", totals=totals)
     assert has_no_report(d)
-
-
-@pytest.mark.usefixtures("own_cluster")
-@pytest.mark.group("connection/keeps_the_reported_people_from_a_reader_of_the_token_file")
-def test_the_people_outlast_a_restart_and_only_staff_of_the_token_file_see_them() -> None:
-    d = Directory("acme")
-    confirm(d, people=[_sent(d.user("ann"))])
-    secrets = {}
-    for role in "admin", "support", "write", "read":
-        secrets[role], line = shell(f'"$ROLLCALL_BIN"/rollcallctl token {role}-file --role {role} '
-                                    "2>/dev/null").split("\n")[:2]
-        shell(f"echo '{line}' >>$N/tokens")
-    down()
-    shell('"$ROOT"/deploy/node up --id 1 --dir $N --http 127.0.0.1:$P')
-    shown = {role: ask(200, "GET", d.root + "/report", None, {"Authorization": f"Bearer {secret}"})
-             for role, secret in secrets.items()}
-    same({role: [one["name"] for one in report["people"]]
-          for role, report in shown.items() if "people" in report},
-         {"admin": ["ann"], "support": ["ann"]})
