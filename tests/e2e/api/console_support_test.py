@@ -6,7 +6,10 @@ import pytest
 
 from webhooks import ROOT
 
-pytestmark = [pytest.mark.needs("browser"), pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000)]
+pytestmark = [
+    pytest.mark.needs("browser"),
+    pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000),
+]
 
 STORIES = {
     "is_not_taken_for_the_provider": "staffIsNoProvider",
