@@ -28,7 +28,7 @@ async function newCustomer(name, display_name, more) {
 async function users() {
   shell(`deploy/examples/companies.py ${at}`);
   const page = await open({hash: 'directories/alder-mills/users'});
-  await page.setViewportSize({width: 1100, height: 580});
+  await page.setViewportSize({width: 1100, height: 549});
   await has(page, 'Alder Mills');
   await has(page, 'of 180 users');
   await has(page, /^Running$/);
@@ -58,7 +58,7 @@ async function goingLive() {
   await send('PUT', '/directories/birch/report', {connected: true, sequence: newest, remaining: 0, unmanaged: 6});
   const page = await openLink(url);
   await page.setViewportSize({width: 1140, height: 600});
-  for (const text of ['Tom Whitfield', 'cannot remove 2 members', 'A removal has arrived', 'may be demoted'])
+  for (const text of ['Tom Whitfield', 'cannot remove 2 members', 'A removal has arrived', '1 more notice'])
     await has(page, text);
   await save(page, 'going-live', {fullPage: true});
 }
@@ -72,7 +72,7 @@ async function webhooks() {
   await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`, since: 'now'});
   await scim('PATCH', '/Users/1', replace('active', false));
   const page = await open({hash: 'webhooks'});
-  await page.setViewportSize({width: 1100, height: 548});
+  await page.setViewportSize({width: 1100, height: 520});
   await has(page, 'no such team');
   await save(page, 'webhooks');
 }
