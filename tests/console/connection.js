@@ -121,7 +121,7 @@ export async function setupLink() {
     grant_type: 'client_credentials', client_id: await copy(page, 'Client ID'), client_secret: await copy(page, 'Client secret')});
   const {access_token} = await (await fetch(endpoint, {method: 'POST', body})).json();
   await send('POST', `${url}/Users`, withKey({userName: 'dee'}), access_token);
-  await has(status(page), 'Connected: 5 users, 1 group');
+  await has(status(page), /the token expires soon.*5 users, 1 group/);
   await isForCustomers(page, 'setup-entra');
 
   await page.route('**/refusals', route => route.abort());
@@ -234,7 +234,7 @@ export async function annIsMissing() {
   await has(row('Acme Mills'), 'failed request');
   await has(row('idle'), 'never connected');
   await has(row('late'), 'token expires soon');
-  await row('calm').locator('.badge').waitFor({state: 'hidden'});
+  await has(row('calm').locator('.badge.good'), 'Connected');
   await isAccessible(page, 'attention');
   await search(page, 'org_19');
   await has(page, '1 found');

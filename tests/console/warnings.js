@@ -74,7 +74,7 @@ export async function rolesLost() {
   assert.equal(await link(page, 'help@app.example').getAttribute('href'), 'mailto:help@app.example');
   await choose(page, 'Okta');
   await has(page.locator('#warnings'), 'Push now');
-  await has(page.locator('#steps'), 'each needs its own directory');
+  await has(page.locator('#steps'), 'two providers may remove each other’s people');
   await openStep(page, 'Give roles');
   await isForCustomers(page, 'setup-roles-lost');
   await button(page.getByRole('listitem').filter({hasText: '00g-paris'}), 'Choose roles of Admins').click();
@@ -135,15 +135,16 @@ export async function groupReplaced() {
   await support.close();
 
   await assert.rejects(scim('PATCH', '/Groups/g2', replace('externalId', '00g-berlin')));
+  await has(page, 'Some changes failed');
+  await page.locator('#warnings').getByText('1 more notice').click();
   await has(page, /and for 1 other group. They give the roles “.Administrator.”, “.Editor.”/);
   await has(page, 'it gives roles, so it keeps its external ID');
   await openStep(page, 'Give roles');
-  await has(page.locator('#roles li'), /Writers.*replaced/);
+  await has(page.locator('#roles li'), /Writers.*sent with another ID/);
   await isForCustomers(page, 'replaced-two');
   await button(page.locator('.warning').filter({hasText: 'with another ID'}), 'Dismiss').click();
   await button(page, 'Dismiss the notice').click();
   await lacks(page, 'with another ID');
-  await lacks(page.locator('#roles'), 'replaced');
   assert.ok(!(await get(ZETA)).warnings.some(({kind}) => kind === 'group_replaced'));
 }
 
@@ -158,6 +159,7 @@ export async function restored() {
   await send('PATCH', ZETA, {quota_bytes: bytes + 1});
 
   const page = await openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'zeta', may_map: true, contact: '<b>Call</b> 555'})).url);
+  await page.locator('#warnings').getByText('1 more notice').click();
   for (const text of ['Connected, but recent changes may be lost', 'Restart provisioning', 'Bob Lee', 'Room is running out', 'Support: <b>Call</b> 555'])
     await has(page, text);
   await has(page, 'log for removals since the backup');
@@ -167,7 +169,7 @@ export async function restored() {
 
   const reader = await openAs('read');
   await has(rows(reader), 'restored');
-  assert.deepEqual(await rows(reader).locator('.badge').allTextContents(), ['restored', 'nearly full']);
+  await has(rows(reader), /Needs attention.*restored from a backup.*nearly full/);
   await link(reader, 'Zeta Works').click();
   await has(reader.locator('.warning'), 'Bob Lee');
   await reader.locator('.health time').waitFor();

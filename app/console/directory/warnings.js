@@ -192,7 +192,7 @@ const KINDS = {
       ` the role${roles.length > 1 ? 's' : ''} ${quoted(roles, titleOf)}. The provider may be confusing two groups of the same name.`,
       ' If the ID was refused, the provider can add no members until this notice is dismissed.'],
     advice: 'Check who has these roles. If your provider has two such groups, give them different names. ' +
-      'If a new group is meant to replace the old one, take the roles from the group marked “replaced” in the step “Give roles”, ' +
+      'If a new group is meant to replace the old one, take the roles from the group marked “sent with another ID” in the step “Give roles”, ' +
       'provision the new one, and give the roles again. Then dismiss this notice, or ask support to, and provision the groups again.',
     links: ({since}) => [['See the groups', 'roles', {}], ['See whose roles changed', 'history', {type: 'user.roles_changed', from: since}]],
     dismissal: 'It takes no role away, and lets the provider add members. First check that no second group has the same name.',
