@@ -4,7 +4,7 @@
 import {ask, askAll, askPages, mayRetry} from '../parts/api.js';
 import {keepLoaded} from '../parts/feed.js';
 import {stepsFor} from './notices.js';
-import {fold, make, named, update, when} from '../parts/page.js';
+import {count, fold, make, named, update, when} from '../parts/page.js';
 import {providerNamed, providerOf, remediesFor} from './providers.js';
 import {sourcePath} from './source.js';
 
@@ -12,15 +12,19 @@ import {sourcePath} from './source.js';
  * @typedef {import('./connection.js').Token} Token
  * @typedef {import('../events/event.js').Event} Event
  * @typedef {import('./providers.js').Provider} Provider
- * @typedef {{kind: 'arrived', event: Event} | {kind: 'awaited' | 'reading' | 'unreadable' | 'forbidden' | 'needless'}} Removal
+ * @typedef {{kind: 'arrived', event: Event, later: string[]} | {kind: 'awaited' | 'reading' | 'unreadable' | 'forbidden' | 'needless'}} Removal
+ *   `event` is the first removal, and `later` names the other people who were removed, the newest first.
  *   `forbidden` means that the link may not read events. `needless` means that the directory is live, or has a source.
  */
 
 const TYPES = 'user.deactivated,user.deleted,directory.live';
 /** A provider's test of the connection removes its own user within this time. */
 const PROBE_MS = 60e3;
-const POLL_MS = 30e3;
+const POLL_MS = 30e3, NAMED = 5;
 const STEPS = remediesFor('remove');
+
+/** @param {Event} event */
+const nameIn = ({data: {user}}) => user?.name || user?.userName || 'a person';
 
 /** @param {Event} event @param {Provider | undefined} expected is the sender, unless the token is named after another. */
 function isProbe({actor, timestamp, data}, expected) {
@@ -88,9 +92,11 @@ async function askFirstRemoval(info, tokens, expected) {
     ? await askLastRelease(info, senders, oldest) : 0;
   if (release === undefined)
     return {kind: 'unreadable'};
-  const first = removals.findLast(({sequence}) => sequence > release);
+  const current = removals.filter(({sequence}) => sequence > release), first = current.at(-1);
+  const people = new Map(current.map(event => [event.data.user?.id, nameIn(event)]));
+  people.delete(first?.data.user?.id);
   if (first)
-    return {kind: 'arrived', event: first};
+    return {kind: 'arrived', event: first, later: [...people.values()]};
   return {kind: ok ? 'awaited' : 'unreadable'};
 }
 
@@ -110,10 +116,12 @@ async function askRemoval(info, chosen, mayReadEvents) {
   return mayReadEvents ? askFirstRemoval(info, tokens, provider) : {kind: 'forbidden'};
 }
 
-/** @param {Event} event */
-function arrivalInWords({type, timestamp, data: {user}}) {
-  return make('p', {class: 'result good'}, 'A removal has arrived: the provider ', type === 'user.deleted' ? 'deleted ' : 'deactivated ',
-    named(user?.name || user?.userName || 'a person'), ' on ', when(timestamp), '.');
+/** @param {{event: Event, later: string[]}} removal */
+function arrivalInWords({event, later}) {
+  const names = later.slice(0, NAMED).flatMap((name, i) => [i > 0 ? ', ' : ' Since then it has also removed ', named(name)]);
+  const more = later.length > NAMED ? ` and ${count(later.length - NAMED)} more` : '';
+  return make('p', {class: 'result good'}, 'A removal has arrived: the provider ', event.type === 'user.deleted' ? 'deleted ' : 'deactivated ',
+    named(nameIn(event)), ' on ', when(event.timestamp), '.', ...names, later.length > 0 && `${more}.`);
 }
 
 /** The finding, and what follows the request for a test. @type {Record<string, [string, string]>} */
@@ -126,7 +134,7 @@ const DOUBTS = {
 /** @param {Removal} removal @param {Provider | undefined} provider @param {boolean} hasSteps */
 function removalInWords(removal, provider, hasSteps) {
   if (removal.kind === 'arrived')
-    return arrivalInWords(removal.event);
+    return arrivalInWords(removal);
   if (removal.kind === 'needless')
     return false;
   if (removal.kind === 'reading')
