@@ -45,7 +45,7 @@ async function says(page, state) {
   const sentence = SENTENCES[state].replace('TIME', String.raw`\d+ \w+ \d{4}, \d\d:\d\d`);
   await has(page.locator('#report'), new RegExp(`^${sentence}$`));
   if (state === 'unmanaged')
-    return has(page.locator('#verdict:not(.good):has(+ #report.marked)'), 'But your provider cannot remove some members');
+    return has(page.locator('#people:has(#report.marked) #verdict:not(.good)'), 'But your provider cannot remove some members');
   if (['none', 'confirmed'].includes(state))
     return has(page.locator('#verdict.good'), 'You are done');
   await lacks(page, 'has not yet read');
@@ -110,8 +110,8 @@ export async function staffReport() {
   await reader.close();
 
   const page = await openAs('support'), card = page.locator('#report');
-  await has(rows(page), /acme.*unconfirmed.*birch.*disconnected.*cedar/);
-  assert.deepEqual(await rows(page).locator('.badge').allTextContents(), ['unconfirmed', 'disconnected']);
+  await has(rows(page), /acme.*removals under way.*birch.*switched off in the application.*cedar/);
+  assert.deepEqual(await rows(page).locator('.state small').allTextContents(), ['removals under way', 'switched off in the application']);
   await isAccessible(page, 'staff-list');
   await link(page, 'acme').click();
   await has(card, /unconfirmed since.*1 leaver.*2 members/);
@@ -139,8 +139,8 @@ export async function unconfirmedRemovals() {
   await letMinutesPass(61);
 
   const page = await newLink(false), staff = await openAs('support');
-  await has(rows(staff), 'unconfirmed');
-  assert.deepEqual(await rows(staff).locator('.badge').allTextContents(), ['unconfirmed']);
+  await has(rows(staff), 'removals not confirmed');
+  assert.deepEqual(await rows(staff).locator('.state small').allTextContents(), ['removals not confirmed']);
   await link(staff, 'acme').click();
   for (const it of [page, staff]) {
     await has(it.locator('.health'), /^Connected, but removals are not confirmed$/);

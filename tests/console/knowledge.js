@@ -81,7 +81,7 @@ export async function replacedRoles() {
 
   await send('PATCH', ACME, {live: false});
   await openStep(page, 'Give roles');
-  await has(page, 'roles change at once, even in this rehearsal');
+  await has(page, 'a change of roles takes effect at once');
 }
 
 export async function pausedEndpoint() {
