@@ -48,7 +48,7 @@ export async function entraByMainButtons() {
   await createAcme({provider: 'entra'});
   const page = await openSetup();
   await openStep(page, 'Provision people');
-  await has(page, 'Map them before you start provisioning');
+  await has(page, 'Set them up before you start provisioning');
   await provisionAsEntra();
   await has(page, '7 people have arrived');
   await pressMain(page, 'Continue');

@@ -36,7 +36,6 @@ const NAMED_IN_DIALOG = 5;
 const COUNTING_MS = 1500;
 /** The server answers with these problems if going live would deactivate somebody whom the dialog has not shown, or should have spared. */
 const OUTDATED = ['list-changed', 'creation-refused'];
-const CHANGED = 'The list of accounts has changed, so nobody was deactivated.';
 
 /** A finding and its cause. Only the application knows people's present roles, so nobody can be named. */
 export const ROLES_REPLACED = ['Existing administrators may be demoted.',
@@ -229,7 +228,8 @@ function confirm(host, review, known, hasChanged, on) {
   const {directory, explain, isForCustomer} = host, {choices, connection, total, index} = review;
   const isUnproven = lacksEvidence(choices.info), doubt = doubtOf(choices.info), sender = isFile(known.provider) ? 'your file' : 'the provider';
   const risks = make('input', {type: 'checkbox'}), agrees = make('input', {type: 'checkbox'});
-  const lead = make('div', {tabindex: -1, class: 'lead'}, hasChanged && make('p', {class: 'notice'}, `${CHANGED} Check it again.`),
+  const lead = make('div', {tabindex: -1, class: 'lead'},
+    hasChanged && make('p', {class: 'notice'}, 'The list of accounts has changed, so nobody was deactivated. Check it again.'),
     make('p', null, `From now on, ${sender} decides who is active${givesRoles(choices) ? ', and with which roles' : ''}. `,
       isForCustomer ? 'You cannot undo this here.' : 'Going back activates nobody again.'));
   writeDialog({
@@ -280,7 +280,7 @@ export async function goLive(host, then, known = {}, hasChanged = false) {
   if (refusedIn(review.connection).length > 0)
     return stopForCreations(host, review, () => goLive(host, then, known));
   confirm(host, review, known, hasChanged, {done: then, outdated() {
-    toast(CHANGED);
+    toast('The connection is not live yet.');
     goLive(host, then, known, true);
   }});
 }

@@ -109,11 +109,14 @@ export function endingIn(host, link, {removal, noLogin}) {
       $('people').append($('unclaimed'));
     else if (!runs && $('unclaimed').parentElement !== $('end'))
       $('attention').before($('unclaimed'));
+    // The main button may offer a way to find managers, so its reason must be in sight.
+    const attributes = doubt('attributes', doubts.attributes), proposes = Boolean(details.attributes?.proposal());
     findings.show(runs ? [] : [
       slot('refused', connection.people, () => refusedInWords(connection)),
       doubt('absence', absenceOf(progress)),
       slot('unconfirmed', reportInWords(report), () => unconfirmedInWords(report)),
       doubt('vacant', doubts.vacant),
+      ...proposes ? [attributes] : [],
       slot('waiting', [report?.connected, report?.people, report?.totals], () => waitingNotice(report, host)),
       doubt('missed', doubts.missed),
       noLogin,
@@ -121,7 +124,7 @@ export function endingIn(host, link, {removal, noLogin}) {
       doubt('roleless', doubts.roleless),
       slot('unremovable', [report?.connected, report?.unmanaged, report?.received, report?.sequence === report?.newest, unclaimedOf(info), provider?.id],
         () => unremovableInWords(report, info, link.contact, provider)),
-      doubt('attributes', doubts.attributes),
+      ...proposes ? [] : [attributes],
       doubt('replaced', doubts.replaced),
     ]);
   };
