@@ -19,16 +19,18 @@ static bool visit_string(struct bytes json, bool is_exact, identifier_visitor *v
     return text.len > 0 && visit(context, is_exact ? text : value_fold(folded, text), is_exact);
 }
 
-/* Returns true if the visitor has ended the walk. */
+/* Returns true if the visitor has ended the walk. An email that repeats the userName, as most do,
+ * is passed over. */
 static bool visit_all(struct bytes document, identifier_visitor *visit, const void *context)
 {
+    struct bytes name = document_member(document, "userName");
     struct bytes emails = document_member(document, "emails"), email;
     for (struct reader in = reader_of(emails); document_next_element(&in, emails, &email);) {
         struct bytes value = bytes_begin(email, "{") ? document_member(email, "value") : email;
-        if (visit_string(value, false, visit, context))
+        if (!bytes_equal(value, name) && visit_string(value, false, visit, context))
             return true;
     }
-    return visit_string(document_member(document, "userName"), false, visit, context) ||
+    return visit_string(name, false, visit, context) ||
            visit_string(document_member(document, "externalId"), true, visit, context);
 }
 

@@ -114,8 +114,8 @@ def test_a_former_email_leads_to_its_user(d, email):
                               "active": True, "match": "former", "time": change["timestamp"],
                               "actor": "idp"}])
     d.delete(user)
-    [found] = _people(d, email)
-    same([found["match"], found["time"]], ["deleted", events(d.root, user=user)[0][-1]["timestamp"]])
+    [found], deletion = _people(d, email), events(d.root, user=user)[0][-1]
+    same([found["match"], found["time"]], ["deleted", deletion["timestamp"]])
 
 
 def test_a_withdrawn_announcement_is_no_deletion(email):
@@ -169,8 +169,8 @@ def test_a_token_finds_only_what_it_may_read(d, email):
     link = bearer(d, "setup", may_map=True)
     for token in bound, link:
         ask(403, "GET", "/directories" + query, None, token)
-    for selection in "", "&claimed=false":
-        assert request("GET", d.root + "/users" + query + selection, None, link).status in (400, 403)
+    for selection in "", "&claimed=false":  # A link may list the unmatched users.
+        ask(403, "GET", d.root + "/users" + query + selection, None, link)
 
 
 @pytest.mark.parametrize("query", ["", "%20", "%ff", "x" * 257, "a&person=b"])

@@ -70,13 +70,18 @@ static bool is_chosen(const struct event_choice *choice, struct seen seen)
            (filter->until_ms == 0 || seen.time_ms < filter->until_ms);
 }
 
+static void set_actor(struct event_choice *choice, const char *actor)
+{
+    memcpy(choice->filter.actor, actor, strlen(actor) + 1);
+}
+
 static struct event_choice any_choice(struct chance *chance, uint64_t order, uint64_t time_ms)
 {
     struct event_choice choice = {.order = order};
     while (chance_below(chance, 2) == 0)
         choice.types |= UINT64_C(1) << (1 + chance_below(chance, EVENT_DIRECTORY_LOADED));
     if (chance_below(chance, 2) == 0)
-        strcpy(choice.filter.actor, actors[chance_below(chance, ARRAY_LEN(actors))]);
+        set_actor(&choice, actors[chance_below(chance, ARRAY_LEN(actors))]);
     choice.filter.from_ms = chance_below(chance, 3) == 0 ? time_ms : 0;
     choice.filter.until_ms =
         chance_below(chance, 3) == 0 ? time_ms + chance_below(chance, 9000) : 0;
@@ -151,7 +156,7 @@ Test(events_skip, a_search_costs_little_for_each_event_that_it_rejects)
         choice->order = i / 2 % 2 == 0 ? EVENTS_ASCENDING : EVENTS_DESCENDING;
         choice->types = i / 4 == 0 ? 1u << EVENT_USER_DELETED : 0;
         choice->filter.from_ms = i / 4 == 1 ? s.time_ms + 1 : 0;
-        strcpy(choice->filter.actor, i / 4 == 2 ? "okta" : "");
+        set_actor(choice, i / 4 == 2 ? "okta" : "");
         uint64_t before = work_meter, each = f.name == NULL ? 120 : choice->types == 0 ? 60 : 2;
         must(count_events(f) == 0);
         cr_assert(lt(u64, work_meter - before, each * events), "search %u", i);
