@@ -166,6 +166,8 @@ async function expiringLink() {
   await newCustomer();
   const page = await newLink({expires: new Date(Date.now() + 20e3)});
   await has(page.getByRole('banner'), 'Acme Mills');
+  // The step for roles has its own poll, which may be the first to learn of the end.
+  await page.route('**/rules', route => route.fulfill({status: 401}), {times: 1});
   await titled(page, 'This link has expired');
   assert.doesNotMatch(`${await page.title()} ${await page.locator('body').textContent()}`, /Acme/);
 }

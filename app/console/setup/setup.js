@@ -1,7 +1,7 @@
 // The set-up page, on which a customer's administrator connects a provider. The URL's fragment is its token.
 // This file reads the state, and has each part show it.
 
-import {allowed, ask, askAll, hold, mayRetry, sleep, useToken} from '../parts/api.js';
+import {allowed, ask, askAll, hold, mayRetry, on, sleep, useToken} from '../parts/api.js';
 import {askReport} from '../directory/application.js';
 import {risk, showChoice} from './choice.js';
 import {fileObstacle, needsToken, showInstructions} from './connect.js';
@@ -133,6 +133,8 @@ async function start() {
 
 Object.assign(page, {show, reload, open: (/** @type {string} */ id) => parts?.path.open(id), discardFile: () => parts?.path.discardFile()});
 $('start-again').onclick = askToStartAgain;
+// A 401 pauses all polls. If a list has met it first, this page's own poll must still run, and end the page.
+on.unauthorized = () => hold('token', false);
 document.onvisibilitychange = () => hold('hidden', document.hidden);
 addEventListener('hashchange', () => location.reload());
 start();
