@@ -91,21 +91,26 @@ static void put_waiting(struct writer *out, const struct waiting_note *waiting)
     }
 }
 
-/* Sends one batch of notes. A batch with sign-ins needs the command USERS_EVIDENCE. */
+/* Sends one batch of notes. A batch with sign-ins needs the command USERS_EVIDENCE. A recent
+ * success can excuse a refusal (admin/cut_off.h), so the batch has its refusals after its uses. */
 static void on_timer(uv_timer_t *timer)
 {
-    static uint8_t packed[2][NOTES_ENTRY_BYTES];
+    static uint8_t packed[3][NOTES_ENTRY_BYTES];
     struct notes *notes = CONTAINER_OF(timer, struct notes, timer);
     LENT struct writer batch = writer_of(packed[0], NOTES_ENTRY_BYTES);
-    LENT struct writer sign_ins = writer_of(packed[1], NOTES_ENTRY_BYTES);
+    LENT struct writer refusals = writer_of(packed[1], NOTES_ENTRY_BYTES);
+    LENT struct writer sign_ins = writer_of(packed[2], NOTES_ENTRY_BYTES);
     struct writer out = writer_of(notes->command, sizeof(notes->command));
     note_queue_begin_batch(&notes->queue);
-    while (notes->queue.count > 0 &&
-           writer_room(&batch) >= writer_len(&sign_ins) + PACKED_BYTES_MAX) {
+    while (notes->queue.count > 0 && writer_room(&batch) >= writer_len(&refusals) +
+                                                                writer_len(&sign_ins) +
+                                                                PACKED_BYTES_MAX) {
         struct waiting_note *next = note_queue_take(&notes->queue);
-        put_waiting(next->is_sign_in ? &sign_ins : &batch, next);
+        struct writer *notes_out = next->is_listed ? &refusals : &batch;
+        put_waiting(next->is_sign_in ? &sign_ins : notes_out, next);
         free(next);
     }
+    put_raw(&batch, writer_bytes(&refusals));
     struct users_command command = {.kind = USERS_NOTES, .notes = {writer_bytes(&batch)}};
     if (writer_len(&sign_ins) > 0)
         command = (struct users_command){
