@@ -3,7 +3,7 @@
 //     P=port D=folder node tests/console/losses.js STORY
 
 import assert from 'node:assert/strict';
-import {act, at, button, dialog, field, get, has, isAccessible, lacks, open, openLink, provider, run, send} from './browser.js';
+import {act, at, button, dialog, field, get, has, isAccessible, lacks, open, openLink, provider, run, send, titled} from './browser.js';
 import {openStep} from './steps.js';
 
 const ACME = '/directories/acme';
@@ -70,6 +70,25 @@ async function groupWithRole() {
   await button(page, 'Delete the group').click();
   await has(page, '2 groups');
   assert.deepEqual((await get(`${ACME}/access-list?role=administrator`)).users.map(({user}) => user.userName), ['ann', 'cy', 'dee']);
+  await show(page, 'users/2');
+  await has(page, 'Removed from Platform');
+
+  // A token that is bound to the directory may delete groups, but may read neither their mappings nor the roles' titles.
+  const {token} = await send('POST', '/tokens', {name: 'editor', role: 'write', directory: 'acme'});
+  await button(page, 'Sign in').click();
+  await field(page, 'Token').fill(token);
+  await page.keyboard.press('Enter');
+  await has(page, 'Signed in as editor');
+  await show(page, 'groups/g3');
+  await titled(page, 'Admins');
+  await has(page.locator('.access'), 'administrator');
+  await button(page, 'Delete').click();
+  await says(page, '2 people lose the role “administrator”: Ann Lee and Dee Orr.');
+  await button(page, 'Delete the group').click();
+  await has(page, '1 group');
+  assert.deepEqual(await get(`${ACME}/refusals`), []);
+  await show(page, 'users/4');
+  await has(page, 'Because the group Admins, which the user was in through a subgroup, was changed or deleted.');
 }
 
 async function rolesAndRules() {
@@ -165,8 +184,8 @@ async function meetsConflicts(page) {
 }
 
 async function rolesChangedMeanwhile() {
-  const {group} = await acme({live: false});
-  await group('Finance', ['1']);
+  const {scim, group} = await acme({live: false});
+  await group('Finance', ['1'], '00g-finance');
   const staff = await open({hash: 'directories/acme/roles'});
   await meetsConflicts(staff);
   await show(staff, 'groups/g1');
@@ -177,6 +196,20 @@ async function rolesChangedMeanwhile() {
   const page = await openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'acme', may_map: true})).url);
   await openStep(page, 'Give roles');
   await meetsConflicts(page);
+
+  // The roles of a deleted group wait for its return, and can change meanwhile too.
+  await send('POST', `${ACME}/roles`, {name: '_auditor'});
+  await map('g1', '_auditor', 'manager');
+  await scim('DELETE', '/Groups/g1');
+  await button(page, 'Forget roles of Finance').click();
+  await says(page, 'no longer get “_auditor” and “Manager” back');
+  await send('DELETE', `${ACME}/roles/_auditor?unmap=true`);
+  await button(page, 'Forget the roles').click();
+  await says(page, 'nothing was forgotten');
+  await says(page, 'no longer get “Manager” back');
+  await button(page, 'Forget the roles').click();
+  await dialog(page).waitFor({state: 'detached'});
+  assert.deepEqual(await get(`${ACME}/mappings?waiting=true`), []);
 }
 
 async function newMember() {

@@ -70,7 +70,7 @@ export async function users() {
   assert.equal(await page.locator('main img').count(), 0);
   const before = await scim('GET', '/Users/2');
   await act(page, 'Edit', {'User name': 'ANN'}, 'Save');
-  await has(dialog(page), /Not done.*userName/);
+  await has(dialog(page), 'Check “User name”. The user 1 has it already');
   await field(page, 'User name').fill('ez');
   await field(page, 'Email').fill('emile');
   await page.keyboard.press('Enter');

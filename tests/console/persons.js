@@ -90,7 +90,10 @@ async function keptOut() {
   await has(page, 'Created by idp');
   await lacks(page, 'This person');
   await show(page, 'users/1');
-  await link(page, 'See the failed requests').waitFor();
+  await link(page, 'See the failed requests').click();
+  await has(page, /^1 found/);
+  await show(page, 'users/1');
+  await has(page, 'The provider tried to remove');
   await act(page, 'Deactivate', {}, 'Deactivate the user');
   await lacks(page, 'The provider tried to remove');
 }

@@ -66,7 +66,7 @@ function causeInWords({type, directory, data: {cause}}, open) {
   const causes = {
     going_live: [type === 'user.deactivated' ? 'the directory went live, and the provider had not sent this person' : 'the directory went live'],
     mapping: ['the roles of the group ', group, ' were changed'],
-    group: ['the group ', group, ' was deleted, or its subgroups changed'],
+    group: ['the group ', group, ', which the user was in through a subgroup, was changed or deleted'],
     default_role: ['the default role was changed'],
     rules: ['the rules for roles were changed'],
     role_deleted: ['a role was deleted'],

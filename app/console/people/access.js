@@ -68,7 +68,8 @@ export function groupRoles({directory, id, signal}) {
     }
     update(container, [sources, roles], () => [make('h2', null, 'Roles of its members'),
       !sources ? quiet('The roles cannot be read at the moment.')
-        : names.length === 0 ? quiet('This group gives no role.') : make('ul', {class: 'plain'}, ...names.map(item))]);
+        : sources.length === 0 ? quiet('Your token can read the roles only of groups with an active user.')
+          : names.length === 0 ? quiet('This group gives no role.') : make('ul', {class: 'plain'}, ...names.map(item))]);
   }, 5000);
   return container;
 }

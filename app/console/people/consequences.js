@@ -19,7 +19,7 @@ export const userLosses = (directory, id) => lossNotice(directory, async () => {
  * @param {string} directory @param {string} id @param {string} [member] is a user or a group, or missing for a deletion.
  */
 export const groupLosses = (directory, id, member) => lossNotice(directory, async () => {
-  const [{info, roles}, lineage, user] = await Promise.all([askOverview(directory), askLineage(directory, id),
+  const [{info, roles}, lineage, user] = await Promise.all([askOverview(directory), askLineage(directory, id, true),
     member && !member.startsWith('g') ? askAccess(directory, member) : undefined]);
   if (!roles.ok || !lineage || user?.ok === false)
     return null;

@@ -1,14 +1,15 @@
 // The groups that contain a group. Its members have the roles of all of them.
 
-import {ask} from '../parts/api.js';
+import {ask, askPages} from '../parts/api.js';
 import {findResources, resourcePath} from './resources.js';
+import {who} from '../session.js';
 
-/** @typedef {import('../directory/roles/mappings.js').Group} Group */
+/** @typedef {{id: string, displayName: string, roles: string[], groups?: number}} Group `groups` counts the subgroups, if that is known. */
 
 /** Each of these groups costs a request, and a filter may have 4 KiB. */
 const LINEAGE_MAX = 100;
 
-/** Returns a group with its roles and sizes, which even a `read` token may ask for. @param {string} directory @param {string} id */
+/** Returns a group with its roles and sizes. @param {string} directory @param {string} id */
 async function askSummary(directory, id) {
   const before = Number(id.slice(1)) - 1;
   const {ok, body} = await ask(`/directories/${directory}/groups?limit=1${before > 0 ? `&after=g${before}` : ''}`);
@@ -16,10 +17,33 @@ async function askSummary(directory, id) {
 }
 
 /**
- * Returns a group, and then those that contain it, nearest first. Returns null after a failure, or if they are too many.
- * @param {string} directory @param {string} id
+ * Returns the groups of one active user who is in a group, none if no such user is found, or null after a failure.
+ * @param {string} directory @param {string} id @param {boolean} isThorough also searches the subgroups, which reads all users.
+ * @returns {Promise<Group[] | null>}
  */
-export async function askLineage(directory, id) {
+async function askGroupsOfMember(directory, id, isThorough) {
+  const {answer, items: [user]} = await findResources(directory, 'Users', `groups eq "${id}" and active eq true`)('', 0, 1);
+  if (user)
+    return (await ask(`/directories/${directory}/access?id=${user.id}`)).body.groups ?? null;
+  if (!answer.ok || !isThorough)
+    return answer.ok ? [] : null;
+  /** @type {import('./access.js').Access | undefined} */
+  let member;
+  const {ok} = await askPages(`/directories/${directory}/access-list?limit=1000`, ({users}) => {
+    member = users.find((/** @type {import('./access.js').Access} */ {groups}) => groups.some(group => group.id === id));
+    return !member;
+  });
+  return ok ? member?.groups ?? [] : null;
+}
+
+/**
+ * Returns a group, and then those that contain it, nearest first. Returns null after a failure, or if they are too many.
+ *
+ * The server takes a `write` token's request for /groups as that of a provider with a wrong URL, and would show the connection as blocked.
+ * So such a token learns the roles from a member, and gets an empty list if it finds none.
+ * @param {string} directory @param {string} id @param {boolean} [isThorough] looks for that member in the subgroups too.
+ */
+export async function askLineage(directory, id, isThorough = false) {
   const ids = [id];
   for (let level = [id]; level.length > 0;) {
     const {answer, items} = await findResources(directory, 'Groups', level.map(it => `members eq "${it}"`).join(' or '))('', 0, LINEAGE_MAX);
@@ -27,7 +51,10 @@ export async function askLineage(directory, id) {
     if (!answer.ok || ids.push(...level) >= LINEAGE_MAX)
       return null;
   }
-  const groups = await Promise.all(ids.map(it => askSummary(directory, it)));
+  const known = who.role === 'write' ? await askGroupsOfMember(directory, id, isThorough) : undefined;
+  if (known === null || known?.length === 0)
+    return known;
+  const groups = await Promise.all(ids.map(it => known ? known.find(group => group.id === it) ?? null : askSummary(directory, it)));
   return groups.every(group => group !== null) ? groups : null;
 }
 
@@ -35,7 +62,7 @@ export async function askLineage(directory, id) {
 export async function askSubgroups(directory, groups) {
   /** @type {Map<string, string[]>} */
   const subgroups = new Map(groups.map(({id}) => [id, []]));
-  for (const {id} of groups.filter(group => group.groups > 0)) {
+  for (const {id} of groups.filter(group => group.groups !== 0)) {
     const {ok, body} = await ask(`${resourcePath(directory, 'Groups', id)}?attributes=members`, {timeout: 60000});
     if (!ok)
       return null;
