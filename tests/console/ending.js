@@ -98,6 +98,7 @@ export async function rehearsedRemoval() {
   await button(dialog(page), 'Cancel').click();
   await report(0);
   await lacks(step, /still had access|not yet confirmed/);
+  await scim('POST', '/Users', person('cy'));
   for (const id of [1, 2])
     await scim('PATCH', `/Users/${id}`, replace('active', false));
   await has(step, /deactivated test@acme\.test on .* also removed bob@acme\.test, ann@acme\.test\./i);
