@@ -119,7 +119,7 @@ function rolelessInWords(choices, everybody) {
 async function peopleNotice(choices, domains) {
   const mayLackRoles = !choices.defaultRole && choices.roles.length > 0;
   if (!mayLackRoles && !domains)
-    return false;
+    return undefined;
   const logins = (/** @type {import('./roles/roster.js').Person[] | null} */ people) => domains ? loginsInWords(choices.info.name, domains, people) : [];
   const element = make('div', {role: 'status'}, ...logins([]), make('p', null, `Counting the people without a ${domains ? 'login' : 'role'} …`));
   let isLate = false;
