@@ -26,7 +26,7 @@ export async function openAs(role, base) {
   await page.locator('#token-open').dispatchEvent('click');
   await field(page, 'Token').fill(token);
   await page.keyboard.press('Enter');
-  await has(page, `Signed in as sam (${role})`);
+  await has(page.locator('#who'), new RegExp(`sam\\W+${role}`));   // During an upgrade, the last release may word this.
   await link(page, 'Go to the start').click();
   await titled(page, 'Directories');
   page.on('response', response => /\/(cluster|metrics)$/.test(response.url()) || assert.notEqual(response.status(), 403, response.url()));
