@@ -34,6 +34,7 @@ def _sequence(number: int, warnings: list[int]) -> int:
 
 def _event(event: Object, warnings: list[int]) -> list:
     data = dict(event["data"])
+    data.pop("cause", None)  # The libraries do not read it, so the fakes omit it.
     resource = data.pop("resource", {})
     if event["type"].startswith("user."):
         data["resource"] = {name: resource[name] for name in resource.keys() - {"meta", "schemas"}}
