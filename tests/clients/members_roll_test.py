@@ -53,6 +53,7 @@ def test_a_quiet_run_costs_no_more_because_of_the_list(company):
     same(company.report()["totals"], {"domain": 1, "removed": 1, "unverified": 1})
     reporting, silent = Gateway(), Gateway(report=False)
     statements = []
+    company.app.call("close")  # The counts arrive only when all connections have ended.
     for gateway in reporting, silent:
         gateway.app.call("catch_up")
         gateway.paths.clear()
