@@ -154,6 +154,31 @@ async function saysWhatRevokingLoses() {
   await has(dialog(page), 'That token is wrong, has expired, or was revoked.');
 }
 
+async function goesByTheServersClock() {
+  await alder();
+  const page = await openAs('admin'), DAY_MS = 86400e3;
+  await page.clock.setSystemTime(Date.now() + 40 * DAY_MS);
+  await go(page, 'Tokens');
+  await has(rows(page), 'okta');
+  await button(page, 'Create token').click();
+  await field(page, 'Name').fill('monthly');
+  await page.getByLabel('Expires').selectOption('In 30 days');
+  await button(page, 'Create the token').click();
+  await button(page, 'Done').click();
+  const [{expires}] = await get('/tokens?search=monthly');
+  assert.equal(Math.round((Date.parse(expires) - Date.now()) / DAY_MS), 30);
+  await has(rows(page), 'monthly');
+  assert.equal(await rows(page).locator('.badge').count(), 0);
+
+  // A token expires while the list is open. Revoking it then takes nothing from its customer.
+  await send('POST', '/directories', {name: 'birch'});
+  const {id} = await send('POST', '/tokens', {name: 'brief', role: 'write', directory: 'birch', expires: new Date(Date.now() + 8000)});
+  await has(row(page, 'brief'), /^expired$/);
+  await button(page, `Revoke token ${id}, brief`).click();
+  await has(dialog(page), 'This cannot be undone.');
+  assert.equal(await dialog(page).getByText('the only token').count(), 0);
+}
+
 async function speaksOfFields() {
   const page = await open({hash: 'directories/alder'});
   for (const tab of ['', '/users', '/groups']) {
@@ -175,4 +200,4 @@ async function speaksOfFields() {
   await has(dialog(page), 'Check “Name”. Another directory has this name.');
 }
 
-await run({staffIsNoProvider, coloursOfStates, findsAPerson, closesACustomer, saysWhatRevokingLoses, speaksOfFields}[process.argv[2]]);
+await run({staffIsNoProvider, coloursOfStates, findsAPerson, closesACustomer, saysWhatRevokingLoses, goesByTheServersClock, speaksOfFields}[process.argv[2]]);

@@ -46,7 +46,7 @@ async function revoke(token, reload) {
   if (isAsking)   // This is the second click of a double click.
     return;
   isAsking = true;
-  const isLink = token.role === 'setup', loss = token.role === 'write' && await askLoss(token);
+  const isLink = token.role === 'setup', loss = token.role === 'write' && !hasExpired(token, serverNow()) && await askLoss(token);
   isAsking = false;
   writeDialog({
     title: [`Revoke ${titleOf(token)}?`], action: `Revoke the ${nounOf(token)}`, danger: true,
@@ -160,7 +160,7 @@ function create(directory, reload) {
   const bound = make('input', {...DIRECTORY_FIELD, placeholder: 'All directories', value: directory});
   const role = select(['read', 'read: for an application'], ['write', 'write: for a provider'],
     ...directory ? [] : [['support', 'support: for helping customers'], ['admin', 'admin: for everything']]);
-  const days = select(['', 'Never'], ['1', 'In a day'], ['30', 'In 30 days'], ['365', 'In a year']), now = Date.now();
+  const days = select(['', 'Never'], ['1', 'In a day'], ['30', 'In 30 days'], ['365', 'In a year']), now = serverNow();
   role.value = directory ? 'write' : 'read';
   writeDialog({
     title: ['Create a token'], action: 'Create the token',
@@ -185,8 +185,13 @@ function create(directory, reload) {
  * @param {import('../parts/page.js').View} view @param {string} directory is empty for all tokens.
  */
 export function tokenList(view, directory) {
-  const find = directory ? findInAll(`/tokens?directory=${directory}`, token => token.name, token => token.directory === directory)
+  const search = directory ? findInAll(`/tokens?directory=${directory}`, token => token.name, token => token.directory === directory)
     : findInOverview('/tokens');
+  /** A row is made again only when its item changes, so the item says whether it has expired. @type {typeof search} */
+  async function find(...page) {
+    const found = await search(...page);
+    return {...found, items: found.items.map(token => ({...token, isExpired: hasExpired(token, serverNow())}))};
+  }
   /** @param {string} verb @param {typeof rotate} action @param {Token} token */
   const act = (verb, action, token) => tokenButton(verb, token, () => action(token, tokens.reload));
   // On a directory's page, the search in the URL is that of the refusals.
@@ -195,7 +200,7 @@ export function tokenList(view, directory) {
     everyMs: 5000,
     columns: [
       {title: 'Name', cell: token => make('div', {class: 'two'},
-        make('div', null, token.name, hasExpired(token, serverNow()) ? badge('expired', 'bad')
+        make('div', null, token.name, token.isExpired ? badge('expired', 'bad')
           : token.role !== 'setup' && token.name !== OWN_TOKEN && expiresSoon(token, serverNow()) && badge('expires soon', 'warn')),
         make('small', null, token.name === OWN_TOKEN ? 'used by a console where nobody has signed in'
           : `${token.role === 'setup' ? 'set-up link' : token.role} in ${token.directory ?? 'all directories'}${token.may_map ? ', may give roles and go live' : ''}`))},
