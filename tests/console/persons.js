@@ -109,9 +109,9 @@ async function exportCsv(page, separator) {
 async function spreadsheetOfUsers() {
   await send('POST', '/roles', {name: 'member'});
   const scim = await acme({default_role: 'member'});
-  for (const user of [{userName: '004711'}, {userName: 'm@acme.example', displayName: 'March 1'}, {userName: 'gone', displayName: 'True', active: false}])
+  for (const user of [{userName: '004711'}, {userName: 'm@acme.example', displayName: 'March 1'}, {userName: 'e12345', displayName: 'True', active: false}])
     await scim('POST', '/Users', user);
-  const all = ['"1","\'004711","","yes","\'004711"', '"2","\'March 1","m@acme.example","yes","m@acme.example"', '"3","\'True","","no","gone"'];
+  const all = ['"1","\'004711","","yes","\'004711"', '"2","\'March 1","m@acme.example","yes","m@acme.example"', '"3","\'True","","no","e12345"'];
   const page = await open({hash: 'directories/acme/users'});
   await has(page, '3 users');
   assert.deepEqual(await exportCsv(page, ','), ['\ufeff"id","name","email","active","userName"', ...all]);
@@ -120,6 +120,10 @@ async function spreadsheetOfUsers() {
   await send('POST', '/directories', {name: 'copy'});
   shell('"$ROLLCALL_BIN/rollcallctl" import $D/users.csv --directory copy --socket $D/node-1/raft.sock 2>&1');
   assert.equal((await get('/directories/copy')).active_users, 2);
+  for (const [id, name, userName] of [[1, '004711', '004711'], [3, 'True', 'e12345']]) {
+    const {user} = await get(`/directories/copy/access?id=${id}`);
+    assert.deepEqual([user.name, user.userName], [name, userName]);
+  }
 
   await page.getByLabel('Which users').selectOption('Deactivated users');
   assert.deepEqual((await exportCsv(page, ';')).slice(1), [all[2].replaceAll(',', ';')]);
