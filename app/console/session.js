@@ -19,8 +19,8 @@ export const seesDirectories = () => hasScim() && !who.directory;
 const STORED = 'rollcall-token';
 
 /**
- * Returns the tab's storage, if the token may outlast a reload there. Under a sub-path, the console shares its origin
- * with another application, whose scripts could read the token. A browser that blocks cookies also refuses the storage.
+ * Returns the tab's storage. Every page of this origin can read it, so the token goes there only on request, and never
+ * under a sub-path, where the origin is that of another application. A browser that blocks cookies refuses the storage.
  */
 function tabStorage() {
   try {
@@ -58,10 +58,11 @@ export async function identify() {
 export function askForToken(why, then) {
   if ($('token'))
     return;
-  const storage = tabStorage(), stays = make('input', {type: 'checkbox', checked: true});
+  const storage = tabStorage(), stays = make('input', {type: 'checkbox'});
   const input = make('input', {id: 'token', type: 'password', autocomplete: 'off'});
   const form = make('form', null, make('p', null, why), labelled('Token', input),
-    storage ? make('label', null, stays, 'Stay signed in while this tab is open')
+    storage ? make('div', {class: 'choices'}, make('label', null, stays, make('span', null, 'Stay signed in while this tab is open ',
+      make('small', null, 'Other pages of ', location.host, ' can then read the token in this tab.'))))
       : make('p', {class: 'quiet'}, 'Reloading the page signs you out.'),
     make('div', {class: 'actions'}, button('Cancel', () => dialog.close()), make('button', {class: 'primary'}, 'Sign in')));
   form.onsubmit = event => {

@@ -199,14 +199,15 @@ export async function token() {
   await has(page, 'Signed in as admin');
   assert.equal((await menu(page)).length, 11);
   const stored = () => page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]);
-  assert.deepEqual(await stored(), ['', 0, 1]);
-  await page.reload();
-  await has(page, 'Signed in as admin');
-  await button(page, 'Sign out').click();
-  await page.getByLabel('Stay signed in').uncheck();
-  await type(admin, false);
-  await has(page, 'Signed in as admin');
   assert.deepEqual(await stored(), ['', 0, 0]);
   await page.reload();
   await has(dialog(page), 'Enter your token to continue.');
+  await page.getByLabel('Stay signed in').check();
+  await type(admin, false);
+  await has(page, 'Signed in as admin');
+  await page.reload();
+  await has(page, 'Signed in as admin');
+  await button(page, 'Sign out').click();
+  await has(dialog(page), 'Enter your token to continue.');
+  assert.deepEqual(await stored(), ['', 0, 0]);
 }
