@@ -113,7 +113,7 @@ export async function connect() {
   await has(dialog(page), /deletes 1 user and 1 group.*Only a backup brings them back/);
   await has(dialog(page), /If your application receives webhooks.*removes this customer’s provisioned members/);
   await has(dialog(page), 'The name does not match.');
-  await field(page, 'Type its name to confirm').fill('acme');
+  await field(page, 'Type “acme” to confirm').fill('acme');
   await page.keyboard.press('Enter');
   await titled(page, 'Directories');
   await has(page, '1 directory');

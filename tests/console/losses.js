@@ -115,6 +115,8 @@ async function rolesAndRules() {
   await says(page, 'Dee Orr loses the role “Auditor”.');
   await cancel(page);
   await button(page, 'Default role').click();
+  await button(page, 'Save').click();   // Otherwise this would undo what somebody else has chosen meanwhile.
+  await says(page, 'Nothing is changed.');
   await page.getByRole('radio', {name: 'No role'}).check();
   await says(page, '3 people lose the role “Viewer”: Ann Lee, Bob Ray and Eve Poe. Nobody else has it.');
   await cancel(page);

@@ -91,7 +91,7 @@ export async function roles() {
 
   await button(page, 'Change roles of Engineering').click();
   await box(page, 'Admin').uncheck();
-  await has(dialog(page), /This is the last group with the role “.Admin.”. If you save, nobody/);
+  await has(dialog(page), /This is the last group with the role “.Admin.”. Afterwards, nobody/);
   await isForCustomers(page, 'dialog-setup-last-group');
   await button(page, 'Cancel').click();
   await send('PUT', '/directories/acme/mappings/g3', {roles: ['admin']});

@@ -124,10 +124,10 @@ async function chooseDefault({directory, signal}, reload) {
       isLost && nextDefault && make('p', null, `Whoever has no other role gets ${quotedTitle(roles.body, nextDefault)} instead.`));
   };
   writeDialog({
-    title: [`Default role of ${directory}`], action: 'Save',
+    title: ['Default role of ', named(info.body.display_name ?? directory)], action: 'Save',
     content: [make('p', null, 'Active users get it if no group or rule gives them a role. ',
       info.body.live === false ? rehearsalInWords(info.body) : 'So give the administrators’ group its role first.'), picker.element, effect],
-    call: () => ({path, method: 'PATCH', body: {default_role: picker.chosen()[0] || null}}),
+    call: () => picker.chosen()[0] === (old ?? '') ? 'Nothing is changed.' : {path, method: 'PATCH', body: {default_role: picker.chosen()[0] || null}},
     done() {
       toast('Saved.');
       reload();

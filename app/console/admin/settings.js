@@ -73,16 +73,16 @@ export function closeDirectory({name, display_name}, reload) {
 }
 
 /** @param {any} info */
-export function deleteDirectory({name: directory, users, groups}) {
+export function deleteDirectory({name: directory, display_name, users, groups}) {
   const name = make('input', {autocapitalize: 'none'});
   writeDialog({
-    title: [`Delete the directory ${directory}?`], action: 'Delete the directory', danger: true,
+    title: ['Delete the directory of ', named(display_name ?? directory), '?'], action: 'Delete the directory', danger: true,
     content: [make('p', null, `This deletes ${counted(users, 'user')} and ${counted(groups, 'group')}, with the directory’s tokens, roles and history. ` +
       'Only a backup brings them back. To only stop the provider, close the directory instead.'),
     make('p', {class: 'marked'}, 'If your application receives webhooks, Rollcall’s library removes this customer’s provisioned members from it, even owners. ' +
       'To keep them, disconnect the customer in your application first.'),
     make('p', null, 'Without webhooks, all members stay in your application, and people who leave are no longer removed.'),
-    labelled('Type its name to confirm', name)],
+    labelled(`Type “${directory}” to confirm`, name)],
     call: () => name.value.trim() === directory ? {path: `/directories/${directory}?confirm=${directory}`, method: 'DELETE'}
       : 'The name does not match.',
     done() {

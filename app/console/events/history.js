@@ -163,7 +163,7 @@ function timeField(text) {
 /** @param {View} view */
 export function historyPage(view) {
   const {root, directory, query, signal} = view;
-  const input = make('input', {type: 'search', maxlength: 256, value: query.get('q'),
+  const input = make('input', {type: 'search', class: 'long', maxlength: 256, value: query.get('q'),
     'aria-label': 'Find a deleted user', placeholder: 'A deleted user’s name, email or external ID'});
   const select = make('select', {'aria-label': 'Type of event'}, make('option', {value: ''}, 'All events'),
     ...Object.entries({...TYPES, [REMOVALS]: ['Users deactivated or deleted']}).map(

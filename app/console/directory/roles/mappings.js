@@ -77,7 +77,7 @@ function warningsOf(choices, noun, old, wanted) {
       : mapped.some(alsoGives) ? `No other group with the role ${title} has an active member`
         : `This is the last ${noun} with the role ${title}`;
     return sourcesInUse(choices).some(alsoGives) ? []
-      : `${cause}. If you save, ${name === defaultRole ? 'only people without another role' : 'nobody'} will have it.`;
+      : `${cause}. Afterwards, ${name === defaultRole ? 'only people without another role' : 'nobody'} will have it.`;
   });
 }
 
