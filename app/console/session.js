@@ -4,8 +4,9 @@ import {ask, base, hasToken, useToken} from './parts/api.js';
 import {labelled, openDialog} from './parts/dialog.js';
 import {$, button, make, setText} from './parts/page.js';
 
+const NOBODY = {name: null, role: '', directory: null};
 /** The answer of /whoami. @type {{name: string | null, role: string, directory: string | null}} */
-export const who = {name: null, role: '', directory: null};
+export const who = {...NOBODY};
 
 export const isAdmin = () => who.role === 'admin';
 /** Returns true if the token may create directories and links, dismiss warnings and start syncs. */
@@ -38,17 +39,24 @@ export const isSignedIn = () => hasToken() && !isRefused;
 
 function showSession() {
   setText($('who'), isRefused || who.name === null ? '' : `Signed in as ${who.name} (${who.role}${who.directory ? ` in ${who.directory}` : ''})`);
+  $('as-provider').hidden = who.role !== 'write' || !who.directory;
   setText($('token-open'), isSignedIn() ? 'Sign out' : 'Sign in');
+}
+
+/** Nothing is offered until /whoami has answered, because the last token's pages may ask what this one must not. @param {string} token */
+function switchTo(token) {
+  Object.assign(who, NOBODY);
+  useToken(token);
 }
 
 export function signOut() {
   tabStorage()?.removeItem(STORED);
-  useToken('');
+  switchTo('');
 }
 
 export async function identify() {
   const answer = await ask('/whoami');
-  Object.assign(who, answer.ok ? answer.body : {name: null, role: '', directory: null});
+  Object.assign(who, answer.ok ? answer.body : NOBODY);
   isRefused = answer.status === 401;
   showSession();
   return answer;
@@ -72,7 +80,7 @@ export function askForToken(why, then) {
     dialog.remove();
     if (stays.checked && token)
       storage?.setItem(STORED, token);
-    useToken(token);
+    switchTo(token);
     then();
   };
   const dialog = openDialog(['Sign in to the console'], form);

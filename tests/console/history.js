@@ -60,6 +60,7 @@ export async function bob() {
   await isAccessible(page, 'dialog-erase');
   assert.match(JSON.stringify(await get('/events?user=1')), /Berg/);
   await field(page, CONFIRM).fill('erase');
+  await lacks(dialog(page), 'Checking');
   await page.keyboard.press('Enter');
   await has(page.locator('h1'), 'erased');
   await tells(page, ['Erased by console-session', 'Deleted by idp', ...story.filter(line => !line.includes('→'))]);

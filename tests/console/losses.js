@@ -155,6 +155,66 @@ async function leaverAndReturn() {
   await says(page, 'The user is removed from the group “Everybody”.');
 }
 
+async function confirmedWhileCounting() {
+  await nestedAdmins();
+  const page = await open({hash: 'directories/acme/roles'}), writes = [];
+  let counting = Promise.withResolvers();
+  await page.route('**/access-list?*role=*', route => counting.promise.then(() => route.continue()));
+  page.on('request', request => request.method() !== 'GET' && request.url().includes(ACME) && writes.push(request.url()));
+  async function isHeldBack(action, loss) {
+    await button(dialog(page), action).press('Enter');
+    await says(page, 'still checking what would be lost');
+    assert.ok(await button(dialog(page), action).isDisabled());
+    counting.resolve();
+    await says(page, loss);
+    await lacks(page, 'still checking');
+    assert.ok(await button(dialog(page), action).isEnabled());
+    await cancel(page);
+    counting = Promise.withResolvers();
+  }
+  await button(page, 'Change roles of Admins').click();
+  await box(page, 'Administrator').uncheck();
+  await isHeldBack('Save', '3 people lose the role');
+  await show(page, 'groups/g3');
+  await titled(page, 'Admins');
+  await button(page, 'Delete').click();
+  await isHeldBack('Delete the group', '3 people lose the role');
+  await show(page, 'users/1');
+  await button(page, 'Deactivate').click();
+  await isHeldBack('Deactivate the user', 'Ann Lee loses the role');
+  assert.deepEqual(writes, []);
+
+  // A count that does not end keeps nobody from removing a leaver.
+  await button(page, 'Deactivate').click();
+  await says(page, 'This takes long.');
+  await isAccessible(page, 'dialog-counting');
+  await button(page, 'Deactivate the user').click();
+  await button(page, 'Reactivate').waitFor();
+}
+
+// The server takes a request for /groups with a provider's token for a wrong URL. The last token's page may still be reading.
+async function signsInAsProvider() {
+  await nestedAdmins();
+  const {token} = await send('POST', '/tokens', {name: 'editor', role: 'write', directory: 'acme'});
+  const page = await open({hash: 'directories/acme/users'}), lineage = Promise.withResolvers(), identity = Promise.withResolvers();
+  await titled(page, 'Users');
+  await page.route('**/Groups?filter=members*', route => lineage.promise.then(() => route.continue()));
+  await page.route('**/whoami', route => identity.promise.then(() => route.continue()));
+  await Promise.all([page.waitForRequest('**/Groups?filter=members*'), show(page, 'groups/g3')]);
+  await lacks(page, 'a token for a provider');
+  await button(page, 'Sign in').click();
+  await field(page, 'Token').fill(token);
+  await Promise.all([page.waitForRequest('**/whoami'), page.keyboard.press('Enter')]);
+  const next = page.waitForResponse(/\/groups\?|active%20eq/);
+  lineage.resolve();
+  assert.equal((await next).status(), 200);
+  identity.resolve();
+  await has(page, 'You are signed in with a token for a provider.');
+  await has(page.locator('.access'), 'administrator');
+  await isAccessible(page, 'as-provider');
+  assert.deepEqual(await get(`${ACME}/refusals`), []);
+}
+
 async function meetsConflicts(page) {
   await map('g1', 'approver');
   await button(page, 'Change roles of Finance').click();
@@ -235,4 +295,4 @@ async function newMember() {
   await has(page, 'has no groups yet');
 }
 
-await run({groupWithRole, leaverAndReturn, newMember, rolesAndRules, rolesChangedMeanwhile}[process.argv[2]]);
+await run({confirmedWhileCounting, groupWithRole, leaverAndReturn, newMember, rolesAndRules, rolesChangedMeanwhile, signsInAsProvider}[process.argv[2]]);

@@ -7,7 +7,7 @@ import {askReport, unconfirmedInWords, unremovableInWords} from './application.j
 import {titleOf} from './roles/catalogue.js';
 import {arrivedOf, askConnection} from './connection.js';
 import {attributesNotice} from './profiles/declared.js';
-import {openDialog, writeDialog} from '../parts/dialog.js';
+import {checkingNote, openDialog, writeDialog} from '../parts/dialog.js';
 import {askDomains} from './domains.js';
 import {findingList} from './findings.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence} from './keys.js';
@@ -121,7 +121,7 @@ async function peopleNotice(choices, domains) {
   if (!mayLackRoles && !domains)
     return undefined;
   const logins = (/** @type {import('./roles/roster.js').Person[] | null} */ people) => domains ? loginsInWords(choices.info.name, domains, people) : [];
-  const element = make('div', {role: 'status'}, ...logins([]), make('p', null, `Counting the people without a ${domains ? 'login' : 'role'} …`));
+  const element = make('div', {role: 'status'}, ...logins([]), checkingNote(`Counting the people without a ${domains ? 'login' : 'role'} …`));
   let isLate = false;
   const counting = askPeople(choices.info, () => !isLate || element.isConnected)
     .then(people => fill(element, mayLackRoles && rolelessInWords(choices, people), ...logins(people)));

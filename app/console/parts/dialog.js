@@ -9,6 +9,9 @@ import {button, curlFooter, fill, make, showCurl, toast} from './page.js';
  * @typedef {import('./page.js').Child} Child
  */
 
+const PATIENCE_MS = 10000;
+const CHECKING = 'Wait a moment: this dialog is still checking what would be lost.';
+
 let opened = 0;
 
 /** Opens a dialog, which is removed when it is closed. @param {Child[]} title @param {...Child} children */
@@ -23,6 +26,20 @@ export function openDialog(title, ...children) {
 
 /** @param {string} label @param {HTMLElement} input */
 export const labelled = (label, input) => make('label', null, label, input);
+
+/**
+ * Returns the note that stands in a dialog while it finds out what would be lost. The write waits until the note is gone.
+ * A large directory can take minutes to read, and a removal may be urgent, so the note lets the write go after a while.
+ * @param {string} text
+ */
+export function checkingNote(text) {
+  const note = make('p', {class: 'quiet checking'}, text);
+  setTimeout(() => {
+    note.className = 'marked';
+    note.append(' This takes long. If you go on without waiting, you will not see what is lost.');
+  }, PATIENCE_MS);
+  return note;
+}
 
 /**
  * If the server has refused one of the form's fields, this marks the field, and returns the fault in the form's words.
@@ -59,7 +76,19 @@ export function writeDialog({title, content, action, danger, call, done, conflic
   const warn = (/** @type {Child[]} */ ...children) => fill(notice, ...children).firstChild && notice.scrollIntoView({block: 'nearest'});
   const cancel = button('Cancel', () => dialog.close());
   const why = explainPlainly ?? (answer => explain(answer, true));
+  const confirm = make('button', {
+    class: danger ? 'danger' : 'primary',
+    // The second click of a double click that opened this dialog must not answer it.
+    onclick: (/** @type {MouseEvent} */ event) => event.detail < 2,
+  }, action);
+  const isChecking = () => form.querySelector('.checking') !== null;
   let key = '', isBusy = false;
+
+  function showChecking() {
+    confirm.ariaDisabled = isChecking() ? 'true' : null;
+    if (!isChecking() && notice.textContent === CHECKING)
+      warn();
+  }
 
   function showCall() {
     const request = call();
@@ -73,6 +102,8 @@ export function writeDialog({title, content, action, danger, call, done, conflic
     const request = call(), wasInDoubt = key !== '';
     if (typeof request === 'string')
       return void warn(request);
+    if (isChecking())
+      return void warn(CHECKING);
     if (isBusy)
       return;
     isBusy = true;
@@ -98,11 +129,8 @@ export function writeDialog({title, content, action, danger, call, done, conflic
   }
 
   const form = make('form', {autocomplete: 'off', novalidate: true}, ...content, notice, !explainPlainly && footer,
-    make('div', {class: 'actions'}, cancel, make('button', {
-      class: danger ? 'danger' : 'primary',
-      // The second click of a double click that opened this dialog must not answer it.
-      onclick: (/** @type {MouseEvent} */ event) => event.detail < 2,
-    }, action)));
+    make('div', {class: 'actions'}, cancel, confirm));
+  new MutationObserver(showChecking).observe(form, {childList: true, subtree: true});
   form.onsubmit = event => {
     event.preventDefault();
     submit();
@@ -114,6 +142,7 @@ export function writeDialog({title, content, action, danger, call, done, conflic
     showCall();
   };
   showCall();
+  showChecking();
   const dialog = openDialog(title, form);
   (form.querySelector('input') ?? cancel).focus();
   return {warn, submit, showCall};

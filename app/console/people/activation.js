@@ -3,7 +3,7 @@
 import {ask} from '../parts/api.js';
 import {inWords, quoted} from '../directory/roles/catalogue.js';
 import {userLosses} from './consequences.js';
-import {writeDialog} from '../parts/dialog.js';
+import {checkingNote, writeDialog} from '../parts/dialog.js';
 import {patch} from './editor.js';
 import {askPast} from '../events/history.js';
 import {button, fill, make, named, toast} from '../parts/page.js';
@@ -62,7 +62,7 @@ async function groupsOfReturner(view) {
 
 /** @param {Promise<Child[]>} reading */
 function whenRead(reading) {
-  const element = make('div', {role: 'status'}, make('p', {class: 'quiet'}, 'Checking the groups …'));
+  const element = make('div', {role: 'status'}, checkingNote('Checking the groups …'));
   reading.then(children => fill(element, ...children));
   return element;
 }

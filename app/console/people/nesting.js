@@ -2,7 +2,7 @@
 
 import {ask, askPages} from '../parts/api.js';
 import {findResources, resourcePath} from './resources.js';
-import {who} from '../session.js';
+import {maySupport, who} from '../session.js';
 
 /** @typedef {{id: string, displayName: string, roles: string[], groups?: number}} Group `groups` counts the subgroups, if that is known. */
 
@@ -51,7 +51,7 @@ export async function askLineage(directory, id, isThorough = false) {
     if (!answer.ok || ids.push(...level) >= LINEAGE_MAX)
       return null;
   }
-  const known = who.role === 'write' ? await askGroupsOfMember(directory, id, isThorough) : undefined;
+  const known = maySupport() || who.role === 'read' ? undefined : await askGroupsOfMember(directory, id, isThorough);
   if (known === null || known?.length === 0)
     return known;
   const groups = await Promise.all(ids.map(it => known ? known.find(group => group.id === it) ?? null : askSummary(directory, it)));

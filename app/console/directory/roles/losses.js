@@ -3,6 +3,7 @@
 
 import {askPages} from '../../parts/api.js';
 import {inWords, quotedTitle} from './catalogue.js';
+import {checkingNote} from '../../parts/dialog.js';
 import {counted, fill, make} from '../../parts/page.js';
 import {rolesOf} from './review.js';
 
@@ -120,7 +121,7 @@ export function editNotice(directory, scope) {
     const turn = ++turns;
     function showLines(/** @type {HTMLElement[]} */ losses, isCounting = false) {
       const lines = [...losses, ...warnings.map(text => make('p', null, text))];
-      fill(element, lines.length > 0 && make('div', {class: 'marked'}, ...lines), isCounting && make('p', {class: 'quiet'}, COUNTING));
+      fill(element, lines.length > 0 && make('div', {class: 'marked'}, ...lines), isCounting && checkingNote(COUNTING));
     }
     showLines([], Boolean(change));
     if (!change)
@@ -139,7 +140,7 @@ export function editNotice(directory, scope) {
 export function lossNotice(directory, askScope) {
   const element = make('div', {role: 'status'});
   async function reload() {
-    fill(element, make('p', {class: 'quiet'}, COUNTING));
+    fill(element, checkingNote(COUNTING));
     const scope = await askScope(), holders = scope && await askHolders(directory, scope, () => element.isConnected);
     const lines = scope && holders ? lossesInWords(scope, holders, scope.change) : [make('p', null, NOT_COUNTED)];
     fill(element, lines.length > 0 ? make('div', {class: 'marked'}, ...lines)
