@@ -13,6 +13,8 @@ VERBS = {"POST": "created", "PATCH": "updated", "DELETE": "deleted", "rotate": "
          "close": "closed"}
 # These also happen without a request of their own.
 INCIDENTAL = ("mapping.deleted", "token.loaded", "webhook.paused", "source.proved")
+# This one needs an open refusal, which a worker may note only after the request.
+INCIDENTAL += ("directory.settled",)
 NO_SETTINGS = {"displayName", "externalId", "mass_removal", "paused_by", "sequence"}
 
 

@@ -3,10 +3,11 @@
  * request, for a retry with the same Idempotency-Key, or for a write that changes no setting.
  * `before` and `after` are equal if only a secret changed. These are the actions:
  *
- * directory.created, .updated, .deleted, .loaded, .reclaimed, .keys_released
+ * directory.created, .updated, .deleted, .loaded, .reclaimed, .keys_released, .closed, .settled
  *     One record of a deletion stands for the tokens, mappings and source too, and one of a load
  *     for the mappings and source. When keys are released, each revoked token and a disconnected
- *     source get records of their own.
+ *     source get records of their own, and so they do when it is closed. `settled` is the dismissal
+ *     of `refused` while that warning did not stand, but refusals were open or people unknown.
  * warning.dismissed
  *     `before` is the directory, with that warning in `warnings`.
  * token.created, .deleted, .loaded
