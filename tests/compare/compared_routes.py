@@ -8,6 +8,7 @@ from local_stack import ROOT
 from openapi import Document
 from scim import ENTERPRISE, USER, patch_body
 from twins import BY_NAME
+from waiting import wait_until
 from web import bearer
 
 sys.path.append(str(ROOT / "tests/e2e/api"))
@@ -95,6 +96,15 @@ def patch_in_every_way(twins):
              {"Operations": [{"op": op, "value": {"active": False, path: value}}]})
 
 
+def await_notes(twins, send):
+    """Some reads had a wrong URL. If their token is revoked before a worker has noted them, they
+    raise `cut_off`, so that warning would depend on timing."""
+    send("life", "DELETE", "/Users/99")
+    for side in twins.sides:
+        wait_until(lambda: any(one["path"].endswith("/Users/99") for one in
+                               side.ask("GET", "/directories/life/refusals")["body"]))
+
+
 def live_through_a_customer(twins, document):
     def ask(method, path, body=None):
         twins.ask("life", method, "/directories/life" + path, body)
@@ -117,6 +127,7 @@ def live_through_a_customer(twins, document):
     for path in "/ServiceProviderConfig", "/Schemas", "/ResourceTypes", "/Groups", "/Users/1":
         send("life", "GET", path)
     read_everything(twins, document, "life")
+    await_notes(twins, send)
     ask("POST", "/release-keys", {})
     twins.contents("released keys", "life")
 
