@@ -225,6 +225,11 @@ void notes_set_subject(struct noted *noted, struct bytes name)
     copy_text(noted->subject, sizeof(noted->subject), name);
 }
 
+void notes_set_email(struct noted *noted, struct bytes email)
+{
+    copy_text(noted->email, sizeof(noted->email), email);
+}
+
 void notes_read_body(struct exchange *x)
 {
     const struct request *request = &x->request;
@@ -362,6 +367,8 @@ static struct note_facts facts_of_refusal(const struct exchange *x, unsigned sta
         facts.holder = x->noted.holder;
         facts.key_hash = x->noted.key_hash;
     }
+    if (status >= 400 && (facts.flags & NOTE_WRITER) != 0)
+        facts.email = bytes_of_text(x->noted.email);
     bool is_elsewhere = !is_own || request->astray || !reaches_resources(request);
     if (status == 404 && is_elsewhere && flags_of_token(x) != 0 &&
         note_path_names_resources(request->path)) {

@@ -8,6 +8,7 @@
 
 #include "app/shared/node/node_client.h"
 #include "raft/directory/protocol/note.h"
+#include "raft/directory/protocol/user.h"
 
 #define NOTES_ENTRY_BYTES (32u << 10)
 #define NOTES_PAUSE_MS    1000u
@@ -29,6 +30,7 @@ struct noted {
     char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* the directory that the token is bound to */
     char scim_type[NOTE_WORD_BYTES_MAX + 1];
     char detail[NOTE_DETAIL_BYTES_MAX + 1];
+    char email[USER_EMAIL_BYTES_MAX + 1]; /* as in struct note_facts */
     char subject[NOTE_SUBJECT_BYTES_MAX + 1];
 };
 
@@ -41,6 +43,7 @@ void notes_explain(struct noted *noted, unsigned status, const char *scim_type, 
  */
 void notes_explain_upload(struct exchange *x, unsigned status, const char *detail);
 void notes_set_subject(struct noted *noted, struct bytes name);
+void notes_set_email(struct noted *noted, struct bytes email);
 /* Records whether the body deactivates a user, because the body is gone when the note is made. */
 void notes_read_body(struct exchange *x);
 

@@ -7,6 +7,7 @@
 #include "raft/directory/history/note_time.h"
 #include "raft/directory/history/open_refusals.h"
 #include "raft/directory/protocol/warning.h"
+#include "raft/directory/scim/matching.h"
 
 static void store(struct state_view *view, struct connection_row connection)
 {
@@ -159,6 +160,8 @@ bool connection_take_note(struct applying *entry, struct directory_row *director
         .cause = has_failed ? cause_of(&note->refusal, facts, &sender) : REFUSED_OTHER};
     if (!ret_verdict->is_of_provider)
         return true;
+    if (facts.email.len > 0 && matching_applies(view, directory->number))
+        ret_verdict->unmatched = matching_find_unclaimed(view, directory->number, facts.email);
     uint64_t time_us = note->refusal.time_us;
     if (time_us / 1000 > entry->clock_ms) /* The worker's clock is ahead. */
         time_us = entry->clock_ms * 1000 + 999;
@@ -198,12 +201,18 @@ void connection_close(struct state_view *view, uint64_t directory)
 
 /* --- upgrades and loads ----------------------------------------------------------------------- */
 
-/* Returns the token that has worked last, or else an unbound one that has written, or zeros. */
-static struct token_row last_worker(const struct state_view *view, struct bytes name,
-                                    uint64_t writer)
+/* Returns the token that has worked last, or else an unbound one that has written, or zeros. After
+ * a Google run, `writer` is the id of whichever token was created next. */
+static struct token_row last_worker(const struct state_view *view,
+                                    const struct directory_row *directory, uint64_t writer)
 {
+    struct bytes name = directory->name;
     struct row row = ROW(TABLE_TOKENS, token, .id = writer);
-    bool is_unbound = view_get(view, &row) && row.token.directory.len == 0;
+    bool is_unbound =
+        view_get(view, &row) && row.token.directory.len == 0 &&
+        provider_kind_of(view, directory,
+                         (struct provider_token){writer, row.token.name, row.token.role, false}) !=
+            PROVIDER_NONE;
     struct token_row last = is_unbound ? row.token : (struct token_row){0};
     for (row.token.id = 0; (row.token.id = provider_next_bound(view, name, row.token.id)) != 0;)
         if (view_get(view, &row) && row.token.worked_ms > last.worked_ms)
@@ -219,7 +228,7 @@ static struct warning_values cut_of(const struct profile_row *profile)
 static void adopt_token(const struct state_view *view, const struct directory_row *directory,
                         const struct profile_row *profile, struct connection_row *connection)
 {
-    struct token_row last = last_worker(view, directory->name, profile->writer);
+    struct token_row last = last_worker(view, directory, profile->writer);
     struct provider_token token = {last.id, last.name, TOKEN_WRITE, last.directory.len > 0};
     uint64_t passed_ms = last.worked_ms != 0 ? last.worked_ms : profile->request_ms;
     connection->passed_us = 1000 * passed_ms;

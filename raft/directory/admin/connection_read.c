@@ -6,6 +6,7 @@
 #include "raft/directory/history/refusals.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/scim/matching.h"
+#include "raft/directory/store/person.h"
 
 bool connection_row_valid(const struct connection_row *row)
 {
@@ -29,6 +30,14 @@ static bool contains(const uint64_t *ids, size_t count, uint64_t id)
     return false;
 }
 
+/* Returns the unmatched user whom a refused creation has named by its userName or email, or 0. */
+static uint64_t unmatched_of(const struct state_view *view, const struct refusal_row *refusal)
+{
+    uint64_t id = matching_find_unclaimed(view, refusal->directory, refusal->subject);
+    struct row row = ROW(TABLE_USERS, user, refusal->directory, .id = refusal->holder);
+    return id == 0 && view_get(view, &row) && person_is_unclaimed(&row.user) ? row.user.id : id;
+}
+
 size_t connection_find_refused(const struct state_view *view, uint64_t directory, uint64_t now_ms,
                                uint64_t ret_ids[static NOTE_REFUSALS_MAX])
 {
@@ -39,7 +48,7 @@ size_t connection_find_refused(const struct state_view *view, uint64_t directory
     while (count < NOTE_REFUSALS_MAX && view_next(&cursor, &row)) {
         if (!open_refusals_is_creation(&row.refusal, now_ms))
             continue;
-        uint64_t id = matching_find_unclaimed(view, directory, row.refusal.subject);
+        uint64_t id = unmatched_of(view, &row.refusal);
         if (id != 0 && !contains(ret_ids, count, id))
             ret_ids[count++] = id;
     }

@@ -34,6 +34,7 @@ struct refusal_verdict {
     bool is_of_provider; /* The provider sent it, with a token that is not superseded. */
     bool has_source;
     enum refusal_cause cause;
+    uint64_t unmatched; /* the user whom a refused creation would have matched by email, or 0 */
 };
 
 /* Sets `standing` and `target` in the row of the provider's refusal, which `note` reports. */

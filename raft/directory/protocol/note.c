@@ -28,9 +28,11 @@ void note_put_with_facts(struct writer *out, struct note note, struct note_facts
     struct refusal carrier = {.time_us = facts.holder,
                               .count = facts.key_hash,
                               .ref = facts.flags | (uint64_t)facts.cause << CAUSE_SHIFT,
+                              .detail = facts.email,
                               .token = facts.secret,
                               .subject = facts.other_secret};
-    if (carrier.ref != 0 || facts.secret.len + facts.other_secret.len > 0 || facts.holder != 0)
+    if (carrier.ref != 0 || facts.holder != 0 ||
+        facts.secret.len + facts.other_secret.len + facts.email.len > 0)
         put_note(out, (struct note){.refusal = carrier});
     put_note(out, note);
 }
@@ -49,6 +51,8 @@ struct note note_get_with_facts(struct reader *in, struct note_facts *ret_facts)
         ret_facts->secret = first.refusal.token;
     if (first.refusal.subject.len == TOKEN_HASH_BYTES)
         ret_facts->other_secret = first.refusal.subject;
+    if (user_email_valid(first.refusal.detail))
+        ret_facts->email = first.refusal.detail;
     return get_note(in);
 }
 

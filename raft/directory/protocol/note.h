@@ -33,8 +33,8 @@ enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS }
  *  - In a list of refusals, `ref` holds a struct refusal_summary.
  *  - The extra note that encodes a struct note_facts describes no request. Its `time_us` is the
  *    facts' `holder` (a user's id), `count` is their `key_hash`, `ref` has their `flags` and above
- *    those their `cause`, `token` is their `secret`, and `subject` is their `other_secret`. Log
- *    entries have this encoding, so it must not change.
+ *    those their `cause`, `token` is their `secret`, `subject` is their `other_secret`, and
+ *    `detail` is their `email`. Log entries have this encoding, so it must not change.
  */
 #define REFUSAL_FIELDS(F) \
     F(u64, time_us) F(u64, count) F(u16, status) F(u64, ref) F(bytes, method) F(bytes, path) \
@@ -101,7 +101,8 @@ enum note_flag {
  * on.
  *
  * From FORMAT_CONNECTION on, `other_secret` is the hash of the replicated token of any other failed
- * request, and `cause` is what the worker knows of the failure.
+ * request, and `cause` is what the worker knows of the failure. `email` is the main email of a user
+ * whose creation has failed. It is not stored.
  */
 struct note_facts {
     uint64_t flags;
@@ -109,8 +110,9 @@ struct note_facts {
     uint64_t holder, key_hash;
     struct bytes other_secret;
     enum refusal_cause cause;
+    struct bytes email;
 };
-#define NOTE_FACTS_BYTES_MAX 128u
+#define NOTE_FACTS_BYTES_MAX 384u
 void note_put_with_facts(struct writer *out, struct note note, struct note_facts facts);
 struct note note_get_with_facts(struct reader *in, struct note_facts *ret_facts);
 /* Returns a hash of the document's externalId, or 0 if it has none. */

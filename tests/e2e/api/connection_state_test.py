@@ -410,7 +410,32 @@ def test_going_live_waits_for_a_refused_creation(d):
     same(_refused_live(d, _list_index(d)), "/problems/creation-refused")
     same(hire(d, "ann"), ann)
     same(_refused_live(d, _list_index(d)), "/problems/creation-refused")
-    ask(204, "DELETE", d.root + "/warnings/refused", None, bearer(d, "setup", may_map=True))
+    link = bearer(d, "setup", may_map=True)
+    for _ in range(2):
+        ask(204, "DELETE", d.root + "/warnings/refused", None, link)
+    records = ask(200, "GET", f"/audit?directory={name_of(d)}")["records"]
+    same([one["action"] for one in records[-2:]], ["token.created", "directory.settled"])
+    same(records[-1]["actor"], "setup")
+    configure(d, live=True, seen=_list_index(d))
+
+
+@on_timeline
+def test_a_refused_creation_names_the_user_with_its_email(d):
+    d = new_directory(live=False)
+    ann, bob, _ = (account(d, f"{name}@x.example") for name in ("ann", "bob", "cy"))
+    other = {"value": "cy@x.example", "type": "home"}
+    d.send(400, "POST", "/Users", {
+        "userName": "a1", "emails": [other, {"value": "Ann@x.example", "primary": True}]})
+    d.send(400, "POST", "/Users", {
+        "userName": "b1", "externalId": "key-bob", "active": "?",
+        "emails": [other, {"value": "bob@x.example", "type": "work"}]})
+    people = [_person(ann, "ann", "creation"), _person(bob, "bob", "creation")]
+    _is(d, "attention", "refused_recently", people=people)
+    same(hire(d, "ann"), ann)
+    _is(d, "attention", "refused_recently", people=people[1:])
+    same(_refused_live(d, _list_index(d)), "/problems/creation-refused")
+    ask(204, "DELETE", f"{d.root}/users/{bob}?erase=true")
+    same(_refusals(d), [("missing_external_id", True)])
     configure(d, live=True, seen=_list_index(d))
 
 

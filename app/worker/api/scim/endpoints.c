@@ -247,6 +247,42 @@ static void note_skipped(struct exchange *x, uint32_t count)
     x->noted.cause = REFUSED_SKIPPED_MEMBERS;
 }
 
+static bool is_member(struct json_member member, const char *name)
+{
+    return attribute_name_is(bytes_of(member.key.at + 1, member.key.len - 2), name);
+}
+
+/* A creation can match an unmatched user by its email, so a refusal must name that too. This
+ * remembers the primary email, or else the one for work, or else the first. */
+static void note_email(struct exchange *x, struct bytes emails)
+{
+    uint8_t text[USER_EMAIL_BYTES_MAX];
+    struct writer store = writer_of(text, sizeof(text));
+    struct reader list = reader_of(emails);
+    struct bytes element, best = {0};
+    unsigned best_rank = 0;
+    for (bool is_list = json_open_array(&list); is_list && json_next_element(&list, &element);) {
+        struct reader in = reader_of(element);
+        struct json_member member;
+        struct bytes value = {0};
+        unsigned rank = 1;
+        for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);) {
+            if (is_member(member, "value"))
+                value = member.value;
+            else if (bytes_begin(member.value, "true") && is_member(member, "primary"))
+                rank |= 4;
+            else if (bytes_begin(member.value, "\"work\"") && is_member(member, "type"))
+                rank |= 2;
+        }
+        if (value.len > 0 && rank > best_rank) {
+            best = value;
+            best_rank = rank;
+        }
+    }
+    if (best.len > 0)
+        notes_set_email(&x->noted, body_string(best, &store));
+}
+
 /* Remembers the resource's name for the list of refusals, in case the write fails. If the provider
  * sent a user without a userName, the displayName is used. */
 static void note_subject(struct exchange *x, struct bytes object)
@@ -254,17 +290,22 @@ static void note_subject(struct exchange *x, struct bytes object)
     static uint8_t text[RESOURCE_DOCUMENT_BYTES_MAX];
     struct reader in = reader_of(object);
     struct json_member member;
-    for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);) {
+    bool has_name = false,
+         needs_email = x->request.method == METHOD_POST && type_of(x) == ITEM_USER;
+    for (bool is_object = json_open_object(&in);
+         is_object && (!has_name || needs_email) && json_next_member(&in, &member);) {
         LENT struct writer store = writer_of(text, sizeof(text));
-        struct bytes key = bytes_of(member.key.at + 1, member.key.len - 2);
-        bool is_name = attribute_name_is(key, type_of(x) == ITEM_USER ? "userName" : "displayName");
-        struct bytes name = is_name || attribute_name_is(key, "displayName")
+        bool is_name = is_member(member, type_of(x) == ITEM_USER ? "userName" : "displayName");
+        struct bytes name = !has_name && (is_name || is_member(member, "displayName"))
                                 ? body_string(member.value, &store)
                                 : bytes_of_text("");
         if (name.len > 0)
             notes_set_subject(&x->noted, name);
-        if (name.len > 0 && is_name)
-            return;
+        has_name |= name.len > 0 && is_name;
+        if (needs_email && is_member(member, "emails")) {
+            note_email(x, member.value);
+            needs_email = false;
+        }
     }
 }
 

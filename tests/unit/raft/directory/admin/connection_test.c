@@ -158,6 +158,20 @@ Test(connection, an_upgrade_derives_the_block_from_the_warning)
     must(state() == CONNECTION_BLOCKED);
 }
 
+Test(connection, an_upgrade_names_no_token_that_only_has_the_writers_id)
+{
+    /* A Google run leaves the id of the next token as the `writer`. */
+    struct row row = {TABLE_PROFILES, .profile = directory_profile(s.view, 1)};
+    row.profile.provider_state = PROVIDER_WORKED;
+    row.profile.writer = 1;
+    row.profile.request_ms = s.time_ms;
+    view_store(&s.state->view, &row);
+    (void)add_token(&s, (struct users_add_token){.role = TOKEN_ADMIN, .hash = hash_of(1)});
+    rise();
+    struct connection_row connection = directory_connection(s.view, 1);
+    must(connection.passed_us != 0 && connection.token == 0 && connection.token_name.len == 0);
+}
+
 static void write_with(uint8_t secret)
 {
     s.token = secret;
