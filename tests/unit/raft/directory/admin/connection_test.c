@@ -1,6 +1,7 @@
 /* The facts of a connection: late notes, the token file, and an upgrade. */
 #include "raft/directory/admin/connection.h"
 #include "raft/directory/admin/marks.h"
+#include "raft/directory/store/store_private.h"
 #include "tests/unit/raft/directory/admin/warnings_support.h"
 
 #define FILE_WRITER (NOTE_WRITER | NOTE_PASSED)
