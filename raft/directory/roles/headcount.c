@@ -1,7 +1,5 @@
 #include "raft/directory/roles/headcount.h"
 
-#include <stdlib.h>
-
 #include "raft/directory/store/links.h"
 #include "raft/directory/store/search.h"
 #include "raft/directory/store/store_private.h"
@@ -67,17 +65,27 @@ static void add_members(const struct state_view *view, uint64_t directory, uint6
     }
 }
 
-static int compare_ids(const void *a, const void *b)
+/* This is Shell's sort, because the state machine may not call qsort, which allocates memory. */
+static void sort_ids(uint64_t *ids, size_t count)
 {
-    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
+    size_t gap = 1;
+    while (gap < count / 3)
+        gap = 3 * gap + 1;
+    for (; gap > 0; gap /= 3)
+        for (size_t i = gap; i < count; i++) {
+            uint64_t id = ids[i];
+            size_t at = i;
+            for (; at >= gap && ids[at - gap] > id; at -= gap)
+                ids[at] = ids[at - gap];
+            ids[at] = id;
+        }
 }
 
 static uint64_t count_active(const struct state_view *view, uint64_t directory,
                              struct descent *descent)
 {
     uint64_t count = 0, inactive = find_inactive(view, directory, 1);
-    qsort(descent->users, descent->user_count, sizeof(descent->users[0]), compare_ids);
+    sort_ids(descent->users, descent->user_count);
     work_meter += 100 * descent->user_count;
     for (size_t i = 0; i < descent->user_count; i++) {
         uint64_t id = descent->users[i];

@@ -50,7 +50,9 @@ bool identifiers_include(struct bytes document, struct identifier sought)
 static struct writer deletion_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory,
                                   struct bytes value)
 {
-    struct writer key = view_index_key(buffer, INDEX_DELETIONS, directory);
+    struct writer key = writer_of(buffer, MAP_KEY_MAX);
+    put_u8(&key, INDEX_DELETIONS);
+    key_put_number(&key, directory);
     put_u64(&key, siphash((struct siphash_key){0}, value));
     return key;
 }
@@ -82,8 +84,13 @@ void identifiers_index(struct map *indexes, bool add, const struct event_row *ev
 uint64_t identifiers_previous_deletion(const struct state_view *view, uint64_t directory,
                                        struct bytes value, uint64_t below)
 {
-    uint8_t buffer[MAP_KEY_MAX];
-    uint64_t next =
-        view_index_next(view, deletion_key(buffer, directory, value), UINT64_MAX - below);
-    return next != 0 ? UINT64_MAX - next : 0;
+    uint8_t buffers[2][MAP_KEY_MAX];
+    struct writer key = deletion_key(buffers[0], directory, value);
+    size_t shared = writer_len(&key);
+    struct map_row next;
+    key_put_number(&key, UINT64_MAX - below + 1);
+    if (below == 0 || !map_find_from(&view->indexes, writer_bytes(&key), shared, buffers[1], &next))
+        return 0;
+    struct reader in = reader_of(bytes_from(next.key, shared));
+    return UINT64_MAX - key_get_number(&in);
 }
