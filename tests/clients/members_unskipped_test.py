@@ -96,4 +96,4 @@ def test_one_run_gets_past_more_declined_people_than_a_transaction_asks_for(comp
     attempts("searches")
     with slow_searches(seconds, claims(first)["email"]):
         same(company.run_timer(), [last])
-    same(attempts("searches"), count + 1 + count)  # The report needs the reasons of the others.
+    same(attempts("searches"), count + 1)

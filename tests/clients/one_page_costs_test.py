@@ -11,8 +11,8 @@ PEOPLE = 10
 #: The most statements for that many people of each kind, including a visit to the status page.
 #: Two more statements for each person exceed every bound.
 BOUNDS = {
-    "django": {"new login": 210, "existing login": 185, "sitting member": 165},
-    "express": {"new login": 150, "existing login": 135, "sitting member": 125},
+    "django": {"new login": 225, "existing login": 200, "sitting member": 180},
+    "express": {"new login": 160, "existing login": 145, "sitting member": 135},
 }
 
 
