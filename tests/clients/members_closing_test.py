@@ -4,6 +4,7 @@ import re
 import pytest
 
 from company import Company, Gateway, ctl
+from harness import STACK
 from rig import OKTA, Application
 from scim import Directory, request, same
 
@@ -82,6 +83,17 @@ def test_a_directory_that_was_created_again_as_live_is_refused(company, options)
     company.call("disconnect")
     _follow_advice(company, company.refusal())
     same(company.listed(), ["ann", "bob"])
+
+
+def test_a_backup_may_bring_back_the_earlier_directory(company):
+    company.begin("ann")
+    ctl("backup", STACK / company.name)
+    company.delete_directory()
+    company.connect()
+    company.delete_directory()
+    ctl("directory", "load", company.name, STACK / company.name)
+    assert company.connect()
+    same(company.run_timer(), ["ann"])
 
 
 @pytest.mark.parametrize("prefix", ["/api", "/directories/default"])
