@@ -108,7 +108,8 @@ public final class Mirror {
       var reasons = new Reasons(rules, new Directory(http, org), result.links(), result.domains());
       status = status.withWaiting(reasons.addTo(status.waiting()));
     }
-    if (result.confirmation() instanceof Confirmation confirmation) {
+    Confirmation confirmation = result.confirmation();
+    if (confirmation != null) {
       confirmation.sendOutsiders(status);
     }
     return status;
