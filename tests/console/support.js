@@ -114,11 +114,15 @@ async function findsAPerson() {
 
 async function closesACustomer() {
   const okta = await alder(), page = await openAs('support');
+  await assert.rejects(send('PATCH', `${ALDER}/scim/v2/Users/1`,
+    {Operations: [{op: 'replace', path: 'active', value: false}, {op: 'remove', path: 'userName'}]}, okta.token));
   await link(page, 'Alder Mills').click();
+  await has(page, 'ann@alder.example is still active');
   await showMoreActions(page);
   await button(page, 'Close').click();
   await has(dialog(page), 'Close the directory of Alder Mills?');
   await has(dialog(page), 'To reopen it');
+  await has(dialog(page), 'ann@alder.example is still active, because the deactivation or deletion failed.');
   await isAccessible(page, 'dialog-close');
   await button(dialog(page), 'Close the directory').click();
   await has(page.locator('.health'), 'closed');

@@ -1,10 +1,12 @@
 // The dialogs that create, change, close and delete a directory.
 
+import {affectedInWords} from '../directory/affected.js';
 import {ask, explain} from '../parts/api.js';
-import {labelled, writeDialog} from '../parts/dialog.js';
+import {askConnection} from '../directory/connection.js';
+import {checkingNote, labelled, writeDialog} from '../parts/dialog.js';
 import {identityFields} from './identity.js';
 import {NAME} from './names.js';
-import {counted, make, named, size, toast} from '../parts/page.js';
+import {counted, fill, make, named, size, toast} from '../parts/page.js';
 import {isAdmin} from '../session.js';
 
 const MIB = 1024 * 1024;
@@ -56,6 +58,16 @@ export function createDirectory(then) {
   });
 }
 
+/** Closing forgets whom the provider's failed requests concerned, so this names them a last time. @param {string} directory */
+function affectedNotice(directory) {
+  const element = make('div', {role: 'status'}, checkingNote('Checking for people who should have been removed …'));
+  askConnection(directory).then(({ok, body}) => fill(element,
+    !ok ? make('p', {class: 'marked'}, 'This page cannot check whether the provider has failed to remove somebody.')
+      : body.people_total > 0 && make('div', {class: 'marked'},
+        make('p', null, make('b', null, 'Closing forgets this list.'), ' First deactivate those who have left.'), ...affectedInWords({directory}, body))));
+  return element;
+}
+
 /** @param {any} info @param {() => void} reload */
 export function closeDirectory({name, display_name}, reload) {
   writeDialog({
@@ -63,6 +75,7 @@ export function closeDirectory({name, display_name}, reload) {
     content: [make('p', null, 'Do this when the customer has left, so that its people’s data stops arriving. ' +
       'Its provider’s tokens and its set-up links are revoked. Google Workspace, LDAP or a nightly file is disconnected.'),
     make('p', {class: 'marked'}, 'Users, groups and roles stay as they are. If your application still serves this customer, people who leave will keep their access.'),
+    affectedNotice(name),
     make('p', null, 'To reopen it, send the customer a new set-up link. The directory opens when the customer connects again.')],
     call: () => ({path: `/directories/${name}/close`, method: 'POST'}),
     done() {
