@@ -293,6 +293,9 @@ async function newMember() {
   await cancel(page);
   await act(page, 'Delete', {}, 'Delete the group');
   await has(page, 'has no groups yet');
+  await group('Sales', []);
+  await act(page, 'Add group', {Name: 'sales'}, 'Save');
+  await says(page, 'Check “Name”. Another group has this name.');
 }
 
 await run({confirmedWhileCounting, groupWithRole, leaverAndReturn, newMember, rolesAndRules, rolesChangedMeanwhile, signsInAsProvider}[process.argv[2]]);

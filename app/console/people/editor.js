@@ -89,7 +89,8 @@ function followNames(inputs, stored) {
  */
 export function edit(directory, type, old = {}, saved) {
   const fields = type === 'Groups' ? [NAME] : hasScim() ? userFields(old) : [NAME, EMAIL];
-  const inputs = fields.map(field => make('input', {value: valueOf(old, field), required: field.required, name: field.keys.at(-1)}));
+  const inputs = fields.map(field => make('input', {value: valueOf(old, field), required: field.required, name: field.keys.at(-1),
+    'data-taken': type === 'Groups' && 'Another group has this name. Upper and lower case count as equal.'}));
   const edits = () => fields.map((field, i) => ({field, value: inputs[i].value}))
     .filter(({field, value}) => value !== valueOf(old, field)).map(({field, value}) => ({field, value: value.trim()}));
 
