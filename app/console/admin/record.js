@@ -34,7 +34,7 @@ const IN_SUBJECT = ['id', 'name', 'group', 'displayName', 'directory', 'warnings
 /** What follows "was", for an action or its second part, if that part does not say it. @type {Record<string, string>} */
 const VERBS = {
   updated: 'changed', loaded: 'loaded from a backup', restored: 'restored from a backup', reclaimed: 'reclaimed for this cluster',
-  keys_released: 'cleared of its external IDs',
+  keys_released: 'cleared of its external IDs', settled: 'cleared of its open failed requests',
   rotated: 'given a new secret', seeked: 'moved to another event', synced: 'told to sync', 'token.deleted': 'revoked',
   'mapping.created': 'given roles', 'mapping.updated': 'given other roles', 'mapping.deleted': 'left without roles',
   'source.created': 'connected', 'source.deleted': 'disconnected', proved: 'verified as the customer’s', 'source.resumed': 'resumed after a restore',
