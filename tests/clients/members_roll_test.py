@@ -108,3 +108,21 @@ def test_removals_are_confirmed_although_the_reasons_cannot_be_read(app, company
     assert app.call("failures")
     company.assert_confirmed()
     same(_listed(company), [[outsider, "domain"]])
+
+
+def test_a_report_that_was_stored_without_people_gets_them_although_nothing_changes(company):
+    """So it is after an upgrade of the library, or once the cluster's format has risen."""
+    [outsider] = company.begin("outsider")
+
+    def drop_people(body: bytes) -> bytes:
+        if b'"newest"' not in body:
+            return body
+        received = (datetime.now(UTC) - timedelta(minutes=10.2)).isoformat()
+        emptied = {"people": [], "totals": {}, "received": received}
+        return json.dumps(json.loads(body) | emptied).encode()
+
+    company.run_timer()
+    before = company.report()["received"]
+    Gateway(edit=drop_people).app.call("catch_up")
+    assert company.report()["received"] > before
+    same(_listed(company), [[outsider, "domain"]])

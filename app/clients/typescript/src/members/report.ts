@@ -14,6 +14,7 @@ import type { LoginRules } from '../logins/rules.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
 import type { Found } from '../rules/messages.js';
+import { pendingBacklogs } from '../storage/backlog.js';
 import { Items } from '../storage/items.js';
 import { isMember, type Pair } from '../storage/rows.js';
 import { readWantedCopy } from '../storage/wanted-copy.js';
@@ -172,10 +173,19 @@ export class Reports<C> {
   async #canSkip({ name, stored, hasChanged }: Turn): Promise<boolean> {
     const reasons = Object.keys(stored.totals ?? {});
     if (hasChanged || this.#changed.has(name) || reasons.includes('pending')) return false;
-    if ((reasons.length > 0 || this.#withholding.has(name)) && isTimeToReview(stored)) return false;
+    if (isTimeToReview(stored) && (reasons.length > 0 || (await this.#hasOutsiders(name)))) {
+      return false;
+    }
     const tally = this.#tallies.get(name);
     if (tally) return isStored(await this.#count(name, tally), stored);
     return this.#recounted >= RECOUNTED_MEMBERS_PER_CALL;
+  }
+
+  /** A report from before an upgrade lists nobody, so only the local tables can tell. */
+  async #hasOutsiders(name: string): Promise<boolean> {
+    if (this.#withholding.has(name)) return true;
+    const backlogs = await this.engine.read(name, (store) => pendingBacklogs(store, ['declined']));
+    return backlogs.length > 0;
   }
 
   /** Returns the directory's active people, or null if the list is incomplete. */
