@@ -38,10 +38,20 @@ def test_only_with_close_does_forget_stop_the_provider(company, call):
     same([request("GET", company.root).json["closed"], list(company.members())], [True, ["ann"]])
 
 
-def test_forget_fails_if_the_directory_stays_open(company):
+@pytest.mark.parametrize(("status", "kind"), [(500, "Unavailable"), (404, "ApiError")])
+def test_forget_fails_if_the_directory_stays_open_and_can_be_repeated(company, status, kind):
     company.begin("ann")
-    app = Gateway(lambda path: path.endswith("/close") and 500).app
-    same(app.fails("forget", company.name, close=True).kind, "Unavailable")
+    app = Gateway(lambda path: path.endswith("/close") and status).app
+    same(app.fails("forget", company.name, close=True).kind, kind)
+    company.call("forget", close=True)
+    company.send(401, "GET", "/Users")
+
+
+def test_forget_has_nothing_to_close_if_the_directory_is_gone(company):
+    company.begin("ann")
+    company.delete_directory()
+    company.call("forget", close=True)
+    same(company.library_rows(), [])
 
 
 def test_a_closed_rehearsal_loses_its_leavers_and_is_not_resumed(company):

@@ -30,6 +30,16 @@ def forget(engine: Engine, transaction: Transaction, close: bool) -> bool:
         if error.status != 403:
             raise
         if close:
-            engine.api.found("POST", f"{path_of(engine.customer)}/close", {})
+            _close(engine)
         return False
     return True
+
+
+def _close(engine: Engine) -> None:
+    path = path_of(engine.customer)
+    try:
+        engine.api.request("POST", f"{path}/close", {})
+    except ApiError as error:
+        # A proxy or a server that lacks the route answers 404 too, and the directory stays open.
+        if error.status != 404 or engine.api.found("GET", path):
+            raise

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Engine } from '../engine/engine.js';
 import { ApiError } from '../errors.js';
-import { pathOf, unlessMissing } from '../http/api.js';
+import { pathOf, unlessMissing, type Api } from '../http/api.js';
 import { newCustomer, type Customer } from '../rules/records.js';
 
 /** The options of `forget`. */
@@ -41,6 +41,17 @@ export async function forget<C>(
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 403) throw error;
   }
-  if (close) await engine.api.request('POST', `${pathOf(customer)}/close`, {}).catch(unlessMissing);
+  if (close) await closeDirectory(engine.api, customer);
   return false;
+}
+
+async function closeDirectory(api: Api, customer: string): Promise<void> {
+  const path = pathOf(customer);
+  try {
+    await api.request('POST', `${path}/close`, {});
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    // A proxy or a server that lacks the route answers 404 too, and the directory stays open.
+    if (await api.request<object>('GET', path).catch(unlessMissing)) throw error;
+  }
 }
