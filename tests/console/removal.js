@@ -18,6 +18,12 @@ async function sender(name) {
   return Object.assign((method, path, body) => send(method, `${ACME}/scim/v2${path}`, body, token), {id});
 }
 
+/** Workers report requests with a delay. */
+async function isProvider(page, name) {
+  for (const end = Date.now() + 60e3; (await get(`${ACME}/connection`)).token !== name; await page.waitForTimeout(100))
+    assert.ok(Date.now() < end, name);
+}
+
 /** The dialog searches anew each time, so it cannot show an outdated answer. */
 async function isAwaited(page) {
   await askToGoLive(page);
@@ -109,6 +115,7 @@ export async function otherRemovals() {
   await isAccessible(staff, 'dialog-removal-console');
   await button(dialog(staff), 'Cancel').click();
   await scim('DELETE', `/Users/${dee.id}`);
+  await isProvider(page, 'idp');
   await button(staff, 'Go live').click();
   await has(dialog(staff), 'the provider deleted dee@acme.example on');
   await has(page.locator('#end'), 'the provider deleted dee@acme.example on');
@@ -116,6 +123,16 @@ export async function otherRemovals() {
   await Promise.all([page.close(), staff.close()]);
   await send('DELETE', `${ACME}?confirm=acme`);
   await earlierRemovals();
+}
+
+/** A directory without a token of its own may have a provider too. */
+export async function unboundRemoval() {
+  await rehearse({match: 'userName'});
+  const {token} = await newToken('shared', 'write'), users = `${ACME}/scim/v2/Users`;
+  const ann = await send('POST', users, person('ann'), token), page = await newLink();
+  await isAwaited(page);
+  await send('PATCH', `${users}/${ann.id}`, replace('active', false), token);
+  await has(page.locator('#end'), 'the provider deactivated ann@acme.example on');
 }
 
 /** A removal counts only if the present provider has sent it. */
@@ -137,13 +154,13 @@ async function earlierRemovals() {
   await has(page.locator('#end'), 'In JumpCloud, wait two minutes');
 
   await disable(await sender('okta'), 'ann');
+  await isProvider(page, 'okta');
   await showsRemovalOf('ann');
 
   // Another provider takes over, and the first one's token is not revoked.
   const next = await sender('scim');
   await next('POST', '/Users', person('bob'));
-  while (!(await get('/tokens?directory=acme')).find(({id}) => id === next.id).last_used)
-    await page.waitForTimeout(100);
+  await isProvider(page, 'scim');
   await isAwaited(page);
   await disable(next, 'cy');
   await showsRemovalOf('cy');

@@ -2,6 +2,7 @@
 // tell that from a customer without leavers. So the customer is asked to try one. The console and the set-up page share this.
 
 import {ask, askAll, askPages, mayRetry} from '../parts/api.js';
+import {askConnection} from './connection.js';
 import {keepLoaded} from '../parts/feed.js';
 import {stepsFor} from './notices.js';
 import {count, fold, make, named, update, when} from '../parts/page.js';
@@ -42,12 +43,6 @@ function endsAccess({type, data: {user, resource, previous = {}, withdrawn}}, in
   return !('externalId' in previous && previous.externalId === null);
 }
 
-/** Returns the tokens' names, without those of a provider that another has followed. @param {Token[]} tokens */
-function sendersOf(tokens) {
-  const current = providerOf(tokens.filter(({last_used}) => last_used));
-  return tokens.filter(token => !current || (providerOf([token]) ?? current) === current).map(({name}) => name);
-}
-
 /**
  * Returns the sequence number of the last release of the external IDs after an event, or 0. It is undefined if the search fails.
  * @param {any} info @param {string[]} senders @param {Event} since
@@ -69,12 +64,10 @@ async function askLastRelease(info, senders, since) {
 }
 
 /**
- * Searches the events since the rehearsal began, or was started again. An event names only its token, and the tokens
- * of a provider are the directory's own with the role `write`. A rotation keeps the name.
- * @param {any} info @param {Token[]} tokens @param {Provider | undefined} expected @returns {Promise<Removal>}
+ * Searches the events since the rehearsal began, or was started again. An event has only its token's name, which a rotation keeps.
+ * @param {any} info @param {string[]} senders @param {Token[]} tokens @param {Provider | undefined} expected @returns {Promise<Removal>}
  */
-async function askFirstRemoval(info, tokens, expected) {
-  const senders = sendersOf(tokens);
+async function askFirstRemoval(info, senders, tokens, expected) {
   /** @type {Event[]} */
   const removals = [];
   const {ok} = await askPages(`/directories/${info.name}/events?order=desc&limit=1000&type=${TYPES}`, page => {
@@ -102,10 +95,10 @@ async function askFirstRemoval(info, tokens, expected) {
 
 /** @param {any} info @param {Provider | undefined} chosen @param {boolean} mayReadEvents @returns {Promise<Removal>} */
 async function askRemoval(info, chosen, mayReadEvents) {
-  const [source, all] = await Promise.all([ask(sourcePath(info.name)), askAll(`/tokens?directory=${info.name}`)]);
+  const [source, all, connection] = await Promise.all([ask(sourcePath(info.name)), askAll(`/tokens?directory=${info.name}`), askConnection(info.name)]);
   if (source.ok)
     return {kind: 'needless'};
-  if (!all.ok || mayRetry(source))
+  if (!all.ok || !connection.ok || mayRetry(source))
     return {kind: 'unreadable'};
   /** @type {Token[]} */
   const tokens = all.body.filter((/** @type {Token} */ {role, directory}) => role === 'write' && directory === info.name);
@@ -113,7 +106,9 @@ async function askRemoval(info, chosen, mayReadEvents) {
   const provider = chosen ?? providerOf(tokens) ?? providerNamed(info.provider);
   if (provider?.isSource && tokens.every(({name, last_used}) => !last_used || name === provider.id))
     return {kind: 'needless'};
-  return mayReadEvents ? askFirstRemoval(info, tokens, provider) : {kind: 'forbidden'};
+  // The server says which token is the provider's. While it cannot, each of the directory's own may be.
+  const senders = connection.body.token ? [connection.body.token] : tokens.map(({name}) => name);
+  return mayReadEvents ? askFirstRemoval(info, senders, tokens, provider) : {kind: 'forbidden'};
 }
 
 /** @param {{event: Event, later: string[]}} removal */
@@ -142,9 +137,9 @@ function removalInWords(removal, provider, hasSteps) {
   const [finding, sequel] = DOUBTS[removal.kind];
   const doubt = [make('b', null, finding), ' Some providers send none, so their leavers keep access.'];
   if (!hasSteps)
-    return make('p', {class: 'marked'}, ...doubt, ' Disable a test person in the provider first.');
+    return make('p', {class: 'marked'}, ...doubt, ' Deactivate a test person in the provider first.');
   const [step] = stepsFor(STEPS, provider?.isSource ? undefined : provider);
-  return make('div', {class: 'marked'}, make('p', null, ...doubt, ' Provision a test person, and then disable that person. Removals already count.'),
+  return make('div', {class: 'marked'}, make('p', null, ...doubt, ' Provision a test person, and then deactivate that person, who loses access even before you go live.'),
     fold('How to test a removal', step, make('p', null, sequel)));
 }
 
@@ -185,8 +180,8 @@ export function removalIn(element, signal, progress, mayReadEvents) {
     show();
   }, POLL_MS);
   return (/** @type {boolean} */ isStepOpen) => {
-    const {info, provider, hasTokens} = progress();
-    const version = [isStepOpen, info.modified, info.live, provider?.id, hasTokens].join();
+    const {info, connection, provider, hasTokens} = progress();
+    const version = [isStepOpen, info.modified, info.live, connection.token, provider?.id, hasTokens].join();
     isOpen = isStepOpen;
     show();
     if (version !== known)
