@@ -96,6 +96,10 @@ async function missedLeaver() {
   await plain.close();
 
   await button(notice, 'Dismiss').click();
+  await has(dialog(page), 'ann@acme.example is still active, and may have left');
+  await assert.rejects(old('GET', '/Users/2'), /revoked/);
+  await has(dialog(page), 'bob@acme.example is still active, and may have left');
+  await fresh('GET', '/Users');
   await isForCustomers(page, 'dialog-state-dismiss');
   await button(dialog(page), 'Dismiss them').click();
   await has(status(page, 'good'), 'Connected: 2 users');
