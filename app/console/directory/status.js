@@ -77,7 +77,8 @@ function lockoutOf(context) {
   /** @type {Record<string, string[] | undefined>} */
   const blocks = {
     revoked_token: [`${Your} ${sender} uses a revoked token`, newToken],
-    expired_token: [`${Your} ${sender} uses an expired token`, newToken],
+    expired_token: [`${Your} ${sender} uses an expired token`,
+      `No ${isJob ? 'files' : 'changes'} arrive. Replace the token under “Tokens”, and retry what has failed.`],
     wrong_client: [`Check the client ID in ${your} provider`, 'No changes arrive. Each token has its own client ID, which is listed under “Tokens”.'],
     bad_grant: [`${Your} provider cannot sign in`, 'No changes arrive. Compare the OAuth settings in your provider with the steps.'],
     wrong_url: [`Check the URL in ${your} provider`, 'No changes arrive. Copy the URL from the steps again, enter it unchanged, and test the connection.'],

@@ -2,7 +2,7 @@
 // A token is named after the provider for which it was created, which is how a later visit knows the provider.
 
 import {mayRetry, serverNow} from '../parts/api.js';
-import {arrivedOf, renewedExpiry} from '../directory/connection.js';
+import {arrivedOf, hasExpired, renewedExpiry} from '../directory/connection.js';
 import {openDialog} from '../parts/dialog.js';
 import {link, write} from './link.js';
 import {$, badge, button, counted, make, toast, update, when} from '../parts/page.js';
@@ -113,6 +113,9 @@ export async function followChoice(chosen, needsToken) {
 /** Returns the customer's word for what uses the token. */
 const holder = () => isFile(sender()) ? 'job' : sender()?.isSource ? 'connector' : 'provider';
 
+/** @param {Token} token */
+const isExpired = token => hasExpired(token, serverNow());
+
 /** @param {Token} old */
 async function rotate(old) {
   const provider = state.provider ?? OTHER;
@@ -125,8 +128,11 @@ async function rotate(old) {
 
 /** Says what revoking the token would stop. @param {Token} token */
 function lossInWords(token) {
-  const others = state.tokens.filter(({id}) => id !== token.id), people = counted(arrivedOf(state.info), 'active person', 'active people');
-  const isInUse = token.last_used || state.connection.passed && !others.some(({last_used}) => last_used);
+  if (isExpired(token))
+    return make('p', null, `This token has expired, so your ${holder()} cannot use it any more.`);
+  const others = state.tokens.filter(other => other.id !== token.id && !isExpired(other));
+  const people = counted(arrivedOf(state.info), 'active person', 'active people');
+  const isInUse = token.last_used || state.connection.passed && !state.tokens.some(({last_used}) => last_used);
   const loss = isFile(sender()) ? 'No file arrives from the job, so people who leave keep their access until you send a file here.'
     : `Without it, no changes arrive: whoever leaves keeps access, and newcomers get none. This concerns ${people}.`;
   if (!isInUse)
@@ -134,7 +140,7 @@ function lossInWords(token) {
   if (others.some(({last_used}) => last_used))
     return make('p', null, `First make sure that your ${holder()} has saved another token. If it still uses this one, no more changes arrive, and people who leave keep their access.`);
   return make('p', {class: 'marked'},
-    make('b', null, others.length === 0 ? `This is your ${holder()}’s only token.` : `Your ${holder()} has not used another token yet.`), ` ${loss}`);
+    make('b', null, others.length === 0 ? `This is your ${holder()}’s only ${state.tokens.length > 1 ? 'valid ' : ''}token.` : `Your ${holder()} has not used another token yet.`), ` ${loss}`);
 }
 
 /** @param {Token} token */
@@ -161,8 +167,9 @@ function tokenItem(token) {
   const act = (/** @type {string} */ verb, /** @type {(token: Token) => unknown} */ action) =>
     button(verb, event => event.detail < 2 && action(token), {class: 'small', 'aria-label': `${verb} token ${id}, ${name}`});
   return make('li', null,
-    make('div', null, make('b', null, `Token ${id}`), ` ${name}`, id === fresh?.token.id && badge('new'), isRotating && id === fresh?.old?.id && badge('old'),
-      make('small', null, `Client ID ${id} · created `, when(created), expires && ' · valid until ', when(expires), ' · ',
+    make('div', null, make('b', null, `Token ${id}`), ` ${name}`, id === fresh?.token.id && badge('new'),
+      isExpired(token) ? badge('expired', 'bad') : isRotating && id === fresh?.old?.id && badge('old'),
+      make('small', null, `Client ID ${id} · created `, when(created), expires && ` · ${isExpired(token) ? 'expired' : 'valid until'} `, when(expires), ' · ',
         ...last_used ? ['last used ', when(last_used), ' or up to five minutes later'] : ['not used yet'])),
     make('span', {class: 'actions'}, act('Rotate', rotate), act('Revoke', askToRevoke)));
 }
@@ -177,7 +184,7 @@ function entryOf({token, provider}) {
 /** @param {boolean} isUsed */
 const waitInWords = isUsed => isUsed
   ? make('p', {class: 'result good'}, 'The new token works.', !sender()?.isSource && ' A test does not save it, so check that you have saved it.')
-  : make('p', {class: 'result'}, 'Waiting for the first request with the new token.');
+  : make('p', {class: 'result'}, `Waiting for the first request with the new token. If your ${holder()} reports an error, copy it again. A mistyped token leaves no trace here.`);
 
 function showRotation() {
   const rotation = fresh?.old && fresh, old = stored(fresh?.old), isUsed = Boolean(stored(fresh?.token)?.last_used);
@@ -192,7 +199,7 @@ function showRotation() {
 }
 
 export function showTokens() {
-  update($('token-list'), [state.tokens, fresh?.token.id], () => state.tokens.toReversed().map(tokenItem));
+  update($('token-list'), [state.tokens, state.tokens.map(isExpired), fresh?.token.id], () => state.tokens.toReversed().map(tokenItem));
   showRotation();
 }
 
