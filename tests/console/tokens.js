@@ -1,7 +1,7 @@
 // Stories of the set-up page's tokens, and of the ticks of its steps. tests/e2e/api/console_setup_test.py runs them.
 
 import assert from 'node:assert/strict';
-import {button, copy, dialog, get, has, lacks, openLink, run, send, titled} from './browser.js';
+import {button, copy, dialog, get, has, lacks, openLink, replace, run, send, titled} from './browser.js';
 import {isForCustomers} from './connection.js';
 import {choose, isAt, isDone, openStep, ticks} from './steps.js';
 
@@ -121,6 +121,42 @@ async function rotationSteps() {
   await assert.rejects(scim(token, 'GET', '/Users'), /revoked/);
 }
 
+async function expiredToken() {
+  await newCustomer();
+  const page = await newLink();
+  const old = await send('POST', '/tokens', {name: 'okta', role: 'write', directory: 'acme', expires: new Date(Date.now() + 15e3)});
+  await provision(old.token, 'ann');
+  await openStep(page, 'Tokens');
+  await has(page.locator('#token-list .badge'), 'expired');
+  await lacks(page, 'valid until');
+  await assert.rejects(scim(old.token, 'GET', '/Users'), /expired/);
+  await has(page.locator('#status'), 'Replace the token under “Tokens”');
+  await action(page, 'Rotate', old).click();
+  await has(page.locator('#rotation'), 'A mistyped token leaves no trace');
+  await scim(await copy(page, 'Authorization'), 'GET', '/Users');
+  await has(page, 'The new token works.');
+  await isForCustomers(page, 'tokens-expired');
+
+  // The provider cannot fall back on the expired token.
+  await action(page, 'Revoke', (await writers()).at(-1)).click();
+  await has(dialog(page), 'This is your provider’s only valid token.');
+  await button(page, 'Cancel').click();
+  await action(page, 'Revoke', old).click();
+  await has(dialog(page), 'This token has expired');
+}
+
+async function onlyPersonLeaves() {
+  await newCustomer();
+  const {token} = await send('POST', '/tokens', {name: 'okta', role: 'write', directory: 'acme'});
+  await scim(token, 'PATCH', `/Users/${(await provision(token, 'tess')).id}`, replace('active', false));
+  const page = await newLink();
+  for (const step of ['Provision people', 'Go live']) {
+    await openStep(page, step);
+    await has(page.locator('#panel'), 'Nobody who has arrived is active.');
+    await lacks(page, 'Nobody has arrived');
+  }
+}
+
 async function staffAreNoProvider() {
   await newCustomer({live: true});
   const {token: staff} = await send('POST', '/tokens', {name: 'sam', role: 'admin'});
@@ -172,4 +208,5 @@ async function expiringLink() {
   assert.doesNotMatch(`${await page.title()} ${await page.locator('body').textContent()}`, /Acme/);
 }
 
-await run({correctedProvider, usedTokenStays, rotationKeepsTicks, rotationSteps, staffAreNoProvider, browsersBack, expiringLink}[process.argv[2]]);
+await run({correctedProvider, usedTokenStays, rotationKeepsTicks, rotationSteps, expiredToken, onlyPersonLeaves, staffAreNoProvider,
+  browsersBack, expiringLink}[process.argv[2]]);

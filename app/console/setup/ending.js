@@ -5,7 +5,7 @@ import {arrivedOf, unclaimedOf} from '../directory/connection.js';
 import {findingList} from '../directory/findings.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence} from '../directory/keys.js';
 import {$, count, counted, doubtInWords, fold, make, setText, update} from '../parts/page.js';
-import {isRunning, vacantRoles} from './progress.js';
+import {haveAllLeft, isRunning, vacantRoles} from './progress.js';
 import {capitalSenderOf, isFile, senderOf} from '../directory/providers.js';
 import {afterCorrection, refusedInWords, ROLES_REPLACED} from '../directory/rehearsal.js';
 import {waitingNotice} from '../directory/waiting.js';
@@ -63,9 +63,11 @@ function showLoss(progress, link) {
 }
 
 /** Returns the finding that nobody has arrived, if that is so. @param {Progress} progress */
-const absenceOf = ({hasArrived, choseFile}) => hasArrived ? []
-  : choseFile ? ['Nobody has arrived from a file.', 'Follow the step “Send a file” first.']
-    : ['Nobody has arrived from your provider.', 'Follow the step “Provision people” first.'];
+function absenceOf(progress) {
+  const [sender, step] = progress.choseFile ? ['a file', 'Send a file'] : ['your provider', 'Provision people'];
+  return progress.hasArrived ? []
+    : [haveAllLeft(progress) ? 'Nobody who has arrived is active.' : `Nobody has arrived from ${sender}.`, `Follow the step “${step}” first.`];
+}
 
 /** Returns the findings about the people who have arrived. Each is empty if it does not hold. @param {Progress} progress @param {Details} details */
 function doubtsOf({info, hasArrived}, details) {

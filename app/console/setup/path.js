@@ -14,7 +14,7 @@ import {askMisses, NO_MISSES} from '../directory/misses.js';
 import {overviewIn} from './overview.js';
 import {$, counted, make, setText, update} from '../parts/page.js';
 import {personCheck} from './person.js';
-import {firstOpenStep, isReported, isRunning, riskInWords, sectionsOf, versionOf} from './progress.js';
+import {firstOpenStep, haveAllLeft, isReported, isRunning, riskInWords, sectionsOf, versionOf} from './progress.js';
 import {recentIn} from './recent.js';
 import {goLive} from '../directory/rehearsal.js';
 import {removalIn} from '../directory/removal.js';
@@ -39,9 +39,11 @@ const MAPPING_FAILURES = {
 };
 
 /** @param {Progress} progress */
-function arrivalInWords({info, hasArrived}) {
-  const arrived = arrivedOf(info);
+function arrivalInWords(progress) {
+  const {info, hasArrived} = progress, arrived = arrivedOf(info);
   const groups = `there ${info.groups === 1 ? 'is' : 'are'} ${counted(info.groups, 'group')}`;
+  if (haveAllLeft(progress))
+    return 'Nobody who has arrived is active. Provision the people who should have access.';
   if (arrived === 0 || !hasArrived && !info.last_request)
     return 'Nobody has arrived yet. This page counts people and groups as they are provisioned.';
   if (!hasArrived)

@@ -38,6 +38,8 @@ import {warns} from '../directory/warnings.js';
  */
 export const isRunning = ({info, connection}) => info.live !== false && info.users > unclaimedOf(info) &&
   Boolean(connection?.state === 'unknown' ? info.last_request : connection?.wrote);
+/** The only person who has arrived may be the one with whom the customer has tested a removal. @param {Progress} progress */
+export const haveAllLeft = ({info, connection}) => Boolean(connection.wrote) && arrivedOf(info) === 0 && info.users > info.active_users;
 /** @param {any} info @param {Details} details */
 export const isReported = (info, {misses}) => openReports(misses.newest, info).length > 0 || warns(info, 'sign_ins');
 

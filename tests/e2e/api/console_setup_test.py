@@ -23,6 +23,8 @@ STEPS = {
     "revoke_only_unused_tokens": "usedTokenStays",
     "stay_done_after_a_rotation": "rotationKeepsTicks",
     "lead_through_a_rotation": "rotationSteps",
+    "tell_an_expired_token_from_a_valid_one": "expiredToken",
+    "do_not_deny_that_a_leaver_had_arrived": "onlyPersonLeaves",
     "are_not_done_by_staff": "staffAreNoProvider",
     "follow_the_browsers_back": "browsersBack",
     "forget_the_customer_when_the_link_expires": "expiringLink",
