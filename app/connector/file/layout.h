@@ -9,7 +9,7 @@
 #ifndef ROLLCALL_APP_CONNECTOR_FILE_LAYOUT_H
 #define ROLLCALL_APP_CONNECTOR_FILE_LAYOUT_H
 
-#include "app/connector/file/day.h"
+#include "app/shared/reader/day.h"
 #include "app/shared/reader/lines.h"
 
 #define LAYOUT_ROWS_MAX         200000u

@@ -1,6 +1,6 @@
-/* Reads the dates of a roster as days since 1970. */
-#ifndef ROLLCALL_APP_CONNECTOR_FILE_DAY_H
-#define ROLLCALL_APP_CONNECTOR_FILE_DAY_H
+/* Reads the dates of a file as days since 1970. */
+#ifndef ROLLCALL_SHARED_READER_DAY_H
+#define ROLLCALL_SHARED_READER_DAY_H
 
 #include "raft/base/bytes.h"
 

@@ -1,4 +1,4 @@
-#include "app/connector/file/day.h"
+#include "app/shared/reader/day.h"
 
 #include "app/shared/reader/columns.h"
 
