@@ -17,6 +17,8 @@ SALARY_COLUMN, SALARY = "Bruttoxyz", "81234xyz"
 HEADERS = {"id": "Employee ID", "name": "Full Name", "email": "Work Email", "title": "Job Title",
            "groups": "Groups", "manager": "Manager ID", "status": "Status", "start": "Hire Date",
            "salary": SALARY_COLUMN, "end": "Termination Date"}
+#: A file has the column `Department` only if its `fields` ask for it.
+ALL_HEADERS = HEADERS | {"department": "Department"}
 
 
 def day(after_today: int) -> date:
@@ -35,6 +37,7 @@ class Row:
     start: date | str = LONG_AGO
     salary: str = SALARY
     end: date | str = ""
+    department: str = ""
 
     def but(self, **fields: Any) -> "Row":
         return replace(self, **fields)
@@ -52,7 +55,7 @@ def csv_of(rows: Iterable[Row], fields: Sequence[str] = tuple(HEADERS), separato
 
     text = io.StringIO()
     writer = csv.writer(text, delimiter=separator, lineterminator=line_end)
-    writer.writerow(HEADERS[field] for field in fields)
+    writer.writerow(ALL_HEADERS[field] for field in fields)
     writer.writerows([cell(getattr(row, field)) for field in fields] for row in rows)
     return text.getvalue().encode()
 
