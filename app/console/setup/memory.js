@@ -1,7 +1,7 @@
 // What the set-up page keeps in the browser's history: the open step, so that Back and Forward move among the steps,
 // and the facts that the directory does not store, so that they survive a reload.
 
-/** @typedef {{provider?: string, hasStartedAgain?: boolean}} Memory */
+/** @typedef {{provider?: string, hasStartedAgain?: boolean, upload?: {token: number, lastRun: number}}} Memory */
 
 const ownLink = location.hash;
 

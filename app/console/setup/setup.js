@@ -97,9 +97,9 @@ async function load() {
   if (bad)
     return;
   [state.info, state.tokens, state.refusals, state.connection] = answers.map(({body}) => body);
-  revokeLeftovers(state.tokens);
-  state.tokens = state.tokens.filter(token => !isForUpload(token));
   state.source = source?.ok ? source.body : undefined;
+  revokeLeftovers(state.tokens, state.source);
+  state.tokens = state.tokens.filter(token => !isForUpload(token));
   state.acceptsFiles = Boolean(source?.body.accepts_files);
   state.hasGoogle = source?.body.google ?? (state.hasGoogle || state.source?.type === 'google');
   if (delivery.ok)   // A refusal does not mean that nothing waits.

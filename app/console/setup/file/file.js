@@ -8,7 +8,7 @@ import {lastDayInWords} from './plan.js';
 import {previewOf, refusalInWords} from './preview.js';
 import {datesOfFiles} from '../../directory/source.js';
 import {titleIn} from '../stepper.js';
-import {confirmPlan} from './upload.js';
+import {confirmPlan, isInterrupted} from './upload.js';
 
 /**
  * @typedef {import('./plan.js').Plan} Plan
@@ -120,7 +120,7 @@ export function fileStep(host, progress, onChange) {
     const answer = await confirmPlan({
       directory: host.directory, content: shown.file.content, query: shown.confirmation(plan),
       isWanted: () => !host.signal.aborted, onWait() {},
-    });
+    }, progress().source?.run ?? 0);
     await host.reload();
     run = undefined;
     if (host.signal.aborted)
@@ -131,12 +131,11 @@ export function fileStep(host, progress, onChange) {
       fill($('file-result'), resultInWords(answer.body), lastDayInWords(answer.body));
       return onChange();
     }
-    const isInterrupted = answer.path.includes('/source/') && [0, 500, 502, 504].includes(answer.status);
     const isOutdated = answer.body.reason === 'other_plan';
-    if (isInterrupted || isOutdated)
+    if (isInterrupted(answer) || isOutdated)
       shown.repeat();
     onChange();
-    warn(shown.element, ...isInterrupted ? [INTERRUPTED] : isOutdated ? [OTHER_PLAN] : refusalInWords(host, answer));
+    warn(shown.element, ...isInterrupted(answer) ? [INTERRUPTED] : isOutdated ? [OTHER_PLAN] : refusalInWords(host, answer));
   }
 
   apply.onclick = event => {

@@ -2,6 +2,7 @@
 
 import {ask, mayRetry, send, serverNow, sleep} from '../../parts/api.js';
 import {hasExpired, isForUpload, UPLOAD_TOKEN} from '../../directory/connection.js';
+import {memory, remember} from '../memory.js';
 import {sourcePath} from '../../directory/source.js';
 
 /**
@@ -39,12 +40,20 @@ async function dispose(id) {
     disposable.delete(id);
 }
 
+/** The id of the token whose run this page is waiting for. */
+let awaited = 0;
+
 /**
- * A page that was closed during a run has left its token, which nobody needs once it has expired.
- * @param {import('../../directory/connection.js').Token[]} tokens
+ * A page that was left during a run has left its token, because the run would stop without it. After a reload, the page
+ * revokes it when that run has ended. Any other page waits until it has expired.
+ * @param {import('../../directory/connection.js').Token[]} tokens @param {Source} [source]
  */
-export const revokeLeftovers = tokens => Promise.all(
-  tokens.filter(token => isForUpload(token) && hasExpired(token, serverNow())).map(({id}) => revoke(id)));
+export function revokeLeftovers(tokens, source) {
+  const {upload} = memory, hasEnded = upload && upload.token !== awaited && source && !source.running && source.run > upload.lastRun;
+  for (const token of tokens.filter(isForUpload))
+    if (hasExpired(token, serverNow()) || hasEnded && token.id === upload.token)
+      revoke(token.id);
+}
 
 /** @param {string} directory @param {number} lifeMs */
 const createToken = (directory, lifeMs) => ask('/tokens', {
@@ -69,16 +78,22 @@ async function sendInTurn(method, route, {directory, content, query, isWanted, o
   }
 }
 
-/** @param {Upload} upload */
-export async function askPreview(upload) {
-  const token = await createToken(upload.directory, REQUEST_MS);
+/**
+ * Lends a write token for requests that begin no run. Returns the last answer.
+ * @param {string} directory @param {(secret: string) => Promise<Answer>} use
+ */
+export async function withToken(directory, use) {
+  const token = await createToken(directory, REQUEST_MS);
   if (!token.ok)
     return token;
   disposable.add(token.body.id);
-  const answer = await sendInTurn('POST', 'preview', upload, token.body.token);
+  const answer = await use(token.body.token);
   await dispose(token.body.id);
   return answer;
 }
+
+/** @param {Upload} upload */
+export const askPreview = upload => withToken(upload.directory, secret => sendInTurn('POST', 'preview', upload, secret));
 
 /** Returns the `state` and `detail` with which a short run would have been answered. @param {Source} source */
 function resultOf({state, error, paused, held, counts}) {
@@ -110,19 +125,25 @@ async function followRun({directory, isWanted}) {
   return {state: 'unknown', detail: null};
 }
 
+/** Returns true if a confirmation got no answer that tells how its run has ended. A reload aborts it in this way. @param {Answer} answer */
+export const isInterrupted = ({path, status}) => path.includes('/source/') && [0, 500, 502, 504].includes(status);
+
 /**
  * Confirms a plan, and returns when its run has ended. The `state` of a success is never `running`, but may be `unknown`.
- * @param {Upload} upload @returns {Promise<Answer>}
+ * @param {Upload} upload @param {number} lastRun is the number of the source's last run, or 0. @returns {Promise<Answer>}
  */
-export async function confirmPlan(upload) {
+export async function confirmPlan(upload, lastRun) {
   const token = await createToken(upload.directory, REQUEST_MS + RUN_MS);
   if (!token.ok)
     return token;
+  awaited = token.body.id;
+  remember({upload: {token: awaited, lastRun}});
   const answer = await sendInTurn('PUT', 'file', upload, token.body.token);
   if (answer.status === 202)
     Object.assign(answer.body, await followRun(upload));
   // A run that cannot be seen may still be writing, and would stop without its token.
-  if (answer.body?.state !== 'unknown')
+  if (!isInterrupted(answer) && answer.body?.state !== 'unknown')
     await dispose(token.body.id);
+  awaited = 0;
   return answer;
 }
