@@ -7,8 +7,10 @@ import {button, make, size} from '../../parts/page.js';
 const BYTES_MAX = 16 << 20;
 /** The first bytes of a ZIP archive, such as .xlsx and .ods, and of a compound file, such as .xls. */
 const WORKBOOK_MARKS = ['80,75,3,4', '208,207,17,224'];
+/** Many HR systems export a web page or XML, and name it .xls. */
+const MARKUP = /^\W*(?:<(?:!doctype|\?xml|html|head|meta|style|body|div|table)\b|MIME-Version:)/i;
 
-const WORKBOOK = 'This looks like an Excel workbook or an archive, and not a CSV file. In Excel, choose File, Save As, ' +
+const WORKBOOK = 'This looks like an Excel workbook, a web page or an archive, and not a CSV file. In Excel, choose File, Save As, ' +
   'and the type “CSV UTF-8”. In Google Sheets, choose File, Download, and “Comma-separated values”. Then choose that file here.';
 const UNREADABLE = 'Your browser could not read this file. It may be a folder, or may have just been changed. Choose it again.';
 
@@ -17,7 +19,9 @@ async function copyOf([file, ...others]) {
   if (others.length > 0)
     return 'Choose one file that lists everybody.';
   try {
-    if (WORKBOOK_MARKS.includes(new Uint8Array(await file.slice(0, 4).arrayBuffer()).join()))
+    const start = new Uint8Array(await file.slice(0, 200).arrayBuffer());
+    // Without its zero bytes, markup in UTF-16 reads like any other.
+    if (WORKBOOK_MARKS.includes(start.slice(0, 4).join()) || MARKUP.test(String.fromCharCode(...start.filter(Boolean))))
       return WORKBOOK;
     if (file.size > BYTES_MAX)
       return `This file is larger than ${size(BYTES_MAX)}. Export it again without the columns that are not needed here.`;
