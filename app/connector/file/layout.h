@@ -5,6 +5,9 @@
  * that leaves no field to recognition. The confirmation stores that choice, and every later file
  * is read by it. So the order of the columns does not matter, a new column is not used, and a file
  * that lacks a pinned column is refused.
+ *
+ * A column of any name may say who has left. So if a column is unused, a preview needs both a
+ * status column and a last-day column. The choice `active=` or `end=` says that there is none.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_FILE_LAYOUT_H
 #define ROLLCALL_APP_CONNECTOR_FILE_LAYOUT_H
@@ -20,6 +23,11 @@ struct layout {
     struct lines lines;
     struct columns_roster terms;
     char pinned[LAYOUT_PINNED_BYTES_MAX + 1]; /* in the form FIELD=COLUMN,... */
+    /* These fields explain a failure. */
+    bool asks_status, asks_end; /* No column has this field, and no choice says so. */
+    bool has_suspects;          /* An unused column seems to say that somebody has left. */
+    bool has_proposal;
+    char proposal[LAYOUT_PINNED_BYTES_MAX + 1];
 };
 
 /* Fails if `chosen` does not have the form FIELD=COLUMN,... */
@@ -31,6 +39,15 @@ NODISCARD bool layout_check_choice(struct layout *layout, const char *chosen,
  */
 NODISCARD bool layout_open(struct layout *layout, struct bytes text, const char *chosen,
                            bool is_pinned, char why[static WHY_BYTES]);
+/* Fails if an unused column seems to say that somebody has left. Survey all rows first. */
+NODISCARD bool layout_check_unused(struct layout *layout, char why[static WHY_BYTES]);
+/*
+ * Call this if a preview has failed with the `confirmed` columns. If the file lacks one of them, or
+ * has an unused column named like a last day, it proposes another choice and opens the file by it.
+ */
+void layout_propose(struct layout *layout, struct bytes text, const char *confirmed);
+/* Writes the fields `undecided`, `unused_columns` and `proposal` of a refusal. */
+void layout_put_questions(struct writer *out, const struct layout *layout);
 /*
  * One date such as 25/3/2026 shows the order for the whole file, and replaces DAY_ORDER_UNKNOWN.
  * Fails if a date needs the order and none shows it, or if a date contradicts it.

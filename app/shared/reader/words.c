@@ -8,12 +8,12 @@
 #define ON_LEAVE                                                                  \
     " leave onleave leaveofabsence onleaveofabsence parentalleave maternityleave" \
     " paternityleave sickleave medicalleave paidleave unpaidleave "
-#define LEAVING  " left leaver former resigned retired separated exited ausgetreten ausgeschieden "
-#define INACTIVE " exemployee deceased dismissed laidoff "
+#define LEAVING              " left leaver former resigned retired separated exited ausgetreten ausgeschieden "
+#define INACTIVE             " exemployee deceased dismissed laidoff "
 
 #define KNOWN_WORD_BYTES_MAX 24u
 
-static bool has_word_leave(struct bytes text)
+bool words_has_leave(struct bytes text)
 {
     for (size_t begin = 0, end = 0; end <= text.len; end++) {
         if (end < text.len && isalpha(text.at[end]))
@@ -35,7 +35,7 @@ enum words_status words_read_status(struct bytes text)
         if (status_is_disabling_word(words) || columns_is_among(words, INACTIVE))
             return WORDS_INACTIVE;
         if (columns_is_among(words, LEAVING))
-            return has_word_leave(rest) ? WORDS_LEAVING_OR_ON_LEAVE : WORDS_LEAVING;
+            return words_has_leave(rest) ? WORDS_LEAVING_OR_ON_LEAVE : WORDS_LEAVING;
     }
     if (columns_is_among(text, ON_LEAVE))
         return WORDS_ON_LEAVE;

@@ -25,5 +25,7 @@ enum words_status {
 
 /* Reads a value of an `active` column that is neither yes or no, nor a word such as `Enabled`. */
 enum words_status words_read_status(struct bytes text);
+/* Returns true if `leave` is one of the words of a status. */
+bool words_has_leave(struct bytes text);
 
 #endif
