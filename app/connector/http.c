@@ -10,7 +10,10 @@
 #include <curl/curl.h>
 
 #define CONNECT_TIMEOUT_S  10L
-#define SET(option, value) (curl_easy_setopt(client->curl, CURLOPT_##option, value) == CURLE_OK)
+#define WAIT_MS            1000u
+#define SET(option, value) (curl_easy_setopt(transfer->curl, CURLOPT_##option, value) == CURLE_OK)
+
+static_assert(sizeof((struct http_transfer){0}.detail) >= CURL_ERROR_SIZE, "libcurl fills it");
 
 /*
  * Returns true if the host is loopback. No DNS lookup is needed, because libcurl has normalised IP
@@ -65,20 +68,20 @@ void http_put_escaped(struct writer *out, struct bytes text)
 
 static size_t on_body(char *at, size_t size, size_t count, void *context)
 {
-    struct http_client *client = context;
+    struct http_transfer *transfer = context;
     size_t len = size * count;
-    if (len == 0 || len > client->limit - client->len)
+    if (len == 0 || len > transfer->limit - transfer->len)
         return 0;
-    if (len > client->capacity - client->len) {
-        size_t capacity = 2 * (client->len + len);
-        uint8_t *body = realloc(client->body, capacity);
+    if (len > transfer->capacity - transfer->len) {
+        size_t capacity = 2 * (transfer->len + len);
+        uint8_t *body = realloc(transfer->body, capacity);
         if (!body)
             return 0;
-        client->body = body;
-        client->capacity = capacity;
+        transfer->body = body;
+        transfer->capacity = capacity;
     }
-    memcpy(client->body + client->len, at, len);
-    client->len += len;
+    memcpy(transfer->body + transfer->len, at, len);
+    transfer->len += len;
     return len;
 }
 
@@ -95,7 +98,7 @@ static bool add_header(struct curl_slist **headers, const char *prefix, const ch
     return longer != NULL;
 }
 
-static bool set_authorities(struct http_client *client)
+static bool set_authorities(const struct http_client *client, struct http_transfer *transfer)
 {
     if (client->ca_file)
         return SET(CAINFO, client->ca_file) && SET(CAPATH, (char *)NULL);
@@ -104,14 +107,18 @@ static bool set_authorities(struct http_client *client)
            (!folder || !folder[0] || SET(CAPATH, folder));
 }
 
-static bool prepare(struct http_client *client, const struct http_call *call, bool local,
-                    struct curl_slist **headers)
+static bool prepare(const struct http_client *client, struct http_transfer *transfer,
+                    const struct http_call *call, bool local)
 {
+    struct curl_slist **headers = &transfer->headers;
     bool has_body = strcmp(call->method, "GET") != 0 && strcmp(call->method, "DELETE") != 0;
     const char *body = call->body.len > 0 ? (const char *)call->body.at : "";
     long timeout_s = call->timeout_s ? call->timeout_s : HTTP_TIMEOUT_S;
-    client->len = 0;
-    client->limit = call->answer_bytes_max ? call->answer_bytes_max : HTTP_ANSWER_BYTES_MAX;
+    transfer->has_ended = false;
+    transfer->code = CURLE_OUT_OF_MEMORY; /* the result if http_wait fails */
+    transfer->detail[0] = '\0';
+    transfer->len = 0;
+    transfer->limit = call->answer_bytes_max ? call->answer_bytes_max : HTTP_ANSWER_BYTES_MAX;
     /* A local request may carry its token unencrypted, so it ignores the proxy variables. */
     return (!local || SET(PROXY, "")) && add_header(headers, "Expect:", "") &&
            add_header(headers, "Authorization: Bearer ", call->bearer) &&
@@ -122,19 +129,19 @@ static bool prepare(struct http_client *client, const struct http_call *call, bo
            (!has_body || (SET(POSTFIELDSIZE, (long)call->body.len) && SET(POSTFIELDS, body))) &&
            SET(USERAGENT, "rollcall-connector/" ROLLCALL_VERSION) && SET(NOSIGNAL, 1L) &&
            SET(TIMEOUT, timeout_s) && SET(CONNECTTIMEOUT, CONNECT_TIMEOUT_S) &&
-           SET(SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) && set_authorities(client) &&
-           SET(WRITEFUNCTION, on_body) && SET(WRITEDATA, client);
+           SET(SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) && set_authorities(client, transfer) &&
+           SET(WRITEFUNCTION, on_body) && SET(WRITEDATA, transfer) &&
+           SET(ERRORBUFFER, transfer->detail) && SET(PRIVATE, transfer);
 }
 
-static int explain(const struct http_client *client, CURLcode code, const char *detail,
-                   struct error_text *ret_error)
+static int explain(const struct http_transfer *transfer, struct error_text *ret_error)
 {
+    CURLcode code = (CURLcode)transfer->code;
+    const char *detail = transfer->detail;
     if (code == CURLE_WRITE_ERROR) {
-        error_set(ret_error, "an answer has over %zu bytes", client->limit);
+        error_set(ret_error, "an answer has over %zu bytes", transfer->limit);
         return -EFBIG;
     }
-    if (code == CURLE_FAILED_INIT)
-        return error_set(ret_error, "the token has a line break, or there is no memory");
     /* libcurl quotes a proxy's URL that it cannot use, including the password. */
     if (code == CURLE_COULDNT_RESOLVE_PROXY || strstr(detail, "Unsupported proxy") != NULL)
         detail = "the proxy in https_proxy or all_proxy is malformed, or its name is unknown";
@@ -144,44 +151,101 @@ static int explain(const struct http_client *client, CURLcode code, const char *
     return lasts ? -EIO : -EAGAIN;
 }
 
-int http_send(struct http_client *client, const struct http_call *call,
-              struct http_answer *ret_answer, struct error_text *ret_error)
+static bool open_handles(struct http_client *client, struct http_transfer *transfer)
+{
+    if (!transfer->curl)
+        transfer->curl = curl_easy_init();
+    if (!transfer->curl || client->multi)
+        return transfer->curl != NULL;
+    client->multi = curl_multi_init();
+    /* By default, libcurl closes connections whenever few transfers are under way. */
+    return client->multi && curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS,
+                                              (long)HTTP_CONNECTIONS_KEPT) == CURLM_OK;
+}
+
+/* Drops the options, which point to the caller's buffers. The connection stays with the client. */
+static void release(struct http_client *client, struct http_transfer *transfer)
+{
+    curl_multi_remove_handle(client->multi, transfer->curl);
+    curl_easy_reset(transfer->curl);
+    curl_slist_free_all(transfer->headers);
+    transfer->headers = NULL;
+}
+
+int http_start(struct http_client *client, struct http_transfer *transfer,
+               const struct http_call *call, struct error_text *ret_error)
 {
     bool local = client->socket != NULL;
     const char *fault = check_url(call->url, &local);
     if (fault)
         return error_set(ret_error, "the URL cannot be used: %s", fault);
-    if (!client->curl)
-        client->curl = curl_easy_init();
-    if (!client->curl)
+    if (!open_handles(client, transfer))
         return error_set(ret_error, "libcurl cannot start");
-    char detail[CURL_ERROR_SIZE] = "";
-    struct curl_slist *headers = NULL;
-    CURLcode code = prepare(client, call, local, &headers) && SET(ERRORBUFFER, detail)
-                        ? curl_easy_perform(client->curl)
-                        : CURLE_FAILED_INIT;
+    if (prepare(client, transfer, call, local) &&
+        curl_multi_add_handle(client->multi, transfer->curl) == CURLM_OK)
+        return 0;
+    release(client, transfer);
+    return error_set(ret_error, "the token has a line break, or there is no memory");
+}
+
+bool http_wait(struct http_client *client, uint32_t timeout_ms)
+{
+    int count;
+    if (curl_multi_poll(client->multi, NULL, 0, (int)timeout_ms, NULL) != CURLM_OK ||
+        curl_multi_perform(client->multi, &count) != CURLM_OK)
+        return false;
+    for (CURLMsg *message; (message = curl_multi_info_read(client->multi, &count)) != NULL;) {
+        char *context = NULL;
+        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &context);
+        struct http_transfer *transfer = (void *)context;
+        transfer->code = (int)message->data.result;
+        transfer->has_ended = true;
+    }
+    return true;
+}
+
+int http_finish(struct http_client *client, struct http_transfer *transfer,
+                struct http_answer *ret_answer, struct error_text *ret_error)
+{
     long status = 0;
     curl_off_t after_s = 0;
-    curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &status);
-    curl_easy_getinfo(client->curl, CURLINFO_RETRY_AFTER, &after_s);
-    /* The reset drops the options that point to our buffers, and keeps the connections. */
-    curl_easy_reset(client->curl);
-    curl_slist_free_all(headers);
-    if (code != CURLE_OK)
-        return explain(client, code, detail, ret_error);
+    curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &after_s);
+    release(client, transfer);
+    if (transfer->code != CURLE_OK)
+        return explain(transfer, ret_error);
     *ret_answer = (struct http_answer){
         .status = (uint32_t)status,
         .retry_after_s = (uint32_t)(after_s < 0       ? 0
                                     : after_s > 86400 ? 86400
                                                       : after_s),
-        .body = client->len > 0 ? bytes_of(client->body, client->len) : bytes_of_text(""),
+        .body = transfer->len > 0 ? bytes_of(transfer->body, transfer->len) : bytes_of_text(""),
     };
     return 0;
 }
 
+int http_send(struct http_client *client, const struct http_call *call,
+              struct http_answer *ret_answer, struct error_text *ret_error)
+{
+    int r = http_start(client, &client->own, call, ret_error);
+    if (r != 0)
+        return r;
+    for (bool works = true; works && !client->own.has_ended;)
+        works = http_wait(client, WAIT_MS);
+    return http_finish(client, &client->own, ret_answer, ret_error);
+}
+
+void http_transfer_done(struct http_transfer *transfer)
+{
+    curl_easy_cleanup(transfer->curl);
+    free(transfer->body);
+    *transfer = (struct http_transfer){0};
+}
+
 void http_close(struct http_client *client)
 {
-    curl_easy_cleanup(client->curl);
-    free(client->body);
-    *client = (struct http_client){.socket = client->socket, .ca_file = client->ca_file};
+    http_transfer_done(&client->own);
+    if (client->multi)
+        curl_multi_cleanup(client->multi);
+    client->multi = NULL;
 }
