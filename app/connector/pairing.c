@@ -16,7 +16,7 @@ struct name_slot {
     uint32_t holders; /* the number of unclaimed groups with this name, or users with this email */
     uint32_t missing; /* a directory record with this name, whose key the source lacks */
     uint32_t entries; /* the number of the source's records with this name */
-    uint32_t winner;  /* the source user who gets this name */
+    uint32_t winner;  /* the source user who gets this name, or the last group with it */
     uint8_t sharers;
     bool has_rival; /* An enabled source user with this email is not paired yet. */
 };
@@ -303,9 +303,12 @@ static void award_names(struct pairer *p)
 {
     struct pair *pairs = p->pairing->of_source;
     for (uint32_t i = 0; i < p->source->count; i++) {
-        if (p->source->at[i].kind != RECORD_USER)
-            continue;
         struct name_slot *slot = name_of(p, &p->source->at[i]);
+        if (p->source->at[i].kind == RECORD_GROUP) {
+            pairs[i].repeats_name = slot->winner != RECORD_NONE;
+            slot->winner = i;
+            continue;
+        }
         pairs[i].holder = slot->holder;
         uint32_t loser = i;
         if (outranks(p, i, slot->winner)) {
@@ -323,7 +326,7 @@ static size_t pair_by_key(struct pairer *p)
     size_t alike = 0;
     for (uint32_t i = 0; i < p->source->count; i++)
         p->pairing->of_source[i] =
-            (struct pair){RECORD_NONE, RECORD_NONE, RECORD_NONE, RECORD_NONE, false};
+            (struct pair){RECORD_NONE, RECORD_NONE, RECORD_NONE, .namesake = RECORD_NONE};
     for (uint32_t i = 0; i < p->directory->count; i++) {
         const struct record_item *record = &p->directory->at[i];
         uint32_t wanted = records_find(p->source, record->kind, bytes_of_text(record->key));

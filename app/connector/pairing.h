@@ -23,6 +23,7 @@ struct pair {
     uint32_t contested; /* a keyless record whose name or email matches, but not uniquely */
     uint32_t namesake;  /* a record with the same name and a key that the source lacks */
     bool outranked;     /* Another user of the source wants the same userName, and gets it. */
+    bool repeats_name;  /* An earlier group of the source has the same name. */
 };
 
 enum { PAIRING_ENABLED = 1, PAIRING_UNREADABLE = 2 };

@@ -80,7 +80,8 @@ static bool plan(struct records *directory)
     summary_init(&upload.summary);
     bool is_accepted = review_fill(&upload.review, &source, directory, &error) == 0;
     if (is_accepted) {
-        struct source_plan plan = {&source, directory, .sink = {directory, on_write, on_refuse}};
+        struct source_plan plan = {&source, directory,
+                                   .sink = {directory, on_write, .refuse = on_refuse}};
         struct doubt doubt = {.approves_all = upload.roster.is_attended};
         check(source.fault == NULL);
         records_sort(&source);

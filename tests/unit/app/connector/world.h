@@ -198,7 +198,7 @@ static inline unsigned world_run(void)
     records_sort(&w.source);
     world_read(&w.directory);
     struct source_plan plan = {&w.source, &w.directory, w.leavers_lose_groups,
-                               .sink = {NULL, world_write, world_refuse}};
+                               .sink = {NULL, world_write, .refuse = world_refuse}};
     for (unsigned i = 0; last.held && i < w.listed; i++)
         world_list(w.held[i]);
     struct source_memo memo;
