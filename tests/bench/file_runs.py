@@ -103,7 +103,7 @@ def hostile_files():
     ignored = ",".join(f"ignore=x{i}" for i in range(300))
     words = ",".join(f"w{i}=active" for i in range(300))
     yield "cells", sheet(",".join(f"c{i}" for i in range(498)), lambda i: ",".join(["nam"] * 498),
-                         3999), {"columns": ignored}
+                         3999), {"columns": ignored + ",active=,end="}
     yield "statuses", sheet(",".join(["Status"] * 198), lambda i: ",".join(["a-a-a-a"] * 198),
                             9999), {"statuses": words}
     yield "groups", sheet("Groups", lambda i: "|".join(f"{i + 9 * j:x}" for j in range(10)),

@@ -22,7 +22,7 @@ ask() { # path, condition for jq, options of curl…
 
 write_file Active >"$folder/first.csv"
 write_file Terminated >"$folder/next.csv"
-plan=$(ask /source/preview '.state == "preview" and .counts.join == 3' --data-binary "@$folder/first.csv" | jq -r .plan)
-ask "/source/file?confirm=$plan" '.state == "done"' -T "$folder/first.csv" >/dev/null
+plan=$(ask '/source/preview?columns=end=' '.state == "preview" and .counts.join == 3' --data-binary "@$folder/first.csv" | jq -r .plan)
+ask "/source/file?columns=end=&confirm=$plan" '.state == "done"' -T "$folder/first.csv" >/dev/null
 ask /source/file '.state == "done" and .counts.leave == 1' -T "$folder/next.csv" >/dev/null
 ask /scim/v2/Users '[.Resources[] | {(.externalId): .active}] | add == {"1": true, "2": true, "3": false}' >/dev/null

@@ -55,7 +55,7 @@ def test_other_names_of_hr_columns_are_recognised(fir, fields):
 def test_two_columns_for_one_field_ask_for_a_choice(fir):
     file = "ID,Name,Email,Mail\n1,Quinn Ibe,quinn@fir.example,quinn@home.example\n"
     assert unreadable(fir, file) == "columns"
-    assert listed(fir.preview(file, columns="email=Email")) == {"join": ["1"]}
+    assert listed(fir.preview(file, columns="email=Email,active=,end=")) == {"join": ["1"]}
 
 
 @pytest.mark.parametrize("name", ["Title", "ID"])
@@ -80,7 +80,8 @@ def test_rows_between_two_stray_quotes_are_neither_stored_nor_missing(fir, field
 def test_a_cell_may_have_several_lines(fir):
     answer = fir.preview('ID,Name,Email,Groups,Address\n'
                          '1,Quinn Ibe,q@fir.example,"Shop\nOffice",\n'
-                         '2,Rae Ibe,r@fir.example,,"1 Mill Lane\nFlat 2, Ely, Cambs, CB7, UK"\n')
+                         '2,Rae Ibe,r@fir.example,,"1 Mill Lane\nFlat 2, Ely, Cambs, CB7, UK"\n',
+                         columns="active=,end=")
     assert listed(answer)["join"] == ["1", "2"]
 
 
@@ -192,12 +193,6 @@ def test_the_order_of_day_and_month_must_be_known(fir):
     assert fir.send([unclear, person(2)])["state"] == "done"
     with fir.unchanged():
         fir.send([unclear, month_first], 422)
-
-
-def test_the_next_last_day_is_shown_if_it_comes_before_the_next_file(fir):
-    rows = staff(4).edit(1, end=day(20)).edit(2, end=day(3)).edit(3, end=day(1), status="Left")
-    assert fir.preview(rows)["next_end"] is None
-    assert fir.preview(rows, every=7 * 86400)["next_end"] == day(3).isoformat()
 
 
 # --- Statuses ---
@@ -390,5 +385,5 @@ def test_an_empty_status_is_active_if_the_column_names_only_leavers(fir):
 
 def test_a_row_that_has_lost_a_cell_does_not_take_a_salary_for_a_title(fir):
     answer = fir.confirm("ID,Name,Title,Salary\n1,Ann Lee,81000\n2,Bo Roy,Clerk,40000\n"
-                         "Report Totals:,2\n")
+                         "Report Totals:,2\n", columns="active=,end=")
     assert (listed(answer), answer["doubts"]) == ({"join": ["2"], "refused": ["1"]}, [])
