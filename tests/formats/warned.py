@@ -3,7 +3,8 @@ from typing import Any, Callable
 
 Ask = Callable[..., Any]  # It takes a method, a path and a body, and fails on a refusal.
 # Up to 0.14.0, this message named the provider, although staff can cause the warning too.
-BLAMING = "Roles were lost, because your identity provider"
+ROLES_LOST = "Roles were lost, because "
+BLAMING = ROLES_LOST + "your identity provider"
 KINDS = ["mass_removal", "roles_lost", "unclaimed", "quota", "source"]
 
 
@@ -77,8 +78,9 @@ def must_contain(now: Any, old: Any, where: str, ignored: str = "") -> None:
     if where.endswith(".warnings"):
         known = {*KINDS, "restored"} - {ignored}
         now, old = ([one for one in side if one["kind"] in known] for side in (now, old))
-    if where.endswith(".message") and str(old).startswith(BLAMING):
-        assert now.startswith("Roles were lost, because groups"), f"{where} is {now}"
+    if where.endswith(".message") and ROLES_LOST in str(old):
+        is_reworded = now.startswith(ROLES_LOST) and BLAMING in now + old
+        assert now == old or is_reworded, f"{where} was {old}, and is {now}"
     elif isinstance(old, dict) and isinstance(now, dict):
         for key, value in old.items():
             assert key in now, f"{where} lacks {key}"

@@ -62,7 +62,7 @@ long process_kib(pid_t pid, const char *what);
 /* --- asking ----------------------------------------------------------------------------------- */
 
 #define REPLY_HEAD_MAX 4096
-#define REPLY_BODY_MAX (512 << 10)
+#define REPLY_BODY_MAX (1 << 20)
 
 struct reply {
     bool ended;  /* END_REQUEST came (FastCGI), or all of Content-Length (HTTP) */
