@@ -32,6 +32,11 @@ uint32_t inventory_find(const struct records *records, uint64_t ref)
     return RECORD_NONE;
 }
 
+uint32_t inventory_find_user(const struct records *records, uint64_t id)
+{
+    return inventory_find(records, ref_of(ITEM_USER, id));
+}
+
 /* Finds the record with the object's `id`, which may be a JSON string or, for a user, a number. */
 static uint32_t find_object(const struct records *records, struct bytes object)
 {

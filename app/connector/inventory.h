@@ -16,6 +16,8 @@ NODISCARD int inventory_read(struct scim_target *target, struct records *records
 NODISCARD bool inventory_add(struct records *records, struct bytes resource);
 /* Returns the number of the record with this reference (resource.h), or RECORD_NONE. */
 uint32_t inventory_find(const struct records *records, uint64_t ref);
+/* Returns the number of the user with this id, or RECORD_NONE. */
+uint32_t inventory_find_user(const struct records *records, uint64_t id);
 /* Parses a JSON string such as "g7" into a reference (resource.h). Returns 0 if it is invalid. */
 uint64_t inventory_ref(struct bytes value);
 /* Calls doubt_list for each item in a response of /source/held, which must be valid JSON. */

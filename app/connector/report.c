@@ -6,9 +6,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define REPORT_BYTES_MAX (64u << 10)
+#define REPORT_BYTES_MAX (128u << 10)
 
-static void add_held(struct writer *out, const struct doubt *doubt, const struct source_plan *plan)
+static void add_held(struct writer *out, const struct run_observer *observer,
+                     const struct doubt *doubt, const struct source_plan *plan)
 {
     json_begin(out, "held", '{');
     json_add_string(out, "id", bytes_of_text(doubt->id));
@@ -26,6 +27,8 @@ static void add_held(struct writer *out, const struct doubt *doubt, const struct
         listed++;
     }
     json_end(out, ']');
+    if (observer)
+        observer->extend_hold(observer->context, doubt, out);
     json_end(out, '}');
 }
 
@@ -48,7 +51,7 @@ int report_hold(struct connector_run *run, const struct doubt *doubt,
     json_begin(&out, NULL, '{');
     json_add_bool(&out, "interim", true);
     json_add_string_or_null(&out, "error", bytes_of_text(doubt->suspicion.text));
-    add_held(&out, doubt, plan);
+    add_held(&out, run->options->observer, doubt, plan);
     json_end(&out, '}');
     assert(!out.bad);
     return send_report(run, writer_bytes(&out), &run->error);
@@ -88,7 +91,7 @@ int report_result(const struct connector_run *run, struct error_text *ret_error)
         json_add_string(&out, "memo", bytes_of_text(run->options->memo));
     json_add_u64(&out, "written", run->written);
     if (run->doubt.held)
-        add_held(&out, &run->doubt, &run->plan);
+        add_held(&out, run->options->observer, &run->doubt, &run->plan);
     else
         json_add_null(&out, "held");
     json_end(&out, '}');

@@ -4,8 +4,11 @@
 
 #include "app/connector/file/upload.h"
 
-/* The lists take up to 2,880 KiB, the columns 850 KiB, and everything else under 300 KiB. */
-#define ANSWER_BYTES_MAX (4030u << 10)
+/*
+ * The lists of the plan take up to 2,832 KiB, the columns 850 KiB, and the other fields 400 KiB.
+ * The lists of effects.h get what is left.
+ */
+#define ANSWER_BYTES_MAX (4090u << 10)
 
 struct file_answer {
     unsigned status;
