@@ -50,10 +50,11 @@ void layout_propose(struct layout *layout, struct bytes text, const char *confir
 void layout_put_questions(struct writer *out, const struct layout *layout);
 /*
  * One date such as 25/3/2026 shows the order for the whole file, and replaces DAY_ORDER_UNKNOWN.
- * Fails if a date needs the order and none shows it, or if a date contradicts it.
+ * Fails if a date needs the order and none shows it, or if a date contradicts it. `*ret_dots` is
+ * the order that the dates with dots show (day.h).
  */
 NODISCARD bool layout_settle_order(struct layout *layout, enum day_order *order,
-                                   char why[static WHY_BYTES]);
+                                   enum day_order *ret_dots, char why[static WHY_BYTES]);
 /* Returns true for a field that a roster uses. It does not copy phone numbers, for example. */
 bool layout_has_field(enum column_field field);
 
