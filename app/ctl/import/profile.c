@@ -86,7 +86,7 @@ struct profile profile_of(const struct import_row *row, struct user_texts texts,
 {
     struct profile profile = {0};
     for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++)
-        profile.inactive |= status_read(cell->column, cell->text) == STATUS_DISABLED;
+        profile.inactive |= status_read_for_import(cell->column, cell->text) == STATUS_DISABLED;
     json_begin(out, NULL, '{');
     if (!add_attributes(out, row->fields.at) && !profile.inactive && !is_derived(row, texts))
         return profile;

@@ -1,5 +1,6 @@
 #include "app/shared/reader/columns.h"
 
+#include "app/shared/reader/words.h"
 #include "raft/base/siphash.h"
 
 #include <ctype.h>
@@ -11,11 +12,14 @@ static const struct columns_known known[] = {
     {COLUMN_NAME, 1, " name "},
     {COLUMN_NAME, 2, " realname contactname employeename commonname cn "},
     {COLUMN_GIVEN, 0, " firstname givenname forename first given vorname prénom "},
+    {COLUMN_GIVEN, 1, " legalfirstname payrollfirstname legalnamefirstname "},
     {COLUMN_FAMILY, 0, " lastname familyname surname last family sn nachname nom "},
+    {COLUMN_FAMILY, 1, " legallastname payrolllastname legalnamelastname "},
     {COLUMN_EMAIL, 0,
      " email mail emailaddress mailaddress primaryemail primaryemailaddress primarysmtpaddress"
      " emailadresse adresseemail courriel email1value email1address emailemail "},
     {COLUMN_EMAIL, 1, " workemail email(work) businessemail useremail "},
+    {COLUMN_EMAIL, 2, WORDS_WORK_EMAIL_COLUMNS},
     {COLUMN_LOGIN, 0, " username login customattributesusername "},
     {COLUMN_LOGIN, 1, " nickname "},
     {COLUMN_PRINCIPAL, 0, " userprincipalname upn "},
@@ -43,7 +47,7 @@ static const struct columns_known known[] = {
     {COLUMN_ACTIVE, 0,
      " active isactive enabled isenabled accountenabled status accountstatus userstatus"
      " signinstatus activated isactivated accountactive accountstate userstate useraccountcontrol"
-     " uac aktiv actif statut "},
+     " uac enableduser aktiv actif statut "},
     /* `state` may also be part of a postal address; status.c decides by the values. */
     {COLUMN_ACTIVE, 1, " state "},
     {COLUMN_BLOCKED, 0,

@@ -80,7 +80,6 @@ struct column {
      * keep that value, so status_settle() still looks for a status in other columns.
      */
     bool holds_employment;
-    bool holds_enabled; /* A value of this `active` column says so. Only rosters note that. */
     bool holds_t, holds_a_or_l; /* A value is that letter, in either case. */
     bool holds_capital_t, holds_f;
     bool holds_other_than_t;          /* A value is neither empty nor that letter. */

@@ -22,6 +22,11 @@ enum import_status {
  * is not a status column, or if the value is unknown and `column->is_secondary` is set.
  */
 enum import_status status_read(const struct column *column, struct bytes text);
+/*
+ * Returns the status that import gives a cell. It adds the words of HR systems (words.h), except
+ * those that need a last day. A roster tells these words apart itself.
+ */
+enum import_status status_read_for_import(const struct column *column, struct bytes text);
 /* Returns true for a word such as `inactive`, which disables a user in any status column. */
 bool status_is_disabling_word(struct bytes text);
 /* Merges a cell's status into the row's `*status`. If the result is unknown, `why` says so. */

@@ -4,13 +4,30 @@
 
 #include "raft/base/bytes.h"
 
-/* Names of columns, in the form for columns_is_among(). */
-#define WORDS_STATUS_COLUMNS \
-    " positionstatus employmentstatus employeestatus workerstatus lifecyclestatus activestatus "
+/*
+ * Names of columns, in the form for columns_is_among(). A roster's preview proposes to use these
+ * columns. Import stops if one of them seems to disable a user, until --columns names it.
+ */
+#define WORDS_STATUS_COLUMNS                                                                    \
+    " positionstatus employmentstatus employeestatus workerstatus lifecyclestatus activestatus" \
+    " hrstatus active? active(y/n) currentlyactive beschäftigungsstatus mitarbeiterstatus "
 #define WORDS_END_COLUMNS                                                                         \
     " terminationdate termdate enddate lastday lastworkingday lastdayofwork leavingdate exitdate" \
-    " employmentenddate separationdate contractenddate contractends dateofleaving"                \
-    " austrittsdatum vertragsende letzterarbeitstag "
+    " employmentenddate separationdate contractenddate contractends dateofleaving dateleft"       \
+    " leftdate lefton leaverdate dateoftermination dateterminated terminatedon dateofexit"        \
+    " endofemployment lastdayworked lastdayofemployment lastworkingdate lastworkday"              \
+    " austrittsdatum austritt austrittam ausgetretenam ausgeschiedenam vertragsende"              \
+    " beschäftigungsende endedesarbeitsverhältnisses letzterarbeitstag datedesortie"            \
+    " datededépart fechadebaja datumuitdienst "
+/* These may also be about something else, so a preview only asks for them. */
+#define WORDS_POSSIBLE_END_COLUMNS                                                              \
+    " endat endsat endedat endson contractend endofcontract employmentend leavedate leftat"     \
+    " departuredate employeeleavedatetime validuntil validto activeuntil employeduntil expires" \
+    " expiresat expireson expiredat expiry expirydate expirationdate accountexpires"            \
+    " accountexpirationdate "
+
+/* Import prefers a column `Email` to these, and a roster does the opposite. */
+#define WORDS_WORK_EMAIL_COLUMNS " workcontactworkemail primaryworkemail emailprimarywork "
 
 enum words_status {
     WORDS_UNKNOWN,
