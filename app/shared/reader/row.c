@@ -94,7 +94,9 @@ static bool check_texts(struct import_row *row, const struct user_texts *texts)
         return WHY(row->why, "name: must be UTF-8");
     if (texts->email.len > USER_EMAIL_BYTES_MAX)
         return WHY(row->why, "email: longer than %u bytes", USER_EMAIL_BYTES_MAX);
-    return user_texts_valid(texts) || WHY(row->why, "email: " USER_EMAIL_DEMAND);
+    return user_texts_valid(texts) ||
+           WHY(row->why, "email: %s",
+               row->of_roster ? "this is not an email address" : USER_EMAIL_DEMAND);
 }
 
 /*
