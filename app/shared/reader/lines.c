@@ -5,7 +5,8 @@
  *  - Lines end with LF, CR LF, CR or CR CR LF. Blank rows are skipped, also if they hold
  *    separators, quotes or Ctrl-Z.
  *  - The separator is a comma, semicolon, tab or bar, or the one that a line `sep=X` names.
- *  - The header is in the first 100 lines, has up to 512 columns, and may be repeated.
+ *  - The header is in the first 100 lines, has up to 512 columns, and may be repeated. Titles
+ *    above it may have an email, unless they look like its rows.
  *  - Quotes follow RFC 4180. Inside an unquoted field they are text.
  *  - Blanks around emails and unquoted fields are removed, except in Rollcall's export.
  *  - Short rows are imported, and counted in import_short_rows.
@@ -15,7 +16,7 @@
  *
  * A whole file is refused in these cases:
  *
- *  - It has no header above the first email, or a second header that differs.
+ *  - It has no header above the first user, or a second header that differs.
  *  - Two columns for one field differ, or names or emails are only in unknown columns.
  *  - Each line is one quoted cell, or a line has over 16 MiB.
  *  - Its JSON begins with a comment or a Markdown fence.
@@ -139,10 +140,12 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
     struct survey survey = {0};
     struct import_row *row = &lines->row;
     lines->first = lines->sheet.at;
-    lines->short_rows = 0;
+    lines->short_rows = lines->rows_above_footer = 0;
     for (lines->rows = lines->entities = 0; next_row(lines); lines->rows++) {
         if (row->of_roster && !fits_limits(&survey, lines, why))
             return false;
+        if (row->of_roster && !sheet_may_be_footer(&lines->sheet, &lines->columns, row))
+            lines->rows_above_footer = lines->rows + 1;
         lines->entities += row->kind != ROW_FLAT;
         lines->short_rows += row->is_short && row->cells > 2;
         lines->has_groups |= row->kind == ROW_GROUP;
@@ -258,6 +261,21 @@ static void check_escapes(const struct lines *lines, struct import_row *row)
     }
 }
 
+/* An id with a lost letter is emptied, because it may stand for several. */
+static void check_letters(struct import_row *row)
+{
+    for (struct cell *cell = row->cell; cell < row->cell + row->cells; cell++) {
+        if (cell->column->field >= COLUMN_IGNORED || !source_lacks_letters(cell->text))
+            continue;
+        (void)WHY(row->why,
+                  "%s: it has letters in an unknown encoding: choose the encoding in the preview, "
+                  "or save the file as CSV UTF-8",
+                  cell->column->name);
+        if (column_fills(cell->column, COLUMN_EXTERNAL_ID))
+            cell->text.len = 0;
+    }
+}
+
 /* A row that was cut off may have lost the word that disables it. */
 static void check_status(const struct columns *columns, struct import_row *row)
 {
@@ -287,6 +305,10 @@ bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *r
         check_members(&lines->columns, row);
     if (row->kind == ROW_FLAT && !lines->exact)
         check_escapes(lines, row);
+    if (lines->has_lost_letters && !row->is_misaligned)
+        check_letters(row);
+    if (row->of_roster && lines->taken >= lines->rows_above_footer)
+        row->is_footer = true;
     if (row->kind == ROW_FLAT && row->why[0] == '\0' && !row->of_roster)
         check_status(&lines->columns, row);
     advance(lines, (size_t)(row->raw.at - lines->text.at));

@@ -36,8 +36,11 @@ struct lines {
     struct objects objects;
     struct columns columns;
     struct import_row row;
-    uint64_t rows, entities; /* in the whole text: all rows, and the SCIM resources among them */
-    uint64_t short_rows;     /* those with fewer cells than the header, but more than a footer */
+    uint64_t rows, entities;    /* in the whole text: all rows, and the SCIM resources among them */
+    uint64_t short_rows;        /* those with fewer cells than the header, but more than a footer */
+    uint64_t rows_above_footer; /* of a roster */
+    /* The caller copies this from struct source. A row that needs such a letter is refused. */
+    bool has_lost_letters;
     bool has_groups;
     /* Of users and of groups: the rows in lists that are pages, and the total that these state. */
     uint64_t paged[2], total[2];

@@ -31,7 +31,7 @@ struct import_row {
     bool torn;          /* CSV: the record is malformed, so each of its lines may be a row */
     bool is_short;      /* CSV: it has fewer fields than the header */
     bool is_misaligned; /* CSV: it is refused, because its cells do not fit the header */
-    bool is_footer;     /* a roster: it looks like a comment or a total */
+    bool is_footer;     /* a roster: it is a comment, a total, or a line of the footer */
     bool of_roster;     /* It outlasts row_init(). */
     uint32_t cells;
     struct cell cell[CSV_FIELDS_MAX];

@@ -10,6 +10,9 @@
 #define UNWRAP     "export the file again, or split it with a spreadsheet's Text to Columns"
 /* The header is searched in this many lines that are not blank. */
 #define TITLE_LINES_MAX 100u
+/* So many titles may have an email address, each in up to so many cells. */
+#define TITLE_ADDRESSES_MAX 3u
+#define TITLE_CELLS_MAX     3u
 
 static struct bytes without_end(struct bytes line)
 {
@@ -96,7 +99,8 @@ struct header_candidate {
     char separator;
     unsigned fields; /* how many fields of a user the line names */
     uint32_t columns;
-    bool is_wrapped; /* The header is within one quoted cell. */
+    bool is_wrapped;  /* The header is within one quoted cell. */
+    bool is_too_wide; /* A line so far has more than CSV_FIELDS_MAX cells. */
 };
 
 static uint32_t count_names(const struct csv_record *record)
@@ -118,11 +122,15 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
         unsigned fields = count_fields(&sheet->record, columns);
         uint32_t names = count_names(&sheet->record);
         if (names > widest->columns)
-            *widest = (struct header_candidate){sheet->at, *separators, 0, names, false};
+            *widest = (struct header_candidate){
+                .at = sheet->at, .separator = *separators, .columns = names};
         bool wider = best->at == sheet->at && sheet->record.fields > best->columns;
         if (fields > best->fields || (fields > 0 && fields == best->fields && wider))
-            *best = (struct header_candidate){sheet->at, *separators, fields, sheet->record.fields,
-                                              false};
+            *best = (struct header_candidate){.at = sheet->at,
+                                              .separator = *separators,
+                                              .fields = fields,
+                                              .columns = sheet->record.fields};
+        best->is_too_wide |= sheet->record.wrong != NULL && sheet->record.fields == CSV_FIELDS_MAX;
         /*
          * A wrapped header may pass for a header of one column: the cell `Name [Required],Email` is
          * recognized as `Name`, because all from `[` on is ignored. So the line counts as wrapped
@@ -134,38 +142,94 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
 }
 
 /*
+ * The header of FILE.refused is exempt, because a column name such as `'@odata.type` looks like an
+ * email address.
+ */
+static bool has_address(struct bytes line)
+{
+    bool is_ours = bytes_begin(line, "line") && line.len > strlen("line,") &&
+                   bytes_begin(bytes_from(line, strlen("line,")), "reason");
+    return !is_ours && row_holds_address(line, SEPARATORS "\"");
+}
+
+/* Moves past empty lines. A file may have millions of them, so this must be cheap. */
+static void skip_line_ends(struct sheet *sheet)
+{
+    const uint8_t *text = sheet->text.at;
+    while (sheet->at < sheet->text.len && (text[sheet->at] == '\n' || text[sheet->at] == '\r'))
+        sheet->at++;
+}
+
+/*
  * Finds the header, which title lines may precede. It is the first line that names at least two
  * user fields, such as name and email. A line that names only one is used if no better line
  * follows, because it may be a title such as `Name,Staff list`. The search ends at a line with an
- * email address, so that no user is skipped as a title.
+ * email address, so that no user is skipped as a title. `passes_addresses` lets it go on while it
+ * has found nothing.
  *
  * A roster's columns may all have unknown names. Its widest line is then the header, because the
  * administrator needs the columns in order to choose their fields.
  */
-static struct header_candidate find_header(struct sheet *sheet, const struct columns *columns)
+static struct header_candidate search_header(struct sheet *sheet, const struct columns *columns,
+                                             bool passes_addresses)
 {
     struct header_candidate best = {0}, widest = {0};
     char declared[2] = "";
-    for (unsigned lines = 0;
-         lines < TITLE_LINES_MAX && sheet->at < sheet->text.len && best.fields < 2;) {
+    sheet->at = 0;
+    for (unsigned lines = 0; lines < TITLE_LINES_MAX && best.fields < 2; lines++) {
+        skip_line_ends(sheet);
         struct bytes line = source_first_line(bytes_from(sheet->text, sheet->at));
-        /*
-         * The header of FILE.refused is exempt from the email check, because a column name such as
-         * `'@odata.type` looks like an email address.
-         */
-        bool is_ours = bytes_begin(line, "line") && line.len > strlen("line,") &&
-                       bytes_begin(bytes_from(line, strlen("line,")), "reason");
-        if (!is_ours && row_holds_address(line, SEPARATORS "\""))
+        bool may_be_user = has_address(line);
+        if (line.len == 0 || (may_be_user && (!passes_addresses || best.fields > 0)))
             break;
         if (declared_separator(line) != '\0')
             declared[0] = declared_separator(line);
-        else if (line.len > 0)
+        else if (!may_be_user)
             try_header(sheet, columns, declared[0] != '\0' ? declared : SEPARATORS, &best, &widest);
-        lines += line.len > 0;
-        sheet->at += line.len + 1;
+        sheet->at += line.len;
     }
-    bool is_unknown = best.fields == 0 && !best.is_wrapped;
+    bool is_unknown = best.fields == 0 && !best.is_wrapped && !best.is_too_wide;
     return is_unknown && columns->roster != NULL && widest.columns > 1 ? widest : best;
+}
+
+/*
+ * Returns true if the lines with an address above the header are titles, such as `Generated
+ * by,hr@example.com`. A title has fewer filled cells than the header. If empty cells pad it to the
+ * header's width, its address is not in the column of emails.
+ */
+static bool has_only_titles_above(struct sheet *sheet, const struct columns *columns,
+                                  struct header_candidate header)
+{
+    const struct csv_record *record = &sheet->record;
+    read_header(sheet, columns, bytes_from(sheet->text, header.at), header.separator);
+    uint32_t names = count_names(record), fields = record->fields, email = 0, titles = 0;
+    while (email < fields &&
+           !(columns_person_fields(columns, record->field[email]) & 1u << COLUMN_EMAIL))
+        email++;
+    for (sheet->at = 0; sheet->at < header.at; skip_line_ends(sheet)) {
+        struct bytes line = source_first_line(bytes_from(sheet->text, sheet->at));
+        sheet->at += line.len;
+        if (!has_address(line))
+            continue;
+        read_header(sheet, columns, line, header.separator);
+        bool is_user = email < fields && record->fields >= fields &&
+                       row_holds_address(record->field[email], "");
+        if (is_user || count_names(record) >= names || count_names(record) > TITLE_CELLS_MAX ||
+            ++titles > TITLE_ADDRESSES_MAX)
+            return false;
+    }
+    return true;
+}
+
+static struct header_candidate find_header(struct sheet *sheet, const struct columns *columns)
+{
+    struct header_candidate first = search_header(sheet, columns, false);
+    size_t end = sheet->at;
+    if (first.fields > 0 || first.is_wrapped || first.is_too_wide ||
+        !has_address(source_first_line(bytes_from(sheet->text, end))))
+        return first;
+    struct header_candidate later = search_header(sheet, columns, true);
+    return later.at > end && has_only_titles_above(sheet, columns, later) ? later : first;
 }
 
 static bool refuse_header(struct sheet *sheet, const struct columns *columns,
@@ -203,6 +267,8 @@ bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct colum
     struct header_candidate header = find_header(sheet, columns);
     if (header.is_wrapped)
         return WHY(why, "each line is in quotes, so it is a single cell: " UNWRAP);
+    if (header.is_too_wide && header.fields < 2)
+        return WHY(why, "it has over %u columns: leave out unused columns", CSV_FIELDS_MAX);
     if (header.columns == 0)
         return refuse_header(sheet, columns, why);
     read_header(sheet, columns, bytes_from(text, header.at), header.separator);
@@ -324,10 +390,21 @@ static void take_cells(const struct sheet *sheet, struct columns *columns, struc
     }
 }
 
+/* Moves past lines of only blanks and separators, at a fraction of the cost of reading them. */
+static void skip_blank_lines(struct sheet *sheet)
+{
+    const uint8_t *text = sheet->text.at;
+    for (size_t i = sheet->at;
+         i < sheet->text.len && (text[i] <= ' ' || text[i] == (uint8_t)sheet->separator); i++) {
+        if (text[i] == '\n' || text[i] == '\r')
+            sheet->at = i + 1;
+    }
+}
+
 bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row *row)
 {
     const struct csv_record *record = &sheet->record;
-    while (sheet->at < sheet->text.len) {
+    for (skip_blank_lines(sheet); sheet->at < sheet->text.len; skip_blank_lines(sheet)) {
         struct bytes rest = bytes_from(sheet->text, sheet->at);
         if (bytes_begin(rest, SOURCE_MARK)) {
             sheet->at += strlen(SOURCE_MARK);
@@ -399,6 +476,53 @@ static bool is_footer_of_roster(const struct import_row *row)
     struct bytes first = row->cell[0].text;
     bool is_label = first.len > 0 && first.at[first.len - 1] == ':';
     return (filled <= 2 && (is_total(first) || is_label)) || (filled == 1 && is_remark(first));
+}
+
+static bool has_only_first_cell(const struct import_row *row)
+{
+    for (uint32_t i = 1; i < row->cells; i++) {
+        if (row->cell[i].text.len > 0)
+            return false;
+    }
+    return row->cells > 0;
+}
+
+/* Returns true for one word with a digit or an `@`, unlike `Confidential` or `12 employees`. */
+static bool looks_like_id(struct bytes text)
+{
+    return !holds_any(text, " ", '\0') && holds_any(text, "0123456789@", '\0');
+}
+
+bool sheet_may_begin_person(const struct import_row *row)
+{
+    return has_only_first_cell(row) && (!column_fills(row->cell[0].column, COLUMN_EXTERNAL_ID) ||
+                                        looks_like_id(row->cell[0].text));
+}
+
+/* A person's row is one cell if it has another separator, or is in quotes as a whole. */
+static bool holds_row(struct bytes cell, uint32_t columns)
+{
+    for (const char *separator = SEPARATORS; *separator != '\0'; separator++) {
+        uint32_t fields = 1;
+        for (size_t i = 0; i < cell.len; i++)
+            fields += cell.at[i] == (uint8_t)*separator;
+        if (fields >= columns || (fields > 2 && row_holds_address(cell, SEPARATORS "\"")))
+            return true;
+    }
+    return false;
+}
+
+bool sheet_may_be_footer(const struct sheet *sheet, const struct columns *columns,
+                         const struct import_row *row)
+{
+    if (columns->count < 3 || !has_only_first_cell(row))
+        return is_footer_of_roster(row);
+    struct bytes text = row->cell[0].text;
+    /* A spreadsheet pads a footer with empty cells, but an id that is so padded is a bad row. */
+    bool is_padded = !row->is_short && !looks_like_id(text);
+    if (sheet->record.fields > 1 && !is_padded)
+        return is_footer_of_roster(row);
+    return !holds_row(text, columns->count);
 }
 
 /* Returns true if each line of `raw` that is not empty has as many separators as the header. */

@@ -37,6 +37,11 @@ NODISCARD bool sheet_open(struct sheet *sheet, struct bytes text, bool exact,
 bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row *row);
 /* Returns true if the record is a row of FILE.refused with SHEET_GUARD_NOTE. */
 bool sheet_has_guard_note(const struct sheet *sheet, const struct csv_record *record);
+/* Returns true if a roster's current row is a footer, provided that only footers follow it. */
+bool sheet_may_be_footer(const struct sheet *sheet, const struct columns *columns,
+                         const struct import_row *row);
+/* Returns true if a roster's row has only its first cell, and a person's row may begin so. */
+bool sheet_may_begin_person(const struct import_row *row);
 /* Refuses a row whose name is probably a footer, a comment, or a row with another separator. */
 void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
                       const struct user_texts *texts, struct import_row *row);

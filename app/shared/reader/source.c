@@ -28,15 +28,42 @@ uint64_t source_line_at(struct bytes text, size_t offset)
     return 1 + csv_count_line_ends(bytes_of(text.at, offset));
 }
 
+bool source_is_ascii(struct bytes text)
+{
+    size_t len = 0;
+    while (len < text.len && text.at[len] < 0x80)
+        len++;
+    return len == text.len;
+}
+
+bool source_lacks_letters(struct bytes text)
+{
+    return text.len > 0 &&
+           memmem(text.at, text.len, SOURCE_LOST_LETTER, strlen(SOURCE_LOST_LETTER)) != NULL;
+}
+
 /* --- reading ---------------------------------------------------------------------------------- */
 
 /* Returns true for LDIF, whose first line after the version and comments begins with `dn:`. */
 static bool is_ldif(struct bytes text)
 {
-    struct bytes line = source_first_line(text = csv_trim(text));
+    struct bytes line = source_first_line(text);
     while (bytes_begin(line, "#") || bytes_begin(line, "version:"))
         line = source_first_line(text = csv_trim(bytes_from(text, line.len)));
     return line.len > 3 && user_text_compare(bytes_of(line.at, 3), bytes_of_text("dn:")) == 0;
+}
+
+/* Report tools save a table in HTML under a name that ends with .xls. */
+static bool is_web_page(struct bytes text)
+{
+    static const char *const starts[] = {"<html",  "<!doctype", "<!--", "<head",  "<meta",
+                                         "<style", "<body",     "<div", "<table", "mime-version:"};
+    for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
+        size_t len = strlen(starts[i]);
+        if (text.len >= len && strncasecmp((const char *)text.at, starts[i], len) == 0)
+            return true;
+    }
+    return false;
 }
 
 static bool is_text(struct bytes bytes, char why[static WHY_BYTES])
@@ -116,12 +143,11 @@ static const char *wide_encoding(struct bytes text)
     return NULL;
 }
 
-static bool is_ascii(struct bytes text)
+static void replace_text(struct source *source, uint8_t *memory, size_t len)
 {
-    size_t len = 0;
-    while (len < text.len && text.at[len] < 0x80)
-        len++;
-    return len == text.len;
+    free(source->memory);
+    source->memory = memory;
+    source->text = bytes_of(memory, len);
 }
 
 static bool convert(struct source *source, const char *encoding, char why[static WHY_BYTES])
@@ -143,25 +169,57 @@ static bool convert(struct source *source, const char *encoding, char why[static
     iconv_close(converter);
     if (memory == NULL)
         return WHY(why, "%s: split the file", strerror(ENOMEM));
-    free(source->memory);
-    *source = (struct source){memory, bytes_of(memory, capacity - room), encoding, true,
-                              source->is_roster};
-    return good || WHY(why, "line %" PRIu64 " is not %s: name another %s, or " SAVE_AS,
-                       source_line_at(source->text, source->text.len), encoding, setting);
+    if (!good) {
+        uint64_t line = source_line_at(bytes_of(memory, capacity - room), capacity - room);
+        free(memory);
+        return WHY(why, "line %" PRIu64 " is not %s: name another %s, or " SAVE_AS, line, encoding,
+                   setting);
+    }
+    replace_text(source, memory, capacity - room);
+    source->encoding = encoding;
+    source->marked = true;
+    return true;
 }
 
-static bool check_utf8(const struct source *source, char why[static WHY_BYTES])
+/* Returns the offset of the first line that is not UTF-8. There must be one. */
+static size_t find_other_line(struct bytes text)
 {
-    struct bytes text = source->text;
-    if (json_utf8_valid(text))
-        return true;
     size_t at = 0;
     for (struct bytes line; json_utf8_valid(line = source_first_line(bytes_from(text, at)));)
         at += line.len + 1;
-    return WHY(why,
-               "line %" PRIu64 " is not UTF-8: " SAVE_AS
-               ", or name the file's encoding, such as %swindows-1252",
-               source_line_at(text, at), source->is_roster ? "" : "--encoding ");
+    return at;
+}
+
+static bool lose_letters(struct source *source, size_t from, char why[static WHY_BYTES])
+{
+    struct bytes text = source->text;
+    size_t capacity = strlen(SOURCE_LOST_LETTER) * text.len;
+    uint8_t *memory = malloc(capacity);
+    if (memory == NULL)
+        return WHY(why, "%s: split the file", strerror(ENOMEM));
+    struct writer out = writer_of(memory, capacity);
+    put_raw(&out, bytes_of(text.at, from));
+    for (size_t i = from; i < text.len; i++) {
+        if (text.at[i] < 0x80)
+            put_u8(&out, text.at[i]);
+        else
+            put_text(&out, SOURCE_LOST_LETTER);
+    }
+    replace_text(source, memory, writer_len(&out));
+    source->has_lost_letters = true;
+    why[0] = '\0';
+    return true;
+}
+
+static bool check_kind(struct bytes text, char why[static WHY_BYTES])
+{
+    struct bytes content = csv_trim(text);
+    if (is_ldif(content))
+        return WHY(why, "it is LDIF: export the users from the LDAP server as CSV");
+    if (is_web_page(content))
+        return WHY(why, "it is a web page, which some programs save as a workbook (.xls): open it "
+                        "in a spreadsheet, and " SAVE_AS);
+    return is_text(text, why);
 }
 
 bool source_decode(struct source *source, const char *encoding, char why[static WHY_BYTES])
@@ -170,15 +228,25 @@ bool source_decode(struct source *source, const char *encoding, char why[static 
     source->encoding = "UTF-8";
     if (wide_encoding(text) != NULL)
         encoding = wide_encoding(text);
-    else if (bytes_begin(text, SOURCE_MARK) || (!is_ascii(text) && json_utf8_valid(text)))
+    else if (bytes_begin(text, SOURCE_MARK) || (!source_is_ascii(text) && json_utf8_valid(text)))
         encoding = NULL;
-    if (encoding != NULL && !convert(source, encoding, why))
+    bool may_lose_letters =
+        source->may_lose_letters && wide_encoding(text) == NULL && !source_is_ascii(text);
+    if (encoding != NULL && !convert(source, encoding, why) && !may_lose_letters)
         return false;
     if (bytes_begin(source->text, SOURCE_MARK)) {
         source->text = bytes_from(source->text, strlen(SOURCE_MARK));
         source->marked = true;
     }
-    if (is_ldif(source->text))
-        return WHY(why, "it is LDIF: export the users from the LDAP server as CSV");
-    return is_text(source->text, why) && check_utf8(source, why);
+    if (!check_kind(source->text, why))
+        return false;
+    if (json_utf8_valid(source->text))
+        return true;
+    size_t other = find_other_line(source->text);
+    if (may_lose_letters)
+        return lose_letters(source, other, why);
+    return WHY(why,
+               "line %" PRIu64 " is not UTF-8: " SAVE_AS
+               ", or name the file's encoding, such as %swindows-1252",
+               source_line_at(source->text, other), source->is_roster ? "" : "--encoding ");
 }
