@@ -143,12 +143,12 @@ void csv_put_field(struct writer *out, struct bytes text, enum csv_mode mode)
 /* Returns the length of the line end at the start of the text, or 0. */
 static size_t line_end(struct bytes text)
 {
-    static const char *const ends[] = {"\n", "\r\n", "\r\r\n", "\r"};
-    for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
-        if (bytes_begin(text, ends[i]))
-            return strlen(ends[i]);
-    }
-    return 0;
+    size_t returns = 0;
+    while (returns < 2 && returns < text.len && text.at[returns] == '\r')
+        returns++;
+    if (returns < text.len && text.at[returns] == '\n')
+        return returns + 1;
+    return returns > 0 ? 1 : 0;
 }
 
 uint64_t csv_count_line_ends(struct bytes text)
