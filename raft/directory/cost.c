@@ -22,11 +22,9 @@ static uint64_t subject_of(const struct users_command *command)
         return scim->id != 0 && (scim->change.len > 0 || scim->verb == SCIM_DELETE)
                    ? ref_of((enum item_type)scim->type, scim->id)
                    : 0;
-    uint64_t id = command->kind == USERS_REPLACE  ? command->replace.id
-                  : command->kind == USERS_PATCH  ? command->patch.id
-                  : command->kind == USERS_DELETE ? command->delete.id
-                  : command->kind == USERS_ERASE  ? command->erase.id
-                                                  : 0;
+    uint64_t id = command->kind == USERS_DELETE  ? command->delete.id
+                  : command->kind == USERS_ERASE ? command->erase.id
+                                                 : users_patch_of(command).id;
     return ref_of(ITEM_USER, id);
 }
 

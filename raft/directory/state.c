@@ -91,8 +91,10 @@ void state_begin_entry(struct state *state, uint64_t index, uint32_t format)
     if (follows_restore || view->counters.rise_7 == index || view->counters.rise_8 == index ||
         view->counters.rise_9 == index)
         warnings_settle_all(view, view->counters.time_ms, view->counters.undated != 0);
-    if (view->counters.rise_15 == index)
+    if (view->counters.rise_15 == index) {
         connection_adopt_all(view);
+        warnings_reschedule_files(view);
+    }
     if (format < FORMAT_TOMBSTONES)
         return;
     struct directory_row directory = default_of(state);

@@ -16,12 +16,14 @@ enum source_refusal sources_release(struct applying *entry);
 /* Refuses a connector's write of users or groups if its run is no longer current, or its Workspace
  * is not verified. Returns SOURCE_ACCEPTED for every other write. */
 enum source_refusal sources_fence(const struct applying *entry);
+/* Counts a write of a file's current run as a sign of life. Returns true if that was stored. */
+bool sources_renew(struct applying *entry);
 /* Sets the warnings `source` and `skipped`. The profile may then point into the buffer `states`,
  * so keep that until the profile is stored. */
 void sources_warn(const struct state_view *view, struct profile_row *profile, uint64_t now_ms,
                   uint8_t states[static WARNING_STATES_BYTES_MAX]);
-/* When a directory is loaded from a backup, prepares its source's row for the new directory number
- * `load`. The row is untrusted input, so this returns false if it is invalid. */
+/* When a directory is loaded from a backup, prepares a row of TABLE_SOURCES or TABLE_LAST_DAYS for
+ * the new directory number `load`. The row is untrusted, so this returns false if it is invalid. */
 bool sources_adopt(const struct state_view *view, uint64_t load, struct row *row);
 
 /* --- sources_read.c --------------------------------------------------------------------------- */
@@ -34,6 +36,10 @@ struct admin_object sources_describe(const struct state_view *view,
 bool sources_has_failed(const struct state_view *view, const struct source_row *source);
 enum source_state sources_state(const struct state_view *view, const struct source_row *source);
 bool sources_is_paused(const struct state_view *view, const struct source_row *source);
+bool sources_is_current(const struct state_view *view, const struct source_row *source,
+                        uint64_t run);
+/* Returns true if a file's run has given a sign of life within SOURCE_FILE_SILENCE_MS. */
+bool sources_is_alive(const struct source_row *source, uint64_t now_ms);
 /* Returns true if a file source is overdue whatever its schedule says (rule 11 of sources.c). */
 bool sources_is_owed_file(const struct state_view *view, const struct source_row *source);
 /* Returns true if a file was refused before a run could begin, and no request has passed since. */
@@ -56,8 +62,8 @@ bool sources_is_pinned(const struct state_view *view, struct bytes workspace);
 bool sources_find_token(const struct state_view *view, struct bytes hash,
                         struct token_info *ret_token);
 bool sources_row_valid(const struct row *row);
-/* Finds the next object of a listing, like admin_next, for ADMIN_SOURCE, ADMIN_DUE and
- * ADMIN_HELD. */
+/* Finds the next object of a listing, like admin_next, for ADMIN_SOURCE, ADMIN_DUE, ADMIN_HELD
+ * and ADMIN_LAST_DAYS. */
 bool sources_next(const struct state_view *view, struct admin_walk *walk,
                   struct admin_object *object);
 

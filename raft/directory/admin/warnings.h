@@ -78,6 +78,8 @@ bool warnings_settle(struct applying *entry, struct users_answer *answer);
 void warnings_fit_answer(struct users_answer *answer);
 /* Recomputes the warnings of all directories, after a format upgrade or a restore. */
 void warnings_settle_all(struct state_view *view, uint64_t now_ms, bool is_restore);
+/* Call this when FORMAT_DEFAULTS begins, from which a file source can be overdue sooner. */
+void warnings_reschedule_files(struct state_view *view);
 /* Ends the warning that the command names. If the warning stood, adds an audit record. */
 struct users_answer warnings_dismiss(struct applying *entry, const struct admin_object *before,
                                      uint64_t directory);

@@ -68,6 +68,8 @@ void causes_set(const struct applying *entry, struct event_row *event)
         event->cause = cause_of_admin(entry, event);
         if (event->cause == CAUSE_MAPPING)
             event->cause_group = ref_of(ITEM_GROUP, entry->command->admin.wanted.mapping.group);
+    } else if (entry->command->kind == USERS_LAST_DAY && event->type == EVENT_USER_DEACTIVATED) {
+        event->cause = entry->command->last_day.is_approved != 0 ? CAUSE_APPROVAL : CAUSE_LAST_DAY;
     } else if (event->type == EVENT_USER_ROLES_CHANGED) {
         event->cause_group = distant_group_of(entry, event);
         event->cause = event->cause_group != 0 ? CAUSE_GROUP : CAUSE_NONE;

@@ -272,6 +272,8 @@ static bool is_user(uint64_t id)
 
 struct users_patch users_patch_of(const struct users_command *command)
 {
+    if (command->kind == USERS_LAST_DAY)
+        return (struct users_patch){.id = command->last_day.id, .sets = USERS_SETS_INACTIVE};
     if (command->kind != USERS_REPLACE)
         return command->kind == USERS_PATCH ? command->patch : (struct users_patch){0};
     const struct users_replace *replace = &command->replace;
@@ -324,6 +326,8 @@ bool users_command_valid(const struct users_command *command)
         return is_user(command->erase.id);
     case USERS_WITHDRAW:
         return is_user(command->withdraw.id);
+    case USERS_LAST_DAY:
+        return is_user(command->last_day.id) && command->last_day.is_approved <= 1;
     case USERS_SWEEP:
     case USERS_SCIM: /* See scim_command_valid, which only nodes have. */
     case USERS_STAGE:
@@ -364,6 +368,8 @@ static bool names_warning(const struct admin_object *wanted, enum warning_kind k
 struct users_traits users_traits_of(const struct users_command *command)
 {
     struct users_traits traits = users_command_traits(command->kind);
+    if (command->kind == USERS_LAST_DAY)
+        return traits;
     if (command->run != 0)
         traits.format = FORMAT_SOURCES;
     if ((users_patch_of(command).sets & USERS_SETS_STATE) != 0)
@@ -390,7 +396,7 @@ struct users_traits users_traits_of(const struct users_command *command)
         format = FORMAT_EVIDENCE;
     if (command->admin.verb == ADMIN_RENEW_RUN)
         format = FORMAT_EVIDENCE;
-    if (command->admin.verb == ADMIN_ADMIT_FILE)
+    if (command->admin.verb == ADMIN_ADMIT_FILE && format < FORMAT_FILES)
         format = FORMAT_FILES;
     if (names_warning(wanted, WARNING_SIGN_INS))
         format = FORMAT_REPORTS;

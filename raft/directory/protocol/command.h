@@ -45,6 +45,9 @@
  *
  * ANNOUNCE adds the events of the warnings that have begun or ended by `now_ms`.
  *
+ * LAST_DAY deactivates a user whose last day has ended by `now_ms`, or whose removal was approved
+ * (admin/last_days.h). The leader proposes it.
+ *
  * DELIVERED has packed reports (put_webhook_report) of the sender.
  *
  * NOTES has packed notes (put_note) of a worker. EXCHANGE gives the scope's token, whose id must be
@@ -97,7 +100,9 @@
     M(USERS_ANNOUNCE, users_announce, announce, 27, \
         ADMIN, false, 8, DIRECTORY,     10, DONE,      NEVER) \
     M(USERS_WITHDRAW, users_withdraw, withdraw, 29, \
-        ADMIN, false, 11, DIRECTORY,    10, DONE,      NEVER)
+        ADMIN, false, 11, DIRECTORY,    10, DONE,      NEVER) \
+    M(USERS_LAST_DAY, users_last_day, last_day, 30, \
+        ADMIN, false, 15, DIRECTORY,    50, DONE,      NEVER)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts) F(mark, deactivates)
@@ -113,6 +118,7 @@
 #define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
 #define USERS_ANNOUNCE_FIELDS(F)  F(u64, now_ms)
 #define USERS_WITHDRAW_FIELDS(F)  F(u64, id)
+#define USERS_LAST_DAY_FIELDS(F)  F(u64, id) F(u64, now_ms) F(u8, is_approved)
 #define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
 #define USERS_NOTES_FIELDS(F)     F(bytes, notes)
 #define USERS_EVIDENCE_FIELDS(F)  F(bytes, notes) F(bytes, sign_ins)
@@ -343,7 +349,7 @@ uint64_t users_command_digest(const struct users_command *command);
 struct users_traits users_traits_of(const struct users_command *command);
 /* Returns true if a frozen directory accepts the command, because it changes nothing that moves. */
 bool users_ignores_freeze(const struct users_command *command);
-/* Returns a REPLACE or a PATCH as a patch. For any other command, the patch sets nothing. */
+/* Returns a REPLACE, a PATCH or a LAST_DAY as a patch. For other commands, it sets nothing. */
 struct users_patch users_patch_of(const struct users_command *command);
 /* Returns true if a PATCH may have these `sets`. */
 bool users_sets_valid(unsigned sets);

@@ -8,8 +8,11 @@ size_t cut_command_bytes(const struct users_command *command)
     const struct admin_object *wanted = &command->admin.wanted;
     bool is_source = command->kind == USERS_ADMIN && wanted->type == ADMIN_SOURCE;
     bool is_rules = command->kind == USERS_ADMIN && wanted->type == ADMIN_RULE;
+    bool is_days = command->kind == USERS_ADMIN && wanted->type == ADMIN_LAST_DAYS;
     return USERS_COMMAND_BYTES_MAX + (command->kind == USERS_ADMIN ? ADMIN_BYTES_MAX : 0) +
            (is_source ? wanted->source.items.len + wanted->source.memo.len : 0) +
+           (is_source ? SOURCE_PEOPLE_BYTES_MAX : 0) +
+           (is_days ? wanted->last_days.days.len + wanted->last_days.lapsed.len : 0) +
            (is_rules ? wanted->rule.list.len : 0) +
            (is_scim ? command->scim.change.len + command->scim.members.len : 0);
 }

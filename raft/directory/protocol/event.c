@@ -70,7 +70,8 @@ const char *event_cause_name(uint64_t cause)
     static const char *const names[] = {
         [CAUSE_GOING_LIVE] = "going_live",     [CAUSE_MAPPING] = "mapping",
         [CAUSE_DEFAULT_ROLE] = "default_role", [CAUSE_RULES] = "rules",
-        [CAUSE_ROLE_DELETED] = "role_deleted", [CAUSE_GROUP] = "group"};
+        [CAUSE_ROLE_DELETED] = "role_deleted", [CAUSE_GROUP] = "group",
+        [CAUSE_LAST_DAY] = "last_day",         [CAUSE_APPROVAL] = "approval"};
     _Static_assert(ARRAY_LEN(names) == EVENT_CAUSES, "every cause has a name");
     return cause < ARRAY_LEN(names) ? names[cause] : NULL;
 }

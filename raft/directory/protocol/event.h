@@ -103,6 +103,8 @@ enum event_cause {
     CAUSE_ROLE_DELETED,
     CAUSE_GROUP, /* A group above the user's own groups was deleted, or gained or lost a subgroup.
                   */
+    CAUSE_LAST_DAY,
+    CAUSE_APPROVAL,
     EVENT_CAUSES
 };
 

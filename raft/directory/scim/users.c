@@ -15,6 +15,7 @@
  * quota. That user can be reactivated only when it has shrunk, or the directory is within its
  * quota.
  */
+#include "raft/directory/admin/last_days.h"
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/document.h"
@@ -231,8 +232,10 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
         change_apply(entry, &old, &row);
     if (old.user.announcer.len > 0)
         announced_end(entry, patch.id);
-    if ((patch.sets & USERS_SETS_STATE) != 0)
+    if ((patch.sets & USERS_SETS_STATE) != 0) {
         unsettled_follow_decision(entry, patch.id);
+        last_days_follow_decision(entry, patch.id, (patch.sets & USERS_SETS_ACTIVE) != 0);
+    }
     bool inactive = person_simple(&row.user).inactive;
     if (toggles && inactive)
         members_follow_deactivation(entry, ref_of(ITEM_USER, patch.id));

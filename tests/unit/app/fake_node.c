@@ -201,6 +201,7 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     case USERS_EXPIRE:
     case USERS_DELIVERED:
     case USERS_ANNOUNCE:
+    case USERS_LAST_DAY:
     case USERS_WITHDRAW:
     case USERS_NOTES:
     case USERS_EVIDENCE:

@@ -321,6 +321,12 @@ static void add_hold(struct writer *out, const char *label, const struct admin_s
     json_add_u64(out, "users", source->held_users);
     json_add_u64(out, "groups", source->held_groups);
     json_add_u64(out, "memberships", source->held_memberships);
+    if (source->is_itemized != 0) {
+        json_add_u64(out, "returns", last_days_count_ids(source->returns));
+        json_add_u64(out, "transfers", last_days_count_ids(source->transfers));
+        json_add_u64(out, "questions", last_days_count_ids(source->questions));
+        json_add_u64(out, "others", source->held_others);
+    }
     json_end(out, '}');
 }
 

@@ -16,7 +16,7 @@
 /* JSON needs up to six bytes for a byte of the memo. */
 #define SOURCE_JSON_BYTES_MAX (2 * ADMIN_BYTES_MAX + 6 * SOURCE_FILE_MEMO_BYTES_MAX)
 #define HELD_BYTES_MAX \
-    (ADMIN_BYTES_MAX + (size_t)SOURCE_ITEMS_MAX * (3 * SOURCE_NAME_BYTES_SHOWN + 128))
+    (ADMIN_BYTES_MAX + (size_t)2 * SOURCE_ITEMS_MAX * (3 * SOURCE_NAME_BYTES_SHOWN + 128))
 
 /* --- reads ------------------------------------------------------------------------------------ */
 
@@ -28,7 +28,8 @@ static void answer_missing(struct exchange *x, uint64_t index, const struct admi
     json_begin(&out, NULL, '{');
     json_add_bool(&out, "google", object->source.client_id.len > 0);
     fields_add(&out, x, object,
-               TAG(memo) | TAG(match) | TAG(leavers_lose_groups) | TAG(frozen) | TAG(manager_by));
+               TAG(memo) | TAG(match) | TAG(leavers_lose_groups) | TAG(frozen) | TAG(manager_by) |
+                   TAG(keeps_last_days));
     json_add_bool(&out, "accepts_files", upload_child_is_configured());
     json_end(&out, '}');
     response_extend_problem(&response, writer_bytes(&out));
@@ -86,8 +87,9 @@ static void answer_source(struct exchange *x, const struct call_users *chunk)
 
 static void select_source(struct exchange *x)
 {
-    /* These two fields ask for the state at this time, and for the directory's settings. */
-    struct admin_source like = {.run_ms = clock_wall_ms(), .match = MATCH_EXTERNAL_ID};
+    /* These fields ask for the state at this time, the directory's settings, and all of a hold. */
+    struct admin_source like = {
+        .run_ms = clock_wall_ms(), .match = MATCH_EXTERNAL_ID, .held_users = 1};
     objects_select(x, (struct admin_object){ADMIN_SOURCE, .source = like});
 }
 
@@ -108,8 +110,16 @@ static void add_named(struct writer *out, const char *label, uint64_t ref,
     json_end(out, '}');
 }
 
-/* Writes an array of the removals that await approval. `label` names the array and selects their
- * kind: "users", "groups" or "memberships". */
+static const char *label_of(const struct admin_held *item)
+{
+    if (item->waits != WAITS_REMOVAL)
+        return item->waits == WAITS_RETURN     ? "returns"
+               : item->waits == WAITS_TRANSFER ? "transfers"
+                                               : "questions";
+    return item->group != 0 ? "memberships" : ref_type(item->ref) == ITEM_USER ? "users" : "groups";
+}
+
+/* Writes an array of the changes that wait. `label` names the array and selects their kind. */
 static void add_held(struct writer *out, const char *label, struct reader in)
 {
     json_begin(out, label, '[');
@@ -117,7 +127,7 @@ static void add_held(struct writer *out, const char *label, struct reader in)
         struct admin_object item = get_admin_object(&in);
         uint64_t ref = item.held.ref, group = item.held.group;
         bool is_user = ref_type(ref) == ITEM_USER;
-        if (strcmp(label, group != 0 ? "memberships" : is_user ? "users" : "groups") != 0)
+        if (strcmp(label, label_of(&item.held)) != 0)
             continue;
         if (group == 0) {
             add_named(out, NULL, ref, &item, HELD(shown_name) | (is_user ? HELD(user_name) : 0));
@@ -150,6 +160,11 @@ static void answer_held(struct exchange *x, uint64_t index, struct reader in)
     add_held(&out, "users", in);
     add_held(&out, "groups", in);
     add_held(&out, "memberships", in);
+    if (object.source.type == SOURCE_FILE) {
+        add_held(&out, "returns", in);
+        add_held(&out, "transfers", in);
+        add_held(&out, "questions", in);
+    }
     json_end(&out, '}');
     exchange_body_done(x);
     page_respond(x, &response, writer_bytes(&out), text);
@@ -182,7 +197,7 @@ static void gather_held(struct exchange *x, const struct call_users *chunk)
 void sources_get_held(struct exchange *x)
 {
     const char *fault = reading_begin(x);
-    objects_select(x, (struct admin_object){ADMIN_HELD, .held.all = 1});
+    objects_select(x, (struct admin_object){ADMIN_HELD, .held.all = HELD_EVERYTHING});
     reading_ask(x, fault, gather_held, respond_refusal);
 }
 
@@ -233,25 +248,67 @@ static bool read_count(struct bytes value, uint64_t *count)
     return reader_done(&in);
 }
 
+/* Packs a JSON array of users' ids, which are strings. */
+static bool read_people(struct bytes value, struct writer *store, struct bytes *ret_list)
+{
+    const uint8_t *start = store->at;
+    struct reader in = reader_of(value);
+    if (body_has(value) && !json_open_array(&in))
+        return false;
+    for (struct bytes element; body_has(value) && json_next_element(&in, &element);) {
+        uint8_t text[24];
+        struct writer id = writer_of(text, sizeof(text));
+        uint64_t ref = ref_read(body_string(element, &id));
+        put_u64(store, ref_type(ref) == ITEM_USER ? ref_id(ref) : 0);
+    }
+    *ret_list = writer_since(store, start);
+    return !store->bad;
+}
+
 static bool read_hold(struct bytes value, struct writer *store, struct admin_object *wanted)
 {
-    static const struct body_form form = {
-        5, {"id", "users", "groups", "memberships", "items"}, .closed = true};
+    static const struct body_form form = {9,
+                                          {"id", "users", "groups", "memberships", "items",
+                                           "others", "returns", "transfers", "questions"},
+                                          .closed = true};
     struct admin_source *source = &wanted->source;
-    struct bytes values[5];
+    struct bytes values[9];
     struct body_fault fault;
     if (body_read_object(value, &form, values, &fault) != 0)
         return false;
     source->held = body_string(values[0], store);
+    source->is_itemized = body_has(values[5]);
     return source->held.len > 0 && read_count(values[1], &source->held_users) &&
            read_count(values[2], &source->held_groups) &&
            read_count(values[3], &source->held_memberships) &&
-           fields_read_words(values[4], store, &source->items) && admin_values_valid(wanted, 0);
+           fields_read_words(values[4], store, &source->items) &&
+           read_count(values[5], &source->held_others) &&
+           read_people(values[6], store, &source->returns) &&
+           read_people(values[7], store, &source->transfers) &&
+           read_people(values[8], store, &source->questions) && admin_values_valid(wanted, 0);
+}
+
+/* Until the cluster's format has risen, a hold is stored without the people who wait in it. */
+static void on_report_refused(struct exchange *x, struct node_refusal refusal)
+{
+    static uint8_t copy[USERS_ENTRY_BYTES_MAX];
+    struct writer out = writer_of(copy, sizeof(copy));
+    struct users_command command = writes_command(x);
+    if (refusal.reason != CALL_FORMAT) {
+        respond_refusal(x, refusal);
+        return;
+    }
+    /* The command borrows from a buffer that the next submission replaces. */
+    admin_keep(&command.admin.wanted, admin_tags_in(ADMIN_SOURCE, FORMAT_LIVE));
+    users_command_put(&out, &command);
+    if (users_command_decode(writer_bytes(&out), &command) != 0)
+        UNREACHABLE();
+    writes_submit(x, &command, on_written);
 }
 
 static void submit(struct exchange *x, enum admin_verb verb)
 {
-    uint8_t texts[SOURCE_CODE_BYTES_MAX + SOURCE_ITEMS_BYTES_MAX];
+    uint8_t texts[SOURCE_CODE_BYTES_MAX + SOURCE_ITEMS_BYTES_MAX + SOURCE_PEOPLE_BYTES_MAX];
     struct writer store = writer_of(texts, sizeof(texts));
     struct fields_request r;
     struct admin_object *wanted = &r.command.admin.wanted;
@@ -269,7 +326,10 @@ static void submit(struct exchange *x, enum admin_verb verb)
                   "and `memberships`, and at most 1000 `items` such as \"7\", \"g3\" and \"g3:7\"";
     if (r.fault == NULL)
         r.fault = source_command_fault(verb, &wanted->source);
-    objects_submit(x, &r, on_written);
+    if (r.fault == NULL && verb == ADMIN_END_RUN)
+        writes_submit_or(x, &r.command, on_written, on_report_refused);
+    else
+        objects_submit(x, &r, on_written);
 }
 
 void sources_write(struct exchange *x)

@@ -253,6 +253,7 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
     case USERS_WEBHOOK:
     case USERS_DELIVERED:
     case USERS_ANNOUNCE:
+    case USERS_LAST_DAY:
     case USERS_WITHDRAW:
     case USERS_NOTES:
     case USERS_EVIDENCE:
