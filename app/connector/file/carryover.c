@@ -22,8 +22,8 @@ static int compare_ids(const void *a, const void *b)
 static int compare_last_days(const void *a, const void *b)
 {
     const struct last_day *first = a, *second = b;
-    return first->end_s != second->end_s ? compare_ids(&first->end_s, &second->end_s)
-                                         : compare_ids(&first->user, &second->user);
+    return first->ends_s != second->ends_s ? compare_ids(&first->ends_s, &second->ends_s)
+                                           : compare_ids(&first->user, &second->user);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -172,8 +172,8 @@ static bool choose_last_days(const struct review *review, const struct source_pl
     memcpy(next->last_days, days, next->last_day_count * sizeof *days);
     next->until_s = inherit_until(review, plan);
     if (count > CARRYOVER_USERS_MAX &&
-        (next->until_s == 0 || days[CARRYOVER_USERS_MAX].end_s < next->until_s))
-        next->until_s = days[CARRYOVER_USERS_MAX].end_s;
+        (next->until_s == 0 || days[CARRYOVER_USERS_MAX].ends_s < next->until_s))
+        next->until_s = days[CARRYOVER_USERS_MAX].ends_s;
     free(days);
     return true;
 }
@@ -239,7 +239,7 @@ static void put_rows_and_days(struct writer *out, const struct carryover *carryo
     for (uint32_t i = 0; i < carryover->last_day_count; i++) {
         json_begin(out, NULL, '[');
         json_add_u64(out, NULL, carryover->last_days[i].user);
-        json_add_u64(out, NULL, carryover->last_days[i].end_s);
+        json_add_u64(out, NULL, carryover->last_days[i].ends_s);
         json_end(out, ']');
     }
     json_end(out, ']');

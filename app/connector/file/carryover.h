@@ -16,18 +16,17 @@
 
 #include "app/connector/plan.h"
 #include "app/connector/target.h"
+#include "raft/directory/protocol/last_days.h"
 
 #define CARRYOVER_LAST_ROWS 2u
 #define CARRYOVER_USERS_MAX 2000u
 
 /* Users are given by their ids, and times as Unix seconds. */
 struct carryover {
-    uint64_t last_rows[CARRYOVER_LAST_ROWS]; /* An unused element is 0. */
-    struct last_day {
-        uint64_t user, end_s;
-    } last_days[CARRYOVER_USERS_MAX];     /* the earliest ones, in their order */
-    uint64_t until_s;                     /* the first end that did not fit, or 0 */
-    uint64_t lapsed[CARRYOVER_USERS_MAX]; /* in ascending order */
+    uint64_t last_rows[CARRYOVER_LAST_ROWS];        /* An unused element is 0. */
+    struct last_day last_days[CARRYOVER_USERS_MAX]; /* the earliest ones, in their order */
+    uint64_t until_s;                               /* the first end that did not fit, or 0 */
+    uint64_t lapsed[CARRYOVER_USERS_MAX];           /* in ascending order */
     uint32_t last_day_count, lapsed_count;
 };
 

@@ -214,7 +214,7 @@ static void put_bar(struct writer *out, const struct roster *roster, uint32_t ro
     json_add_bool(out, "disagrees", standing->is_disputed);
 }
 
-static void put_last_day(struct writer *out, const struct roster *roster, uint32_t row)
+static void put_row_last_day(struct writer *out, const struct roster *roster, uint32_t row)
 {
     char day[DAY_TEXT_BYTES];
     day_format(roster->rows[row].last_day, day);
@@ -246,5 +246,5 @@ void effects_put(struct writer *out, const struct effects *effects, const struct
     if (!is_preview || !roster->terms.has_last_days)
         return;
     json_add_u64(out, "last_days_count", effects->last_days.count);
-    put_rows(out, "last_days", &effects->last_days, roster, put_last_day);
+    put_rows(out, "last_days", &effects->last_days, roster, put_row_last_day);
 }
