@@ -1,7 +1,5 @@
 #!/usr/bin/env -S python3 -B
 """file_runs.py URL WORKERS_PID_FILE ROUNDS LARGE SMALL prints the results for file.sh."""
-import http.client
-import json
 import os
 import re
 import statistics
@@ -9,21 +7,10 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from urllib.parse import urlencode
+
+from source_customer import Customer, first_admin, roster
 
 URL, PID_FILE, ROUNDS, *SIZES = sys.argv[1:]
-HEADER = ("Employee ID,First Name,Last Name,Work Email,Job Title,Groups,Status,Hire Date,"
-          "Termination Date,Manager ID\n")
-
-
-def api(method, path, body=None, token=None):
-    headers = {"Content-Type": "text/csv" if isinstance(body, bytes) else "application/json"}
-    if token:
-        headers["Authorization"] = f"Bearer {token}"
-    connection = http.client.HTTPConnection(URL.removeprefix("http://"), timeout=120)
-    connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body, headers)
-    answer = connection.getresponse()
-    return answer.status, json.load(answer)
 
 
 def workers():
@@ -46,29 +33,6 @@ def children_peaks_kib():
             yield from map(int, re.findall(r"VmHWM:\s+(\d+)", status))
 
 
-class Customer:
-    def __init__(self, name, admin):
-        self.root = f"/directories/{name}"
-        api("POST", "/directories", {"name": name, "match": "externalId"}, admin)
-        wanted = {"name": name, "role": "write", "directory": name}
-        self.token = api("POST", "/tokens", wanted, admin)[1]["token"]
-
-    def ask(self, method, path, body=None):
-        return api(method, self.root + path, body, self.token)
-
-    def preview(self, file, **query):
-        return self.ask("POST", f"/source/preview?{urlencode(query)}", file)
-
-    def send(self, file, **query):
-        """Returns the source's counts once the run has ended."""
-        status, answer = self.ask("PUT", f"/source/file?{urlencode(query)}", file)
-        assert status in (200, 202), answer
-        while (source := self.ask("GET", "/source")[1])["running"]:
-            time.sleep(0.2)
-        assert source["error"] is None, source
-        return source["counts"]
-
-
 def measure(key, neighbour, work):
     """Reads in another directory while `work` runs, and samples the reader's peak memory."""
     began, cpu_s, peaks, reads = time.monotonic(), children_cpu_s(), [0], []
@@ -86,12 +50,6 @@ def measure(key, neighbour, work):
     print(f"file.{key}.read_ms {statistics.median(reads):.2f}")
     print(f"file.{key}.longest_ms {max(reads):.1f}", flush=True)
     return result.result()
-
-
-def roster(size):
-    rows = (f"{i:06},Ann,Lee{i},ann.lee{i}@corp.test,Clerk,Team {i // 200},Active,2020-03-02,,"
-            f"{i // 10 + 1:06}\n" for i in range(1, size + 1))
-    return (HEADER + "".join(rows)).encode()
 
 
 def hostile_files():
@@ -113,10 +71,10 @@ def hostile_files():
 
 
 def main():
-    admin = api("POST", "/tokens", {"name": "admin", "role": "admin"})[1]["token"]
-    neighbour, cases = Customer("neighbour", admin), []
+    admin = first_admin(URL)
+    neighbour, cases = Customer(URL, "neighbour", admin), []
     for name, size in zip(("large", "small"), map(int, SIZES)):
-        customer, file = Customer(name, admin), roster(size)
+        customer, file = Customer(URL, name, admin), roster(size)
         plan = customer.preview(file)[1]["plan"]
         counts = measure(f"{name}.first", neighbour, lambda: customer.send(file, confirm=plan))
         assert counts["users"] == size < counts["written"], counts
@@ -124,7 +82,7 @@ def main():
     for name, size, customer, file in cases * int(ROUNDS):
         counts = measure(f"{name}.unchanged", neighbour, lambda: customer.send(file))
         assert (counts["users"], counts["written"]) == (size, 0), counts
-    hostile = Customer("hostile", admin)
+    hostile = Customer(URL, "hostile", admin)
     for name, file, query in hostile_files():
         status, answer = measure(f"hostile.{name}", neighbour,
                                  lambda: hostile.preview(file, **query))
