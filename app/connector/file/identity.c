@@ -125,3 +125,13 @@ bool identity_same_name(const struct record_item *a, const struct record_item *b
     return !one.bad && !other.bad && writer_len(&one) > 0 &&
            bytes_equal(writer_bytes(&one), writer_bytes(&other));
 }
+
+uint64_t identity_hash(uint64_t seed, const struct record_item *person)
+{
+    uint8_t store[2 * IDENTITY_NAME_BYTES_MAX];
+    struct writer out = writer_of(store, sizeof store);
+    fold_put(&out, bytes_of_text(person->field[RECORD_EMAIL]));
+    put_text(&out, " ");
+    identity_put_name(&out, bytes_of_text(person->field[RECORD_DISPLAY_NAME]));
+    return siphash((struct siphash_key){seed, 0}, writer_bytes(&out));
+}

@@ -29,5 +29,7 @@ void identity_put_name(struct writer *out, struct bytes name);
 /* Compares the display names in that form. Two people without names must have the same email. */
 bool identity_same_name(const struct record_item *a, const struct record_item *b);
 bool identity_same_email(const struct record_item *a, const struct record_item *b);
+/* Returns a hash of the name and the email, in the forms in which they are compared. */
+uint64_t identity_hash(uint64_t seed, const struct record_item *person);
 
 #endif
