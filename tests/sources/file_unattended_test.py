@@ -333,8 +333,8 @@ class TestWarnings:
         assert fir.warnings() == {"source": "held"}
         assert fir.send(rows)["state"] == "done" and fir.warnings() == {}
 
-    @pytest.mark.parametrize("kind", WAITING)
-    def test_an_approval_is_refused(self, fir, rows, kind):
+    @pytest.mark.parametrize("kind", sorted(WAITING.keys() - {"removal"}))
+    def test_an_approval_without_a_removal_is_refused(self, fir, rows, kind):
         fir.send(file := self.WAITING[kind](rows))
         with fir.unchanged():
             for token in None, bearer(fir.d, "setup"):

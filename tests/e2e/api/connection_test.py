@@ -77,6 +77,8 @@ def _may_at_source(role: str, method: str, path: str) -> bool:
     """The path is in a directory that the token may reach."""
     if (method, path.split("/source")[1]) in (("PUT", ""), ("DELETE", ""), ("POST", "/run")):
         return role in ("setup", "mapper")
+    if path.endswith("/last-days") and method != "OPTIONS":
+        return role == "write"
     return method in METHODS[:3] or role == "write"
 
 

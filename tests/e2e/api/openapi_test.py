@@ -472,16 +472,24 @@ def ask_as_a_connector(document: Document, seen: set[tuple[str, str]]) -> None:
         for method in "get", "head":
             ask(method + "Source", "", None, 200)
             ask(method + "HeldRemovals", "/held", None, 200)
+            ask(method + "LastDays", "/last-days", None, 200)
+        ask("putLastDays", "/last-days", '{"run":1}', 412)
         ask("requestRun", "/run", '{"approve":"a"}', 202)
         ask("requestRun", "/run", '{"approve":"b"}', 409)
         ask("putSource", "", '{"type":"google","admin":"it@acme.example"}', 409)
         for name, path in (("putSource", ""), ("requestRun", "/run"), ("beginRun", "/runs"),
-                           ("endRun", run), ("pinWorkspace", run + "/workspace")):
+                           ("endRun", run), ("pinWorkspace", run + "/workspace"),
+                           ("putLastDays", "/last-days")):
             ask(name, path, LONG, 413)
             ask(name, path, "{}", 415, TEXT)
         ask_rows(document, [("releaseKeys" + suffix, there + "/release-keys", JSON, body, status)
                             for body, status in (("{}", 409), ('{"source":"keep"}', 200))], seen)
         ask("deleteSource", "", None, 422, KEY)
+        ask("deleteSource", "", None, 204)
+        ask("beginRun", "/runs", '{"type":"file"}', 201)
+        days = '{"run":%d,"last_days":[[1,4000000000]]}' % send(NODE, "GET", "/source").json["run"]
+        ask("putLastDays", "/last-days", days, 204)
+        ask("getLastDays", "/last-days", None, 200)
         ask("deleteSource", "", None, 204)
         send(NODE, "PATCH", "/directories/default", JSON, '{"match":"userName"}')
         # These need Google, or a token that only its run has: see ../sources.

@@ -118,6 +118,7 @@ static const struct row rows[] = {
     {"/directories/acme/source/file", "RRWWWWRWW", "xxxhxxoxx"},
     {"/source/preview", "RRWWWWRWW", "xxhxxxoxx"},
     {"/source/held", "RRWWWWRWW", "hhxxxxoxx"},
+    {"/source/last-days", "WWWWWWRWW", "hhxhxxoxx"},
     {"/source/run", "RRAWWWRWW", "xxhxxxoxx"},
     {"/source/runs", "RRWWWWRWW", "xxhxxxoxx"},
     {"/source/runs/7", "RRWWWWRWW", "xxxhxxoxx"},

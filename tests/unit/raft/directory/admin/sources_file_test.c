@@ -1,4 +1,4 @@
-/* Rules 8 to 12 of sources.c, about a source of type file. */
+/* Rules 8 to 13 of sources.c, about a source of type file, as FORMAT_FILES has them. */
 #include "app/shared/warning_json.h"
 #include "raft/directory/admin/sources.h"
 #include "tests/unit/raft/directory/admin/warnings_support.h"
@@ -158,7 +158,7 @@ Test(file_source, a_hold_cannot_be_approved_and_a_release_forgets_it_with_the_se
 {
     DOES(ADMIN_END_RUN, .run = begin_run(), .held = T("a"), .held_users = 1, .items = T("1"),
          .error = T("Changes wait."), .memo = T("settings"));
-    must(warning_says("choose the file on the set-up page, and confirm it"));
+    must(warning_says("wait for your decision"));
     must(ASK(ADMIN_SYNC, .approved = T("a")) == SOURCE_NO_APPROVAL);
     release();
     must(stored().type == SOURCE_FILE && stored().memo.len + stored().items.len == 0);
