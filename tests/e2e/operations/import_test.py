@@ -90,7 +90,7 @@ def test_a_kind_of_employment_disables_nobody(d):
 
 
 def test_no_advice_or_ignored_column_hides_a_status(d):
-    assert "ignore=" not in _import(d, "name,status\na,Suspended\nb,On leave\n", 3)
+    assert "ignore=" not in _import(d, "name,status\na,Suspended\nb,Furloughed\n", 3)
     raw = json.dumps({"schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": "c",
                       "active": False}).replace('"', '""')
     _import(d, f'name,raw\nc,"{raw}"\n', 0, ["--columns", "ignore=raw.title"])

@@ -87,6 +87,14 @@ Test(lines, that_hold_no_user_are_passed_over_or_refused)
            ROW("name,email,team\n,,Ops\n\033[1mMira\033[0m,,\n```", "2!name:  3!name:  4!it has"));
 }
 
+Test(lines, above_the_header_may_have_an_email)
+{
+    EXPECT(
+        ROW("Report,Staff\nMade by,hr@x.org\n\nname,email,team\nMira,m@x.org,\n", "5:Mira/m@x.org"),
+        ROW("hr@x.org\nname,email\nMira,m@x.org\n", "3:Mira/m@x.org"),
+        ROW("Made by;hr@x.org;\nteam;name;email\n;Mira;m@x.org\n", "3:Mira/m@x.org"));
+}
+
 Test(lines, with_escape_codes_in_a_column_that_is_used_are_refused)
 {
     EXPECT(ROW("username,name,dept,note\n\033[32ma\033[0m,A,,\nb,B,\033[1mOps,\nc,C,,\033[0m\n",
@@ -187,6 +195,9 @@ Test(lines, of_an_ambiguous_file_are_refused_as_a_whole)
         ROW("name,email,mail\nA,,\nMira,m@x.org,h@y.org\n",
             "line 3: two columns, `email` and `mail`"),
         ROW("Mira,m@x.org\nname,email\n", "no header"),
+        ROW("Mira,m@x.org,\nname,email,team\n", "no header"),
+        ROW("a,a@x.org\nb,b@x.org\nc,c@x.org\nd,d@x.org\nname,email,team\n", "no header"),
+        ROW("\r\n<HTML><table><tr><td>J\xf6rg", "open it in a spreadsheet"),
         ROW("Mira,m@x.org\n{3F2504E0},t@x.org\n", "no header"),
         ROW("# staff\n\n// of May\n{\"name\":\"a\",\"email\":\"a@b.c\"}\n",
             "line 4 follows other text, `# staff`"),
@@ -208,6 +219,11 @@ Test(lines, of_an_ambiguous_file_are_refused_as_a_whole)
         ROW("name,Employment Status\nMira,Gone\n", "`Employment Status`"),
         ROW("name,Leaving date\nMira,45730\n", "`Leaving date`"),
         ROW("name,login_enabled\nMira,1\nTao,0\n", "`login_enabled`"),
+        ROW("name,Enabled login\nMira,0\n", "`Enabled login`"),
+        ROW("name,Active (Y/N)\nMira,N\n", "`Active (Y/N)`"),
+        ROW("name,status,HR Status\nMira,active,Leaver\n", "`HR Status`"),
+        ROW("name,status,Date Left\nMira,active,14/12/2024\n", "`Date Left`"),
+        {"name,in,end_date\nMira,1,3rd of May 2024\n", "`end_date`", "active=in"},
         ROW("name,login_enabled\nMira,NULL\n", "`login_enabled`"),
         ROW("name,activated_at\nMira,2024-01-02\nTao,\n", "`activated_at`"),
         ROW("{\"name\":\"a\",\"activatedAt\":null}", "`activatedAt`"),
