@@ -7,11 +7,13 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 static uint64_t opened_ms;
 static struct bytes interim_answer;
-static volatile sig_atomic_t has_answered;
+static const volatile uint32_t *status_of_writes;
+static volatile sig_atomic_t has_answered, patience_s;
 
 /* A signal handler calls this, so it uses only system calls. */
 static void send_and_close(struct bytes answer)
@@ -30,13 +32,25 @@ static void send_and_close(struct bytes answer)
         close(null);
 }
 
+static bool is_failing(uint32_t status)
+{
+    return status == 0 || status == 429 || (status >= 502 && status <= 504);
+}
+
 /* The run may be waiting for one slow write, so it cannot watch the clock itself. */
 static void on_alarm(int number)
 {
     int saved = errno;
-    (void)number;
-    send_and_close(interim_answer);
-    alarm(OUTPUT_WRITE_S);
+    if (!is_failing(*status_of_writes)) {
+        send_and_close(interim_answer);
+        signal(number, SIG_DFL);
+        alarm(OUTPUT_WRITE_S);
+    } else if (patience_s > 0) {
+        patience_s--;
+        alarm(1);
+    } else {
+        _exit(EXIT_FAILURE);
+    }
     errno = saved;
 }
 
@@ -53,16 +67,16 @@ void output_run(uint64_t run)
     dprintf(STDOUT_FILENO, "run %" PRIu64 "\n", run);
 }
 
-void output_begin_writing(struct bytes interim)
+void output_begin_writing(struct bytes interim, const volatile uint32_t *last_status)
 {
     uint64_t elapsed_s = (clock_ms() - opened_ms) / 1000;
+    uint64_t answer_s = elapsed_s < OUTPUT_ANSWER_S ? OUTPUT_ANSWER_S : elapsed_s + 1;
     alarm(0);
     interim_answer = interim;
-    /* The handler runs once, so the next alarm ends the process. */
-    struct sigaction action = {.sa_handler = on_alarm,
-                               .sa_flags = (int)(SA_RESTART | SA_RESETHAND)};
-    sigaction(SIGALRM, &action, NULL);
-    alarm(elapsed_s < OUTPUT_ANSWER_S ? OUTPUT_ANSWER_S - (unsigned)elapsed_s : 1);
+    status_of_writes = last_status;
+    patience_s = answer_s < OUTPUT_PLAN_S ? (int)(OUTPUT_PLAN_S - answer_s) : 0;
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_alarm, .sa_flags = SA_RESTART}, NULL);
+    alarm((unsigned)(answer_s - elapsed_s));
 }
 
 void output_answer(struct bytes answer)

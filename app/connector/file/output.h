@@ -18,9 +18,11 @@ void output_open(void);
 void output_run(uint64_t run);
 /*
  * Starts the time for writing. If there is no answer OUTPUT_ANSWER_S after output_open(), `interim`
- * is sent instead. It is borrowed until output_answer().
+ * is sent instead. It promises that the run goes on, so it waits while `*last_status` shows that a
+ * request is failing. If that lasts until OUTPUT_PLAN_S, the child ends without an answer, which
+ * the worker turns into a 504. Both arguments are borrowed until output_answer().
  */
-void output_begin_writing(struct bytes interim);
+void output_begin_writing(struct bytes interim, const volatile uint32_t *last_status);
 /* Sends the answer, unless the interim one was sent. */
 void output_answer(struct bytes answer);
 
