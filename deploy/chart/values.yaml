@@ -65,9 +65,9 @@ skipUpgradeCheck: false
 # How long the nodes get to learn a replaced pod's address. It must exceed the time for which the cluster's DNS caches.
 settleSeconds: 35
 
-# Customers' CSV files. A pod may need 512 MiB for each reader, and the buffer, beyond the memory of its node.
+# Customers' CSV files. A pod may need 512 MiB for each file that it reads, and the buffer, beyond the memory of its node.
 files:
-  # How many files a pod reads at a time. Empty: one for each worker, which makes 2.
+  # How many files a pod reads at a time, beside one small file. Empty: one for each worker, which makes 2.
   readers: ''
   # The memory in which nginx holds files, of up to 16 MiB each, until they are answered.
   buffer: 256Mi

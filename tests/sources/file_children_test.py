@@ -84,6 +84,12 @@ def _children():
     return {pid: parent for pid, parent in parents.items() if parent in workers}
 
 
+def _queued():
+    """The workers keep a copy in memory of each file that has no child yet."""
+    return sum("roster" in os.path.realpath(link)
+               for worker in _workers() for link in Path(f"/proc/{worker}/fd").iterdir())
+
+
 def _log():
     return Path(os.environ["N"], "log", "app.log").read_text()
 
@@ -218,20 +224,20 @@ class TestLimits:
         assert not [one for one in records if one["action"].startswith("source.")]
 
     def test_a_directory_and_the_host_have_few_children(self, gate, later, c):
-        second, third = FileCustomer(), FileCustomer()
+        others = [FileCustomer() for _ in range(4)]
         held = [_held_preview(gate, later, c)]
         for route in ROUTES * 4:  # These reach either worker.
             answer = c.upload(route, staff(3))
             assert "this directory" in _refused(answer, 429, "too-many-requests", "busy")
-        held.append(_held_preview(gate, later, second))
-        for route in ROUTES * 4:
-            answer = third.upload(route, staff(3))
-            assert "as many files" in _refused(answer, 429, "too-many-requests", "busy")
-            assert answer.headers["Retry-After"] == "5"
-        assert len(_children()) == 2
-        third.d.shows(third.d.user(externalId="1", title="Baker"), title="Baker")
+            assert answer.headers["Retry-After"] == "5" or route == "file"
+        stops = [gate.stop_at(f"GET {other.root}/source") for other in others]
+        held += [later(other, "preview", staff(3)) for other in others]
+        wait_until(lambda: _queued() == 2 and sum(stop.arrivals for stop in stops) == 2)
+        assert len(_children()) == 3  # one for each worker, and one more for small files
+        bystander = FileCustomer()
+        bystander.d.shows(bystander.d.user(externalId="1", title="Baker"), title="Baker")
         gate.open()
-        assert [future.result().status for future in held] == [200, 200]
+        assert [future.result().status for future in held] == [200] * 5
         assert [c.upload("preview", staff(3)).status for _ in range(10)] == [200] * 10
 
     def test_a_large_file_does_not_block_its_own_large_group(self, gate, later, c):
@@ -246,10 +252,12 @@ class TestLimits:
 
     def test_the_operator_sets_the_number_of_children(self, gate, later, c):
         with _restarted_with("ROLLCALL_FILE_READERS=1"):
-            held = _held_preview(gate, later, c)
-            _refused(FileCustomer().upload("preview", staff(3)), 429, "too-many-requests", "busy")
+            held = [_held_preview(gate, later, one) for one in (c, FileCustomer())]
+            held.append(later(FileCustomer(), "preview", staff(3)))
+            wait_until(lambda: _queued() == 1)
+            assert len(_children()) == 2
             gate.open()
-            assert held.result().status == 200
+            assert [future.result().status for future in held] == [200] * 3
 
     @pytest.mark.parametrize("setting", ["ROLLCALL_CONNECTOR", "ROLLCALL_EDGE_SOCKET"])
     def test_without_a_setting_no_file_is_accepted(self, c, setting):

@@ -2,6 +2,7 @@
 import socket
 import socketserver
 import threading
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -31,6 +32,20 @@ class Stop:
         self.passes = float("inf")
 
 
+class Outage:
+    """Answers each request that begins with `start` itself, with this status."""
+
+    def __init__(self, start: str, status: int) -> None:
+        self.start, self.status = start.encode(), status
+        self.count = 0
+        self.first_time = 0.0
+
+    def answer(self) -> bytes:
+        self.first_time = self.first_time or time.monotonic()
+        self.count += 1
+        return b"HTTP/1.1 %d No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n" % self.status
+
+
 class _Relay(socketserver.BaseRequestHandler):
     server: "Gate"
 
@@ -38,6 +53,11 @@ class _Relay(socketserver.BaseRequestHandler):
         with socket.create_connection(("127.0.0.1", self.server.port)) as nginx, suppress(OSError):
             threading.Thread(target=self.pass_answers, args=[nginx], daemon=True).start()
             while data := self.request.recv(65536):
+                for outage in list(self.server.outages):
+                    if data.startswith(outage.start):
+                        self.request.sendall(outage.answer())
+                        nginx.shutdown(socket.SHUT_RDWR)
+                        return
                 for stop in list(self.server.stops):
                     if data.startswith(stop.start):
                         stop.hold()
@@ -60,12 +80,18 @@ class Gate(socketserver.ThreadingUnixStreamServer):
         super().__init__(str(path), _Relay)
         self.port = port
         self.stops: list[Stop] = []
+        self.outages: list[Outage] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def stop_at(self, start: str) -> Stop:
         self.stops.append(stop := Stop(start))
         return stop
 
+    def answer(self, start: str, status: int) -> Outage:
+        self.outages.append(outage := Outage(start, status))
+        return outage
+
     def open(self) -> None:
+        self.outages.clear()
         while self.stops:
             self.stops.pop().open()

@@ -28,6 +28,7 @@ struct upload_child {
     struct service *service;
     char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* empty for `default` */
     struct upload_slot slot;
+    bool is_unattended;
     struct exchange *exchange; /* NULL if nobody waits for the answer any more */
     void (*on_answer)(struct exchange *x, unsigned status, struct bytes object);
 
@@ -63,6 +64,11 @@ bool upload_child_is_configured(void)
     return children.connector != NULL && children.edge_socket != NULL;
 }
 
+bool upload_child_is_stopping(void)
+{
+    return children.on_stopped != NULL;
+}
+
 /* --- the end of a child ----------------------------------------------------------------------- */
 
 static void on_closed(uv_handle_t *handle)
@@ -91,9 +97,12 @@ static void pass_answer_on(struct upload_child *child)
         child->on_answer(x, child->status, child->object);
 }
 
-static void finish(void *context)
+static void finish(void *context, bool is_reported)
 {
     struct upload_child *child = context;
+    /* A refusal has raised no warning then, so the job gets a 504, after which it tries again. */
+    if (!is_reported && child->run == 0)
+        child->status = 0;
     upload_slots_give_back(child->slot);
     pass_answer_on(child);
     LIST_REMOVE(child, link);
@@ -108,9 +117,17 @@ static void finish_if_ended(struct upload_child *child)
     if (!child->has_exited || !child->has_output_ended)
         return;
     (void)uv_timer_stop(&child->deadline);
-    if (child->run == 0 || upload_report_failure(child->service, bytes_of_text(child->directory),
-                                                 child->run, finish, child) != 0)
-        finish(child);
+    struct bytes directory = bytes_of_text(child->directory);
+    struct upload_listener listener = {finish, child};
+    if (child->run != 0) {
+        if (upload_report_failure(child->service, directory, child->run, listener) == NULL)
+            finish(child, false);
+    } else if (child->is_unattended && child->status != 429 && child->status != 503) {
+        if (upload_report_refusal(child->service, directory, child->status, listener) == NULL)
+            finish(child, false);
+    } else {
+        finish(child, true);
+    }
 }
 
 static void on_process_exit(uv_process_t *process, int64_t status, int signal)
@@ -272,6 +289,7 @@ static struct upload_child *child_new(struct service *service, const struct uplo
     }
     *child = (struct upload_child){.service = service,
                                    .slot = order->slot,
+                                   .is_unattended = exchange_is_unattended_file(order->exchange),
                                    .exchange = order->exchange,
                                    .on_answer = order->on_answer,
                                    .output = output,
@@ -286,7 +304,7 @@ static struct upload_child *child_new(struct service *service, const struct uplo
 int upload_child_start(struct service *service, const struct upload_order *order,
                        struct upload_child **ret_child)
 {
-    if (children.on_stopped != NULL)
+    if (upload_child_is_stopping())
         return -ECANCELED;
     int token_pipe = pipe_of_token(order->token);
     if (token_pipe < 0)

@@ -12,6 +12,8 @@
  *     is passed on after the child has ended and its slot is free, so that the client's next upload
  *     is not refused.
  *  2. When a child ends after it has begun a run, the run is reported as failed (upload_report.h).
+ *     If an unattended file's child has begun none, the file is reported as refused, unless the
+ *     answer is 429 or 503.
  *  3. The worker kills a child that prints too much, or that outlives its deadline. It kills all
  *     children when it stops.
  */
@@ -42,6 +44,7 @@ struct upload_order {
 /* Borrows the paths of the program and of nginx' socket. Either may be NULL. */
 void upload_child_configure(const char *connector, const char *edge_socket);
 bool upload_child_is_configured(void);
+bool upload_child_is_stopping(void);
 
 /* `*ret_child` is valid until on_answer is called. Returns -ECANCELED if the worker is stopping. */
 NODISCARD int upload_child_start(struct service *service, const struct upload_order *order,

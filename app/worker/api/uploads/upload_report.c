@@ -3,21 +3,26 @@
 #include "app/worker/http/exchange.h"
 #include "raft/sys/log.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
 #define PAUSE_MS    UINT64_C(1000)
 #define PATIENCE_MS UINT64_C(60000)
 
-struct report {
+/* The customer's administrator reads these on the set-up page. */
+#define BADLY_SENT                                                                              \
+    "The last file was refused, because it was not sent as the nightly command sends it. Have " \
+    "the job checked."
+#define NOT_TAKEN "The last file could not be accepted on our side. Ask support."
+
+struct upload_report {
     struct node_client *node;
     struct node_call call;
     uv_timer_t timer;
-    uint64_t run, give_up_ms;
-    void (*on_tried)(void *context); /* NULL after the first attempt */
-    void *context;
-    uint8_t command[USERS_COMMAND_BYTES_MAX + sizeof(SOURCE_FILE_INTERRUPTED)];
+    uint64_t run;
+    uint64_t give_up_ms;             /* 0 for a single attempt */
+    struct upload_listener listener; /* empty after the first attempt */
+    uint8_t command[USERS_COMMAND_BYTES_MAX + SOURCE_REPORT_BYTES_MAX];
 };
 
 static void on_closed(uv_handle_t *timer)
@@ -27,51 +32,54 @@ static void on_closed(uv_handle_t *timer)
 
 static void on_timer(uv_timer_t *timer);
 
-static void end_attempt(struct report *report, bool is_delivered)
+static void end_attempt(struct upload_report *report, bool is_delivered)
 {
-    if (report->on_tried != NULL)
-        report->on_tried(report->context);
-    report->on_tried = NULL;
+    struct upload_listener listener = report->listener;
+    upload_report_abandon(report);
+    if (listener.on_tried != NULL)
+        listener.on_tried(listener.context, is_delivered);
     if (!is_delivered && uv_now(report->timer.loop) < report->give_up_ms) {
         (void)uv_timer_start(&report->timer, on_timer, PAUSE_MS, 0);
         return;
     }
-    if (!is_delivered)
+    if (!is_delivered && report->give_up_ms != 0)
         log_event("upload-unreported", "run=%" PRIu64 " text=\"the node took no report\"",
                   report->run);
     uv_close((uv_handle_t *)&report->timer, on_closed);
 }
 
-/* A denial means that the directory was deleted, so nothing is left to report. */
+/* Nothing is left to report if the directory was deleted, which gives a denial, or if the cluster's
+ * format cannot store the report. */
 static void on_answer(struct node_call *call, const struct node_answer *answer)
 {
-    end_attempt(CONTAINER_OF(call, struct report, call),
-                answer->kind == NODE_WRITTEN || answer->kind == NODE_DENIED);
+    bool lacks_format = answer->kind == NODE_REFUSED && answer->refused.reason == CALL_FORMAT;
+    end_attempt(CONTAINER_OF(call, struct upload_report, call),
+                answer->kind == NODE_WRITTEN || answer->kind == NODE_DENIED || lacks_format);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct report *report = timer->data;
+    struct upload_report *report = timer->data;
     report->call.ask.write.request = request_random_id();
     if (node_client_ask(report->node, &report->call) != 0)
         end_attempt(report, false);
 }
 
-int upload_report_failure(struct service *service, struct bytes directory, uint64_t run,
-                          void (*on_tried)(void *context), void *context)
+static struct upload_report *start(struct service *service, struct bytes directory,
+                                   enum admin_verb verb, struct admin_source source,
+                                   struct upload_listener listener)
 {
-    struct report *report = malloc(sizeof(*report));
+    struct upload_report *report = malloc(sizeof(*report));
     if (report == NULL)
-        return -ENOMEM;
-    *report = (struct report){.node = service->node,
-                              .run = run,
-                              .give_up_ms = uv_now(service->loop) + PATIENCE_MS,
-                              .on_tried = on_tried,
-                              .context = context};
-    struct admin_source failure = {.run = run, .error = bytes_of_text(SOURCE_FILE_INTERRUPTED)};
+        return NULL;
+    *report = (struct upload_report){
+        .node = service->node,
+        .run = source.run,
+        .give_up_ms = verb == ADMIN_END_RUN ? uv_now(service->loop) + PATIENCE_MS : 0,
+        .listener = listener};
     struct users_command command = {.kind = USERS_ADMIN,
                                     .scope.directory = directory,
-                                    .admin = {ADMIN_END_RUN, {ADMIN_SOURCE, .source = failure}}};
+                                    .admin = {verb, {ADMIN_SOURCE, .source = source}}};
     struct writer out = writer_of(report->command, sizeof(report->command));
     users_command_put(&out, &command);
     assert(!out.bad);
@@ -81,5 +89,25 @@ int upload_report_failure(struct service *service, struct bytes directory, uint6
     (void)uv_timer_init(service->loop, &report->timer);
     report->timer.data = report;
     (void)uv_timer_start(&report->timer, on_timer, 0, 0);
-    return 0;
+    return report;
+}
+
+struct upload_report *upload_report_failure(struct service *service, struct bytes directory,
+                                            uint64_t run, struct upload_listener listener)
+{
+    struct admin_source failure = {.run = run, .error = bytes_of_text(SOURCE_FILE_INTERRUPTED)};
+    return start(service, directory, ADMIN_END_RUN, failure, listener);
+}
+
+struct upload_report *upload_report_refusal(struct service *service, struct bytes directory,
+                                            unsigned status, struct upload_listener listener)
+{
+    const char *error = status == 400 || status == 415 ? BADLY_SENT : NOT_TAKEN;
+    return start(service, directory, ADMIN_ADMIT_FILE,
+                 (struct admin_source){.is_refused = 1, .error = bytes_of_text(error)}, listener);
+}
+
+void upload_report_abandon(struct upload_report *report)
+{
+    report->listener.on_tried = NULL;
 }

@@ -9,19 +9,24 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+/* The slot for small files comes first, and the directories' bytes follow the last slot. */
+#define SLOTS_MAX  (1 + OPTIONS_FILE_READERS_MAX)
+#define CLAIMS_MAX 2048u
+
 static struct {
     int file;
     uint32_t count;
     struct siphash_key key; /* It is random, so that nobody can choose two names with one byte. */
-    /* A process never conflicts with its own locks, so it also lists them. For each slot, this has
-     * the byte of the directory, or 0 if this process does not hold the slot. */
-    off_t held[OPTIONS_FILE_READERS_MAX];
+    /* A process never conflicts with its own locks, so it also lists them. */
+    bool is_held[SLOTS_MAX];
+    off_t claimed[CLAIMS_MAX];
+    uint32_t claims;
 } slots;
 
 int upload_slots_open(uint32_t count)
 {
     assert(count <= OPTIONS_FILE_READERS_MAX);
-    slots.count = count;
+    slots.count = 1 + count;
     if (getentropy(&slots.key, sizeof(slots.key)) != 0)
         return -errno;
     slots.file = memfd_create("upload-slots", MFD_CLOEXEC);
@@ -40,33 +45,54 @@ static int set_lock(off_t byte, short type)
 static off_t byte_of_directory(struct bytes name)
 {
     uint64_t hash = siphash(slots.key, name.len > 0 ? name : bytes_of_text(DIRECTORY_DEFAULT));
-    return (off_t)(OPTIONS_FILE_READERS_MAX + (hash >> 2));
+    return (off_t)(SLOTS_MAX + (hash >> 2));
 }
 
-int upload_slots_take(struct bytes directory, struct upload_slot *ret_slot)
+/* Returns the byte's position in `claimed`, or `claims` if this process does not hold it. */
+static uint32_t find_claim(off_t byte)
+{
+    uint32_t i = 0;
+    while (i < slots.claims && slots.claimed[i] != byte)
+        i++;
+    return i;
+}
+
+int upload_slots_claim(struct bytes directory, struct upload_slot *ret_slot)
 {
     off_t byte = byte_of_directory(directory);
-    for (uint32_t number = 0; number < slots.count; number++)
-        if (slots.held[number] == byte)
-            return -EEXIST;
+    if (find_claim(byte) < slots.claims)
+        return -EEXIST;
+    if (slots.claims == CLAIMS_MAX)
+        return -EBUSY;
     int error = set_lock(byte, F_WRLCK);
     if (error != 0)
         return error == -EAGAIN ? -EEXIST : error;
-    for (uint32_t number = 0; number < slots.count; number++) {
-        if (slots.held[number] == 0 && set_lock(number, F_WRLCK) == 0) {
-            slots.held[number] = byte;
-            *ret_slot = (struct upload_slot){number};
-            return 0;
+    slots.claimed[slots.claims++] = byte;
+    *ret_slot = (struct upload_slot){.directory = byte};
+    return 0;
+}
+
+bool upload_slots_take(struct upload_slot *slot, bool is_small)
+{
+    assert(!slot->is_taken);
+    for (uint32_t number = is_small ? 0 : 1; number < slots.count; number++) {
+        if (!slots.is_held[number] && set_lock(number, F_WRLCK) == 0) {
+            slots.is_held[number] = slot->is_taken = true;
+            slot->number = number;
+            return true;
         }
     }
-    (void)set_lock(byte, F_UNLCK);
-    return -EBUSY;
+    return false;
 }
 
 void upload_slots_give_back(struct upload_slot slot)
 {
-    assert(slots.held[slot.number] != 0);
-    (void)set_lock(slot.number, F_UNLCK);
-    (void)set_lock(slots.held[slot.number], F_UNLCK);
-    slots.held[slot.number] = 0;
+    if (slot.is_taken) {
+        (void)set_lock(slot.number, F_UNLCK);
+        slots.is_held[slot.number] = false;
+    }
+    uint32_t i = find_claim(slot.directory);
+    assert(i < slots.claims);
+    (void)set_lock(slot.directory, F_UNLCK);
+    slots.claimed[i] = slots.claimed[--slots.claims];
 }
