@@ -64,10 +64,12 @@ for edge in (NODE, LOCAL, PACKAGED):
 for front in (LOCAL, PACKAGED):
     rising(2 * setting("ELECTION_MS"), timeout(front, PLAIN), deadline)
 rising(timeout(NODE, "/.large"), timeout(PACKAGED, "/.large"))
-reading = 1000 * (constant("OUTPUT_PLAN_S") + constant("OUTPUT_ANSWER_S"))
-for where in ("/.file", "@file_again"):
+rising(constant("PACING_LARGE_WAIT_MS"), constant("UPLOAD_QUEUE_WAIT_MS"))
+rising(1000 * constant("OUTPUT_ANSWER_S"), 1000 * constant("OUTPUT_PLAN_S"),
+       constant("UPLOAD_ANSWER_MS") - constant("UPLOAD_QUEUE_WAIT_MS") - deadline)
+for where in ("@file", "@file_again"):
     for edge in (NODE, LOCAL):
-        rising(constant("PACING_LARGE_WAIT_MS") + reading, timeout(edge, where))
+        rising(constant("UPLOAD_ANSWER_MS") + worker, timeout(edge, where))
     rising(timeout(NODE, where), timeout(PACKAGED, where))
 rising(timeout(NODE, PLAIN) + timeout(NODE, "@again", "next_upstream") + timeout(NODE, "@again"),
        timeout(PACKAGED, "@again"))

@@ -84,13 +84,20 @@ def file_of(size: int) -> bytes:
     return csv_of(staff(len(rows), salary="9" * each).edit(1, salary="9" * (each + rest)))
 
 
-def begin_upload(c: FileCustomer, port: int, headers: dict[str, str]) -> socket.socket:
-    """Sends the header of a large file, and asks whether the body may follow."""
-    headers = headers | {"Host": "localhost", "Expect": "100-continue", "Content-Length": "1000000"}
+def begin_upload(c: FileCustomer, port: int, headers: dict[str, str],
+                 size: int | None = 999_999) -> socket.socket:
+    """Sends the header of a file, and asks whether the body may follow."""
+    length = {"Content-Length": str(size)} if size else {"Transfer-Encoding": "chunked"}
+    headers = {"Host": "localhost", "Expect": "100-continue"} | length | headers
     lines = [f"PUT {c.root}/source/file HTTP/1.1", *map(": ".join, headers.items()), "", ""]
     connection = socket.create_connection(("127.0.0.1", port), timeout=60)
     connection.sendall("\r\n".join(lines).encode())
     return connection
+
+
+def new_token(c: FileCustomer) -> dict[str, str]:
+    answer = request("POST", "/tokens", {"name": "job", "role": "write", "directory": c.name})
+    return bearer(answer.json["token"])
 
 
 def status_of(connection: socket.socket) -> int:
@@ -132,17 +139,38 @@ def test_the_token_is_checked_before_the_body_is_sent(port: int) -> None:
 
 
 @at_each_edge
-def test_a_token_has_four_files_under_way_and_all_are_in_the_folder_for_them(port: int) -> None:
+def test_a_directory_has_four_files_under_way_and_all_are_in_the_folder_for_them(port: int) -> None:
     c = FileCustomer()
     with ExitStack() as connections:
         for _ in range(4):
-            connection = connections.enter_context(begin_upload(c, port, c.d.bearer))
+            connection = connections.enter_context(begin_upload(c, port, new_token(c)))
             assert status_of(connection) == 100
             connection.sendall(b"a" * 200000)
         refused = c.upload("preview", staff(1), port=port)
         assert refused.status == 429 and "under way" in refused.json["detail"], refused
         wait_until(lambda: len(buffer_files()) == 4)
         assert {Path(file).parent for file in buffer_files()} == {STACK / "memory"}
+
+
+@at_each_edge
+def test_the_host_bounds_large_files_and_no_customer_or_stranger_fills_it(port: int) -> None:
+    with ExitStack() as connections:
+        def begin(c: FileCustomer, size: int | None, headers: dict[str, str] | None = None) -> int:
+            connection = begin_upload(c, port, headers or new_token(c), size)
+            return status_of(connections.enter_context(connection))
+
+        *customers, late = (FileCustomer() for _ in range(6))
+        # nginx keeps a refused request open while its body may still come.
+        for number in range(10):
+            stranger = {"Expect": "", "Authorization": f"{late.d.bearer['Authorization']}{number}"}
+            assert begin(customers[0], LIMIT, stranger) == 401
+        for c in customers:
+            assert [begin(c, size) for size in (LIMIT, None, 1_000_000)] == [100, 100, 429]
+        refused = late.upload("file", file_of(1_000_000), port=port)
+        assert refused.status == 429 and "too many files" in refused.json["detail"], refused
+        assert 5 <= int(refused.headers["Retry-After"]) <= 59
+        assert late.upload("preview", file_of(999_999), port=port).status == 200
+    assert late.preview(file_of(1_000_000), port=port)["rows"] == 1000
 
 
 @at_each_edge

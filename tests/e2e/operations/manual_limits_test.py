@@ -40,11 +40,11 @@ def large(pattern):
     return setting("deploy/nginx/large.conf", pattern)
 
 
-def smallest_body(variable):
+def smallest_body(variable, below=1 << 24):
     """Returns the smallest Content-Length that sets this variable of nginx."""
     text = (ROOT / "deploy/nginx/guard.conf").read_text()
     pattern = re.search(rf'map \$content_length \${variable} .*?"~(.*?)"', text, re.S)[1]
-    return bisect_left(range(1 << 24), True, key=lambda size: bool(re.match(pattern, str(size))))
+    return bisect_left(range(below), True, key=lambda size: bool(re.match(pattern, str(size))))
 
 
 def limits():
@@ -111,7 +111,17 @@ def limits():
         ("percent-encoded query | {} |", header_line),
         ("settings together | {} bytes", "SOURCE_FILE_MEMO_BYTES_MAX"),
         ("of a directory | {} in a burst, then one every {} |", "SOURCE_BURST", "SOURCE_PACE_MS"),
-        ("files under way, at one nginx | {} |", large("limit_conn file_bodies #;")),
+        ("directory's files under way, at one nginx | {}, and {} of them large |",
+         large("limit_conn files_of_directories +#;"), large("large_files_of_directories #;")),
+        ("at one nginx | {} large ones, {} others of {} or more, and {} smaller ones |",
+         large("limit_conn large_files #;"), large("limit_conn medium_files #;"),
+         smallest_body("medium_file", 1_000_000), large("limit_conn small_files #;")),
+        ("is *large* from {} on", "UPLOAD_QUEUE_LARGE_BYTES"),
+        ("is *large* from {} on", smallest_body("medium_file", 1_000_000) * 10),
+        ("wait for a file's turn | {} |", "UPLOAD_QUEUE_WAIT_MS"),
+        ("in one worker | {} and {}, for",
+         "UPLOAD_QUEUE_FILES_MAX", "UPLOAD_QUEUE_BYTES_MAX"),
+        ("`Retry-After` of {} to {} seconds", "EXCHANGE_RETRY_S_MIN", "EXCHANGE_RETRY_S_MAX"),
         ("reading and planning | {} and {} |", "1000 * OUTPUT_PLAN_S", "CONFINE_MEMORY_MIB << 20"),
         ("| writing | {} |", "1000 * OUTPUT_WRITE_S"),
         ("unattended file can make | {} |", "REVIEW_RETURNS_MAX"),
