@@ -4,7 +4,7 @@
 
 #include <ctype.h>
 
-#define ACTIVE " hired onboarding "
+#define ACTIVE " current hired onboarding "
 #define ON_LEAVE                                                                  \
     " leave onleave leaveofabsence onleaveofabsence parentalleave maternityleave" \
     " paternityleave sickleave medicalleave paidleave unpaidleave "
