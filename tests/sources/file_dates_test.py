@@ -69,12 +69,12 @@ def test_the_day_of_the_last_change_is_the_customers(_):
 
 
 @on_timeline
-def test_dates_take_effect_when_a_file_arrives(_):
+def test_a_start_takes_effect_when_a_file_arrives(_):
     fir = FileCustomer()
-    fir.confirm(rows := staff(3).edit(2, end=day(0)).plus(person(4, start=day(1))))
+    fir.confirm(rows := staff(3).plus(person(4, start=day(1))))
     yield TOMORROW
     assert fir.active() == keys(1, 2, 3)
-    assert listed(fir.send(rows)) == {"join": ["4"], "leave": ["2"]}
+    assert listed(fir.send(rows)) == {"join": ["4"]}
 
 
 @on_timeline

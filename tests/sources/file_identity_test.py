@@ -106,7 +106,7 @@ class TestQuestions:
         question, = fir.preview(rows.without(2).plus(newcomer(2)))["lists"]["questions"]
         assert (question["name"], question["email"]) == ("Nia Quist", "nia@fir.example")
         assert question["user"] == {"name": "Person No2", "email": "p2@fir.example",
-                                    "active": False}
+                                    "active": False, "ends": False}
 
     def test_same_renames_and_reactivates(self, fir):
         rows = fir.begin(3)

@@ -92,7 +92,7 @@ class TestManyMissing:
         holds(fir, rows.without(1, 2, 3), 1, 2, 3, doubts=["many_missing"])
 
     def test_the_groups_of_a_filtered_file_are_held_too(self, fir):
-        fir.confirm(rows := staff(9, groups="Shop").edit(1, 2, 3, groups="Office"))
+        fir.confirm(rows := staff(9, groups="Shop").edit(1, 2, groups="Office"))
         holds(fir, rows.without(1, 2, 3), 1, 2, 3, doubts=["many_missing"])
 
     def test_a_hold_is_not_diluted_by_newcomers(self, fir):
