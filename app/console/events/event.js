@@ -70,6 +70,8 @@ function causeInWords({type, directory, data: {cause}}, open) {
     default_role: ['the default role was changed'],
     rules: ['the rules for roles were changed'],
     role_deleted: ['a role was deleted'],
+    last_day: ['the last day in the file has passed'],
+    approval: ['a held removal was approved'],
   };
   return cause && causes[cause.type] ? ['Because ', ...causes[cause.type], '.'] : [];
 }
