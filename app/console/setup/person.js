@@ -111,7 +111,7 @@ function verdict(access, choices, progress, profile) {
   const values = enters ? declared.map(attribute => [attribute.label, valueInWords(attribute, choices.info, profile)]) : [];
   return [make('p', {class: !enters && 'marked'}, make('b', null, named(user.name || `${user.userName}`)), ` ${text}`),
     ...obstaclesOf(access, enters, progress),
-    facts([['User name', user.userName], ['External ID', user.externalId],
+    facts([['User name', user.userName], [isFile(provider) ? 'Permanent ID' : 'External ID', user.externalId],
       ['Groups', enters && (groups.length > GROUPS_SHOWN ? `${names} and ${more_groups ? 'over ' : ''}${count(groups.length - GROUPS_SHOWN)} more` : names || 'none')],
       ['Roles', enters && rolesInWords(access, choices)], ...values])];
 }

@@ -57,8 +57,8 @@ function sizeOf({users, groups, active_users, active_users_partial}) {
   return groups ? `${active}, including those of ${subgroups}` : users > active_users ? `${active}, and ${count(users - active_users)} deactivated` : active;
 }
 
-/** Groups of one name differ in the provider's ID. @param {Group} group */
-const keyOf = ({externalId}) => externalId && `External ID: \u2068${externalId}\u2069`;
+/** Groups of one name differ in the provider's ID. That of a file's group only repeats the name. @param {{externalId?: string | null}} group */
+const keyOf = ({externalId}) => externalId && !externalId.startsWith('file:') && `External ID: \u2068${externalId}\u2069`;
 
 /**
  * Returns what should be known before a group or a rule gets these roles.
@@ -192,7 +192,7 @@ function groupList(title, open, reload) {
   const item = (group, roles, verb = group.roles.length > 0 ? 'Change roles' : 'Choose roles') => make('li', null,
     make('div', null, make('b', null, named(group.displayName)), ...group.roles.map(name => badge(titleOf(roles, name), 'role')),
       group.replaced && badge('sent with another ID', 'warn'),
-      make('small', {id: `about-${group.id}`}, sizeOf(group), group.externalId && ` · ${keyOf(group)}`)),
+      make('small', {id: `about-${group.id}`}, sizeOf(group), keyOf(group) && ` · ${keyOf(group)}`)),
     open && button(verb, () => open(group), {class: 'small', 'data-group': group.id, 'aria-label': `${verb} of ${group.displayName}`,
       'aria-describedby': `about-${group.id}`}));
   const list = {
@@ -240,7 +240,7 @@ function waitingList(host, mappings, roles, reload) {
   const item = (/** @type {Waiting} */ it) => make('li', null,
     make('div', null, make('b', null, named(it.displayName)),
       ...it.roles.map(name => badge(titleOf(roles, name), 'role')),
-      make('small', null, 'Until ', when(it.expires), ' · External ID: ', named(it.externalId))),
+      make('small', null, 'Until ', when(it.expires), keyOf(it) && ` · ${keyOf(it)}`)),
     !host.isReadOnly && button('Forget roles', () => drop(it),
       {class: 'small', 'aria-label': `Forget roles of ${it.displayName}`}));
   return mappings.length === 0 ? [] : [make('h3', null, 'Deleted groups'),
