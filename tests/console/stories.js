@@ -29,6 +29,7 @@ import * as rehearsal from './rehearsal.js';
 import * as removal from './removal.js';
 import * as reports from './reports.js';
 import * as roles from './roles.js';
+import * as rosters from './rosters.js';
 import {rules} from './rules.js';
 import * as senders from './senders.js';
 import {sources} from './sources.js';
@@ -39,4 +40,4 @@ import * as webhooks from './webhooks.js';
 await run({audit, corrections, manyDirectories, mixedReleases, rules, sources, ...administration, ...application,
   ...connection, ...customers, ...declared, ...domains, ...ending, ...faults, ...files, ...guide,
   ...history, ...keys, ...knowledge, ...managers, ...outcome, ...people, ...proxy, ...rehearsal, ...removal, ...reports, ...roles,
-  ...senders, ...warnings, ...webhooks}[process.argv[2]]);
+  ...rosters, ...senders, ...warnings, ...webhooks}[process.argv[2]]);

@@ -11,11 +11,12 @@ import {eventList} from '../events/history.js';
 import {identityActions, identitySection, rareAction, userNameNotice} from './identity.js';
 import {asksForSignIn} from '../directory/keys.js';
 import {failure} from '../parts/list.js';
+import {heldChanges} from '../directory/held.js';
 import {noticesIn} from '../directory/notices.js';
 import {button, copyable, counted, facts, fill, heading, href, link, make, setText, size, update, when} from '../parts/page.js';
 import {mayUseToken, providerNamed, providerOf, PROVIDERS, stepsOf} from '../directory/providers.js';
 import {missList, refusalList} from './refusals.js';
-import {hasScim, isAdmin, maySupport, seesDirectories} from '../session.js';
+import {hasScim, isAdmin, maySupport, mayWrite, seesDirectories} from '../session.js';
 import {closeDirectory, deleteDirectory, editCustomer, editLimits, toggleFrozen} from './settings.js';
 import {sourceIn, sourcePath} from '../directory/source.js';
 import {showStatusToStaff} from '../directory/status.js';
@@ -137,13 +138,14 @@ export function overviewPage(view) {
   const showNotices = noticesIn(warnings, {directory, signal, explain, mayList: true, maySettle: maySupport(), reload: () => reload(),
     actions: warning => warningActions(info, warning, reload)});
   const card = make('div', {id: 'source', class: 'identity', hidden: true});
-  const showSource = sourceIn(card, {directory, signal, explain, mayChange: isAdmin(), reload: () => reload()});
+  const host = {directory, signal, explain, mayChange: isAdmin(), reload: () => reload()}, showSource = sourceIn(card, host);
+  const waiting = heldChanges({...host, write: mayWrite() ? call => ask(call.path, call) : undefined});
   const more = moreActions(view, () => info, () => Promise.all([reload(), tokens && tokens.reload()]));
   const columns = make('div', {class: 'columns'},
     make('section', null, make('h2', null, 'People'), make('p', {class: 'totals'}, users, hasScim() && groups),
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element),
     make('section', null, card, identity, application, used, more.element));
-  const body = make('div', {hidden: seesDirectories()}, health, frozen, warnings, held, isSearch && refusals, connect, columns,
+  const body = make('div', {hidden: seesDirectories()}, health, waiting.element, frozen, warnings, held, isSearch && refusals, connect, columns,
     byUserName, hasScim() && domainSection(view), !isSearch && refusals, misses,
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
   fill(root, heading('Overview', [], tokens && tokens.addLink), notice, body);
@@ -184,6 +186,7 @@ export function overviewPage(view) {
     setText(users, usersOf(info));
     setText(groups, counted(info.groups, 'group'));
     showSource(source);
+    waiting.show(source);
     showStatusToStaff(health, known, provider);
     showNotices(known, provider);
     fill(used, directoryFacts(info));

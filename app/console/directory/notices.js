@@ -89,13 +89,17 @@ const isNeedlessForCustomer = (kind, {info, connection = UNKNOWN, source}) =>
   kind === 'source' && Boolean(source?.error) && arrivedOf(info) === 0 ||
   kind === 'unclaimed' && !info.last_request;
 
-/** Returns a function that shows the most important notice in `parent`, and folds the others. @param {HTMLElement} parent @param {Host} host */
+/**
+ * Returns a function that shows the most important notice in `parent`, and folds the others. Its third argument is the
+ * kind of warning that the status explains in full, and which therefore needs no notice.
+ * @param {HTMLElement} parent @param {Host} host
+ */
 export function noticesIn(parent, host) {
   /** @type {Map<string, ReturnType<notice>>} */
   const notices = new Map();
   const affected = affectedNotice(host);
-  return (/** @type {Facts} */ facts, /** @type {Provider | undefined} */ provider) => {
-    const warnings = warningsOf(facts.info).filter(({kind}) => !(host.isForCustomer && isNeedlessForCustomer(kind, facts)));
+  return (/** @type {Facts} */ facts, /** @type {Provider | undefined} */ provider, explained = '') => {
+    const warnings = warningsOf(facts.info).filter(({kind}) => kind !== explained && !(host.isForCustomer && isNeedlessForCustomer(kind, facts)));
     for (const warning of warnings) {
       if (!notices.has(warning.kind))
         notices.set(warning.kind, notice(host, warning.kind));
@@ -104,6 +108,6 @@ export function noticesIn(parent, host) {
     notices.forEach(({element}, kind) => { element.hidden = !warnings.some(warning => warning.kind === kind); });
     affected.show(facts);
     showRanked(parent, [{rank: rankOf('refused'), element: affected.element},
-      ...[...notices].map(([kind, {element}]) => ({rank: rankOf(kind), element}))]);
+      ...[...notices].map(([kind, {element}]) => ({rank: rankOf(kind), element}))], explained ? rankOf(explained) : Infinity);
   };
 }

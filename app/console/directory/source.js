@@ -49,8 +49,14 @@ export async function readNow(host) {
 export const heldInWords = ({users, groups, memberships}) => new Intl.ListFormat('en-GB').format(
   [users && counted(users, 'user'), groups && counted(groups, 'group'), memberships && counted(memberships, 'membership')].flatMap(text => text || []));
 
-/** Lists the held removals. The approval names the set that is listed, even if a later run holds another. @param {Host} host @param {Held} held */
-async function review(host, held) {
+/** A file's approval deactivates at most this many people. */
+const FILE_APPROVAL_MAX = 1000;
+
+/** Lists the held removals. The approval names the set that is listed, even if a later run holds another. @param {Host} host @param {Source} source */
+export async function reviewRemovals(host, source) {
+  // The groups and memberships of a file follow from its people, or need the file.
+  const isFile = source.type === 'file', held = /** @type {Held} */ ({...source.held, ...isFile && {groups: 0, memberships: 0}});
+  const isTooMany = isFile && held.users > FILE_APPROVAL_MAX;
   const path = sourcePath(host.directory), answer = await ask(`${path}/held`), {id, users, groups, memberships} = answer.body;
   if (host.signal.aborted || document.querySelector('dialog'))   // Another click may have come meanwhile.
     return;
@@ -62,30 +68,31 @@ async function review(host, held) {
   /** @param {string} title @param {number} total @param {any[]} items @param {(item: any) => string[]} textsOf */
   const part = (title, total, items, textsOf) => total > 0 && make('div', null, make('h3', null, `${title}: ${count(total)}`),
     make('ul', {class: 'plain people'}, ...items.map(textsOf).map(([name, more]) => make('li', null, named(name), ' ', more && make('small', null, named(more))))),
-    total > items.length && make('p', {class: 'marked'}, `${count(total - items.length)} of these cannot be listed here. An approval includes them.`));
+    total > items.length && make('p', {class: 'marked'}, `${count(total - items.length)} of these cannot be listed here.${isFile ? '' : ' An approval includes them.'}`));
   const list = make('div', {class: 'choices', tabindex: 0, role: 'group', 'aria-label': 'Removals'},
-    part('Users to deactivate', held.users, users, user => [nameOf(user), user.userName]),
+    part(isFile ? 'People to deactivate' : 'Users to deactivate', held.users, users, user => [nameOf(user), user.userName]),
     part('Groups to delete, with their roles', held.groups, groups, group => [nameOf(group)]),
     part('Memberships to end', held.memberships, memberships, ({group, member}) => [nameOf(member), `in ${nameOf(group)}`]));
-  if (!host.mayChange) {
-    const dialog = openDialog(['Held removals'], list, make('div', {class: 'actions'}, button('Close', () => dialog.close())));
+  if (!host.mayChange || isTooMany) {
+    const dialog = openDialog(['Held removals'], isTooMany && make('p', null, 'So many people can only be removed by applying the file under “Send a file”.'),
+      list, make('div', {class: 'actions'}, button('Close', () => dialog.close())));
     return;
   }
   const agrees = make('input', {type: 'checkbox'});
   sourceDialog(host, {
     title: ['Approve these removals?'], action: 'Approve', danger: true,
     content: [scopeNotice(held),
-      make('p', null, 'If any of these should stay, cancel, correct the selection or the reading account’s rights, and read again.'), list,
-      make('label', null, agrees, `Remove ${heldInWords(held)}`)],
+      make('p', null, `If any of these should stay, cancel, ${isFile ? 'and send a file that has them' : 'correct the selection or the reading account’s rights, and read again'}.`),
+      list, make('label', null, agrees, isFile ? `Deactivate ${counted(held.users, 'person', 'people')}` : `Remove ${heldInWords(held)}`)],
     call: () => agrees.checked ? {path: `${path}/run`, method: 'POST', body: {approve: id}} : 'Tick the box to confirm the removals.',
-  }, 'Approved. The next run removes them, if exactly these are still missing.');
+  }, isFile ? 'Approved. They lose their access in a moment.' : 'Approved. The next run removes them, if exactly these are still missing.');
 }
 
 /** What else to do when a source is disconnected. @type {Record<string, string>} */
 const LEFTOVERS = {
   google: 'Also delete the delegation in Google’s Admin console.',
   ldap: 'Stop the connector or revoke its token first, or its next run connects again.',
-  file: 'The settings are forgotten, and another file is accepted only after you start again, or support has reset the external IDs. Also stop any job that sends files.',
+  file: 'The settings are forgotten, and another file is accepted only after you start again, or support has cleared the old IDs. Also stop any job that sends files.',
 };
 
 /** @param {Host} host @param {Source} source */
@@ -96,8 +103,9 @@ const disconnect = (host, {type}) => sourceDialog(host, {
 }, 'Disconnected.');
 
 /** @param {Source} source */
-const scheduleOf = ({type, paused, running, requested, every}) => paused ? 'Reading is paused after a restore.' : running ? 'Reading …'
-  : type === 'file' ? 'A leaver keeps access until the next file.'
+const scheduleOf = ({type, paused, running, requested, every, keeps_last_days: keepsLastDays}) => paused ? 'Reading is paused after a restore.' : running ? 'Reading …'
+  : type === 'file' ? keepsLastDays ? 'A leaver keeps access until the last day that a file has given, or else until the next file.'
+    : 'A leaver keeps access until the next file.'
   : !every && type === 'ldap' ? 'It is read only when somebody starts the connector.' : requested ? 'A run is waiting to begin.'
     : every ? `It is read every ${every % 60 ? counted(every, 'second') : counted(every / 60, 'minute')}.` : '';
 
@@ -106,10 +114,6 @@ export function datesOfFiles({last_run: run, every}) {
   const dueMs = Date.parse(run) + 1000 * every, last = when(run), due = last && every > 0 && when(new Date(dueMs).toISOString());
   return last && due ? [['Last file', last], [dueMs < serverNow() ? 'Next file was due' : 'Next file due', due]] : [];
 }
-
-/** A file's held changes cannot be approved, because the file is not kept. @param {Held} held */
-const heldFileInWords = held => make('p', {class: 'marked'}, heldInWords(held) && `Missing: ${heldInWords(held)}. `,
-  'The changes wait until the file is chosen again on the set-up page, and confirmed.');
 
 /** Returns a function that shows a source in `parent`, or hides that. @param {HTMLElement} parent @param {Host} host */
 export function sourceIn(parent, host) {
@@ -125,15 +129,14 @@ export function sourceIn(parent, host) {
     setText(title, providerOf([], source)?.name ?? type);
     setText(schedule, scheduleOf(source));
     update(details, [admin, groups, error, held, approved, run, success, counts, dates[1]?.[0]], () => [
-      error && make('p', {class: 'notice'}, named(error)),
-      held && isFile && heldFileInWords(held),
+      error && !(isFile && host.isForCustomer) && make('p', {class: 'notice'}, named(error)),   // The customer's status has a file's error.
       held && !isFile && make('p', {class: 'marked'}, `Missing: ${heldInWords(held)}. ${approved ? 'Their removal is approved, and follows with the next run' : 'Their removal needs approval'}.`),
       held && !approved && scopeNotice(held),
       facts([['Reads as', admin && named(admin)], ['Groups', groups?.join('\n')], ...dates,
         ['Last run', !isFile && (when(run) || 'never')], ['Last success', (!isFile || error) && (when(success) || 'never')],
-        ['Found', counts?.users > 0 && `${counted(counts.users, 'user')}, ${counted(counts.groups, 'group')}`]])]);
+        ['Found', !isFile && counts?.users > 0 && `${counted(counts.users, 'user')}, ${counted(counts.groups, 'group')}`]])]);
     update(actions, [type, held, approved, mayRun, paused], () => [
-      held && !approved && !isFile && button('Review removals', () => review(host, held), {class: 'small primary'}),
+      held && !approved && !isFile && button('Review removals', () => reviewRemovals(host, source), {class: 'small primary'}),
       isFile && sendFile && button('Send a file', sendFile, {class: 'small'}),
       mayRun && button(paused ? 'Resume' : 'Read now', event => event.detail < 2 && readNow(host), {class: 'small'}),
       host.mayChange && button('Disconnect', () => disconnect(host, source), {class: 'small warns'})]);

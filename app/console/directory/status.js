@@ -5,6 +5,7 @@ import {quoted} from './failures.js';
 import {counted, make, update, when} from '../parts/page.js';
 import {isFile} from './providers.js';
 import {kindOf, warningsOf, warns} from './warnings.js';
+import {inPageWords} from './words.js';
 
 /**
  * @typedef {import('./connection.js').Facts} Facts
@@ -14,6 +15,7 @@ import {kindOf, warningsOf, warns} from './warnings.js';
  * @property {string} headline
  * @property {string} remark is for the customer.
  * @property {string} [hint] is for the customer too, and matters less.
+ * @property {string} [explains] is the kind of a warning about which these words say everything.
  * @property {string} [forStaff] replaces the remark in the console.
  * @typedef {Omit<Status, 'kind'> & {kind?: string}} Words have a `kind` only if a source's own state says more than the connection's.
  * @typedef {Facts & {connection: import('./connection.js').Connection, provider?: Provider, your: string, Your: string}} Context
@@ -47,12 +49,17 @@ const SOURCE_STATES = {
 const FILE_STATES = {
   paused: ['warn', 'Files are paused', 'After a restore, no file is accepted until support resumes the reading.'],
   unmatched: ['bad', 'Files are refused', 'Ask support to match people by their external IDs again.'],
-  failing: ['bad', 'A file is needed', 'The last one failed, or the next is overdue. People who have left may keep their access meanwhile.'],
-  held: ['warn', 'Changes wait for a confirmation', 'Choose the file under “Send a file”, and confirm it. Until then, those people stay as they are.'],
+  failing: ['bad', 'A file is needed', 'Choose a current file under “Send a file”. Until then, people who have left may keep their access.'],
+  held: ['warn', 'Changes wait for a confirmation', 'Decide below, or choose the right file under “Send a file”.'],
 };
 
 /** @param {Context} context */
 const sendsFiles = ({source, provider}) => source ? source.type === 'file' : isFile(provider);
+
+/** The first file of a source is refused while people have IDs from before it. @param {Context} context */
+const hasOldIds = ({info, source}) => !source && info.match === 'externalId' && arrivedOf(info) > 0;
+const OLD_IDS = {kind: 'warn', headline: 'No file is connected', remark: 'People who leave keep their access. Those who are here have IDs from ' +
+  'an earlier file or provider, which must be cleared before a file is accepted. Choose your file under “Send a file” to see how.'};
 
 /** Returns the words for what overrides every other cause. @param {Context} context @returns {Words | undefined} */
 function haltOf(context) {
@@ -85,7 +92,7 @@ function lockoutOf(context) {
     large_file: ['The last file was too large', 'It changed nothing. Leave out the columns that are not used, and send it again.'],
   };
   // The notice of this warning has the steps for each provider.
-  const say = (/** @type {string[]} */ [headline, remark]) => ({headline, remark: warns(info, 'cut_off') ? '' : remark});
+  const say = (/** @type {string[]} */ [headline, remark]) => ({headline, remark: warns(info, 'cut_off') ? '' : remark, explains: isJob && block ? 'source' : undefined});
   if (causes.includes('no_token'))
     return say(['Not connected', 'Your provider has no token, so no changes arrive. Follow the step “Connect”.']);
   if (block)
@@ -114,6 +121,10 @@ function sourceOf(context) {
     return undefined;
   const state = info.match !== 'externalId' ? 'unmatched' : source.paused ? 'paused' : !source.approved ? source.state : source.error ? 'failing' : 'approved';
   const [kind, headline, remark] = (sendsFiles(context) ? FILE_STATES : SOURCE_STATES)[state] ?? [];
+  if (kind && sendsFiles(context) && ['failing', 'held'].includes(state)) {
+    const cause = source.error ? inPageWords(source.error) : 'The next file is overdue. If it is sent automatically, tell your IT department.';
+    return {kind, headline, remark: `${cause} ${remark}`, explains: 'source'};
+  }
   if (kind)
     return {kind, headline, remark};
   if (sendsFiles(context) && source.running)
@@ -127,6 +138,8 @@ function waitOf(context) {
   // A connector's dry run passes before there is a source, but brings nobody.
   if (state !== 'waiting' && !(state === 'good' && provider?.isSource && !source && !wrote))
     return undefined;
+  if (sendsFiles(context) && hasOldIds(context))
+    return OLD_IDS;
   if (sendsFiles(context))
     return {kind: 'waiting', headline: 'Waiting for the first file', remark: 'A preview changes nothing. People arrive when you apply the file.'};
   if (source || provider?.isSource)
@@ -158,6 +171,10 @@ function doubtOf(context) {
   if (causes.includes('nobody_active'))
     return {headline: 'Connected, but nobody is active',
       remark: `Now: ${totals}. Check ${isOfFile ? 'the statuses and dates in your file' : 'who is assigned to the application in your provider'}.`};
+  if (warning?.kind === 'skipped' && isOfFile)
+    return {headline: 'Connected, but some rows were left out', explains: 'skipped',
+      remark: `${counted(warning.users, 'row')} of the last file could not be used, and changed nothing, even for a leaver. ` +
+        'Choose the file under “Send a file” to see why.'};
   if (warning)
     return {headline: `${state === 'blocked' ? 'Not connected:' : 'Connected, but'} ${kindOf(warning.kind).state}`,
       remark: `Now: ${totals}. The notice on this page says what to do.`};
@@ -179,7 +196,7 @@ function successOf(context) {
       `The last change arrived on ${textOf(wrote)}.`};
   if (!source)
     return {headline, hint, remark: 'Your provider has used its token. Now assign people to the application. If its test failed, check the URL.'};
-  return {headline, remark: sendsFiles(context) ? 'The last file had nobody who is active. Check its statuses and dates.'
+  return {headline, remark: sendsFiles(context) ? 'Nobody from a file has access. Send a current file, and check its statuses and dates.'
     : 'The last run found nobody. Check which people are selected.'};
 }
 

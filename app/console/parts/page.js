@@ -69,6 +69,14 @@ export function update(element, data, build) {
     fill(element, ...build()).dataset.key = key;
 }
 
+/** Selects a value, which is added if it is not offered. @param {HTMLSelectElement} choice @param {string} value @param {string} text */
+export function select(choice, value, text) {
+  if (![...choice.options].some(option => option.value === value))
+    choice.append(make('option', {value}, text));
+  if (choice.value !== value)
+    choice.value = value;
+}
+
 let lookups = Promise.resolve();
 /**
  * Returns a placeholder for a text that needs a request. Such requests run one at a time, and only for what is still shown.

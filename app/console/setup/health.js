@@ -1,8 +1,10 @@
 // What the set-up page shows above its steps: the status, the warnings with their buttons, the failed requests and the source.
 
+import {send} from '../parts/api.js';
 import {hasSentPeople} from '../directory/connection.js';
 import {writeDialog} from '../parts/dialog.js';
 import {failuresIn} from '../directory/failures.js';
+import {heldChanges} from '../directory/held.js';
 import {mayStartAgain, startAgain} from '../directory/keys.js';
 import {applicationLink, contactLink, explain, link} from './link.js';
 import {memory, remember} from './memory.js';
@@ -13,6 +15,7 @@ import {sourceIn} from '../directory/source.js';
 import {hasBegun, page, sender, state} from './state.js';
 import {showStatus} from '../directory/status.js';
 import {forgetToken} from './tokens.js';
+import {withToken} from './file/upload.js';
 import {checksSignIns, kindOf, remedyOf, RESEND} from '../directory/warnings.js';
 
 /** @typedef {import('../directory/source.js').Host} Host */
@@ -27,13 +30,10 @@ export function askToStartAgain() {
   });
 }
 
-/** Says what to do about a file whose IDs differ from those in the directory. */
-export function remedyForIds() {
-  const check = state.source ? 'Check which column is the “Permanent ID”. If it is the right one, ' : 'To send files from now on, ';
-  return link.mayMap && mayStartAgain(state.info)
-    ? [`${check}start again. People then keep their accounts by their emails. `, button('Start again', askToStartAgain, {class: 'small'})]
-    : [`${check}ask `, contactLink(), ' to release the external IDs. People then keep their accounts by their emails.'];
-}
+/** Ends a sentence with how to replace the IDs in the directory by those of a file. */
+export const remedyForIds = () => link.mayMap && mayStartAgain(state.info)
+  ? ['start again. People then keep their accounts by their emails. ', button('Start again', askToStartAgain, {class: 'small'})]
+  : ['ask ', contactLink(), ' to clear the old IDs. People then keep their accounts by their emails.'];
 
 /** @param {string} kind */
 const dismiss = kind => writeDialog({
@@ -83,10 +83,13 @@ export function healthIn(host) {
   const showNotices = noticesIn($('warnings'), {...host, mayList: link.mayMap, actions: warningActions});
   const showFailures = failuresIn($('failures'), {...host, mayList: link.mayMap});
   const showSource = sourceIn($('source'), host);
+  const held = heldChanges({...host, write: call => withToken(host.directory, secret => send(call.path, call, secret))});
+  $('status').after(held.element);
   return () => {
-    const {kind} = showStatus($('status'), state, sender());
+    const {kind, explains} = showStatus($('status'), state, sender());
     $('status').hidden = !hasBegun() && (kind === 'waiting' || kind === 'unknown');
-    showNotices(state, sender());
+    held.show(state.source);
+    showNotices(state, sender(), explains);
     showFailures(state);
     showSource(state.source);
     placeSource();

@@ -208,7 +208,7 @@ export function setupPath(host, link, progress) {
   const reloadRoles = link.mayMap ? buildRoles(host, details, show) : undefined;
   const refresh = link.mayMap ? buildPeople(host, progress, details, show) : undefined;
   const domains = buildDomains(host, details, link);
-  const file = fileStep(host, progress, show);
+  const file = fileStep(host, progress, show, {mayMap: link.mayMap, givers: () => details.choices ?? {mapped: [], rules: []}});
   const removal = make('div', {id: 'removal', role: 'status'}), showRemoval = removalIn(removal, host.signal, progress, link.mayMap);
   const showEnding = endingIn(host, link, {removal, noLogin: domains.noLogin}), showOverview = overviewIn(host, link, domains.noLogin);
   if (!link.mayMap)

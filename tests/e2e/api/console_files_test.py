@@ -1,4 +1,4 @@
-"""The set-up page's step "Send a file". tests/console/files.js has the stories."""
+"""The set-up page's step "Send a file". files.js and rosters.js in tests/console have the stories."""
 import json
 import os
 import subprocess
@@ -26,6 +26,12 @@ STORIES = {
     "show_a_long_run_and_its_result": "longRun",
     "come_from_a_nightly_job": "nightlyJob",
     "are_offered_only_where_they_work": "fileOffer",
+    "go_on_after_a_reload": "reloadDuringRun",
+    "mean_what_the_administrator_says": "fileMeanings",
+    "follow_the_sample": "fileAfterSample",
+    "count_who_loses_a_role": "fileRoles",
+    "name_who_waits": "whoWaits",
+    "keep_ids_apart": "fileIds",
 }
 
 

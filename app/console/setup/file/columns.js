@@ -1,7 +1,8 @@
-// How a file is read: the field of each column, and the settings.
+// Which column of a file holds which field. The columns that say who has left have choices of their own, above the table of all.
 
 import {labelled} from '../../parts/dialog.js';
-import {button, duration, make, named, setText, update} from '../../parts/page.js';
+import {inWords, quoted} from '../../directory/roles/catalogue.js';
+import {make, named, select, setText, update} from '../../parts/page.js';
 
 /** @typedef {{name: string, fields: string[], values?: string[]}} Column */
 
@@ -15,80 +16,110 @@ const FIELDS = {
 const PAIRS = ['externalId email', 'department groups'];
 /** Several columns may have these fields. */
 const REPEATABLE = ['groups', 'active', 'blocked', 'start', 'end', 'ignore'];
-const STATUSES = ['active', 'blocked'];
-
-/** Each setting's label and options. The first option is the default. @type {Record<string, [string, [string, string][]]>} */
-const SETTINGS = {
-  every: ['You send a file', [['86400', 'Every day'], ['604800', 'Every week'], ['2678400', 'Every month'], ['3600', 'Every hour']]],
-  dates: ['Order of dates', [['', 'As the file shows'], ['dmy', 'Day first (31/12)'], ['mdy', 'Month first (12/31)']]],
-  encoding: ['Encoding', [['', 'Unicode (UTF-8)'], ['windows-1252', 'Western European'], ['windows-1250', 'Central European'],
-    ['windows-1257', 'Baltic'], ['windows-1251', 'Cyrillic'], ['windows-1253', 'Greek'], ['windows-1254', 'Turkish'],
-    ['windows-1255', 'Hebrew'], ['windows-1256', 'Arabic'], ['CP932', 'Japanese'], ['GB18030', 'Simplified Chinese'],
-    ['BIG5', 'Traditional Chinese'], ['CP949', 'Korean'], ['macintosh', 'Older Mac']]],
-};
-
-/** Selects a value, which is added if it is not offered. @param {HTMLSelectElement} select @param {string} value @param {string} text */
-function select(select, value, text) {
-  if (![...select.options].some(option => option.value === value))
-    select.append(make('option', {value}, text));
-  if (select.value !== value)
-    select.value = value;
-}
+/** The two kinds of column that say who has left. A newly chosen column gets the first field. */
+const ENDINGS = [
+  {label: 'Column with the status', none: 'The file has no status', fields: ['active', 'blocked']},
+  {label: 'Column with the last day', none: 'The file has no last day', fields: ['end']},
+];
+/** The server keeps reading such a column, or refuses the file for it, unless it is told to ignore it. */
+const WATCHED = ['active', 'blocked', 'end', 'ignore'];
+const UNDECIDED = 'Say which columns show that somebody has left. If the file has no such column, choose that.';
 
 /** Returns the fields that the page knows, in its order. @param {Column} column */
 const fieldsOf = ({fields}) => Object.keys(FIELDS).filter(field => fields.includes(field));
 /** @param {string} value has fields that are separated by blanks. */
 const titleOf = value => value ? value.split(' ').map(field => FIELDS[field]).join(' + ') : 'Not used';
 
-/** The server's messages name parameters and fields, which the page calls otherwise. @type {[string, string][]} */
-const TERMS = [
-  ['Set `manager_by` to `externalId`', 'Ask support to change that'], ['`externalId`', `“${FIELDS.externalId}”`], ['`dates`', 'dates'],
-];
+/** @param {string[]} names are those of unused columns. */
+const suspicionOf = names => `A value in ${inWords(names.map(quoted))} seems to say that somebody has left. ` +
+  `Choose how to use ${names.length > 1 ? 'each column' : 'that column'}, or choose “${FIELDS.ignore}”.`;
 
-/** Returns a message of the server in the page's words. @param {string} message */
-export function inPageWords(message) {
-  const text = TERMS.reduce((said, [term, own]) => said.replaceAll(term, own), message).replaceAll(/`([^`]*)`/g, '“\u2068$1\u2069”');
-  return text.replace(/^line /, 'Line ');
-}
+/** Returns the columns that have one of these fields. @param {Column[]} columns @param {...string} fields */
+export const columnsWith = (columns, ...fields) => columns.filter(column => fields.some(field => column.fields.includes(field)));
+
+/** Returns the field and the column of each pair in the parameter `columns`. The column of an absent field is empty. */
+export const pairsOf = (setting = '') => [...setting.matchAll(/([^=,]+)=([^,]*)/g)].map(([, field, name]) => ({field, name}));
 
 /**
- * Returns the parameter `columns`. A column that was chosen for a field takes it from the others.
+ * Returns the columns as the administrator has chosen them. A column that was chosen for a field takes it from the others.
  * @param {Column[]} columns are as the server first read them.
  * @param {Map<number, string[]>} edits has the chosen fields by the column's index, with the latest last.
- * @param {string} setting is the parameter by which the server read them.
  */
-function parameterOf(columns, edits, setting) {
+function withEdits(columns, edits) {
   let mapping = columns.map(fieldsOf);
-  const unused = new Set([...setting.split(',').filter(pair => pair.endsWith('=')).map(pair => pair.slice(0, -1)), ...mapping.flat()]);
   for (const [index, chosen] of edits) {
-    // The server keeps reading a status column unless it is told to ignore it.
-    const dropsStatus = chosen.length === 0 && fieldsOf(columns[index]).some(field => [...STATUSES, 'ignore'].includes(field));
+    const isIgnored = chosen.length === 0 && fieldsOf(columns[index]).some(field => WATCHED.includes(field));
     mapping = mapping.map(fields => fields.filter(field => !chosen.includes(field) || REPEATABLE.includes(field)));
-    mapping[index] = dropsStatus ? ['ignore'] : chosen;
+    mapping[index] = isIgnored ? ['ignore'] : chosen;
   }
-  mapping.flat().forEach(field => unused.delete(field));
-  return [...mapping.flatMap((fields, i) => columns[i].name ? fields.map(field => `${field}=${columns[i].name}`) : []),
-    ...[...unused].map(field => `${field}=`)].join();
+  return columns.map((column, i) => ({...column, fields: mapping[i]}));
+}
+
+/** Returns the parameter `columns`. @param {Column[]} columns @param {string[]} settled are fields that are absent unless a column has them. */
+function parameterOf(columns, settled) {
+  const absent = new Set(settled).difference(new Set(columns.flatMap(({fields}) => fields)));
+  return [...columns.flatMap(({name, fields}) => name ? fields.map(field => `${field}=${name}`) : []), ...[...absent].map(field => `${field}=`)].join();
 }
 
 /**
- * Returns the table of columns.
+ * Returns the choice of the column with the status, or of that with the last day.
+ * @param {typeof ENDINGS[number]} ending @param {(edits: [number, string[]][], field: string) => void} onEdit
+ */
+function endingChoice({label, none, fields}, onEdit) {
+  const choice = make('select', {'aria-label': label, 'aria-describedby': 'problem-endings'});
+  /** Arrow keys choose several columns before the next preview comes, and only the last may keep the field. @type {Set<Column>} */
+  const touched = new Set();
+
+  /** @param {Column[]} columns @param {string[]} undecided */
+  function show(columns, undecided) {
+    const own = columnsWith(columns, ...fields), isOpen = undecided.includes(fields[0]);
+    const offered = columns.filter(column => column.name && (own.includes(column) || fieldsOf(column).every(field => field === 'ignore')));
+    update(choice, [offered.map(column => [columns.indexOf(column), column.name]), own.length, isOpen], () => [
+      isOpen && make('option', {value: 'open'}, 'Choose …'),
+      ...offered.map(column => make('option', {value: columns.indexOf(column)}, column.name)), make('option', {value: ''}, none)]);
+    select(choice, isOpen ? 'open' : own.map(column => columns.indexOf(column)).join(), own.map(({name}) => name).join(' + '));
+    choice.ariaInvalid = isOpen ? 'true' : null;
+    choice.onchange = () => {
+      if (choice.value === 'open')
+        return;
+      const chosen = choice.value.split(',').filter(Boolean).map(index => columns[Number(index)]);
+      const fieldsFor = (/** @type {Column} */ column) => !chosen.includes(column) ? [] : own.includes(column) ? fieldsOf(column) : [fields[0]];
+      [...own, ...chosen].forEach(column => touched.add(column));
+      onEdit([...touched].map(column => [columns.indexOf(column), fieldsFor(column)]), fields[0]);
+    };
+    touched.clear();
+  }
+  return {element: labelled(label, choice), show};
+}
+
+/**
+ * Returns the table of columns, and the choices of those that say who has left.
  * @param {string | undefined} stored is the confirmed setting. @param {() => void} onChange
  */
 export function columnChoices(stored, onChange) {
-  /** @type {{columns: Column[], setting: string} | undefined} */
-  let first;
+  /** The columns before any edit, and the fields that were settled for them. @type {{columns: Column[], settled: string[]}} */
+  let first = {columns: [], settled: []};
+  /** The server's setting for a file that the confirmed one does not fit. @type {string | undefined} */
+  let proposal;
   /** @type {Map<number, string[]>} */
   const edits = new Map();
   let isEdited = false;
   const rows = make('tbody'), summary = make('small'), problem = make('p', {class: 'notice', role: 'alert'});
-  const accept = button('Use the columns as shown', () => edit(), {class: 'small'});
-  const title = make('summary', null, 'Columns ', summary);
   const table = make('table', null, make('thead', null, make('tr', null,
     ...['Column', 'Some of its values', 'Used as'].map(text => make('th', {scope: 'col'}, text)))), rows);
-  const element = make('details', {class: 'part', id: 'columns', open: stored === undefined}, title, problem, accept, table);
+  const element = make('details', {class: 'part', id: 'columns', open: stored === undefined}, make('summary', null, 'Columns ', summary), problem, table);
+  const choices = ENDINGS.map(ending => endingChoice(ending, edit)), question = make('p', {class: 'notice', role: 'alert', id: 'problem-endings'});
+  const endings = make('div', {class: 'part', id: 'endings'}, make('h3', null, 'Who has left?'), question,
+    make('div', {class: 'fields'}, ...choices.map(choice => choice.element)));
 
-  function edit() {
+  /** @param {[number, string[]][]} changes @param {string} [settled] is a field that is absent from now on, unless a column has it. */
+  function edit(changes, settled) {
+    for (const [index, fields] of changes) {
+      edits.delete(index);
+      edits.set(index, fields);
+    }
+    if (settled)
+      first.settled.push(settled);
     isEdited = true;
     onChange();
   }
@@ -97,75 +128,55 @@ export function columnChoices(stored, onChange) {
   function rowOf({name, values = []}, index) {
     const choice = make('select', {'aria-label': `Use of the column ${name || index + 1}`, disabled: !name},
       ...['', ...Object.keys(FIELDS), ...PAIRS].map(value => make('option', {value}, titleOf(value))));
-    choice.onchange = () => {
-      edits.delete(index);
-      edits.set(index, choice.value.split(' ').filter(Boolean));
-      edit();
-    };
+    choice.onchange = () => edit([[index, choice.value.split(' ').filter(Boolean)]]);
     return make('tr', null,
       make('th', {scope: 'row'}, named(name || `Column ${index + 1}`),
         !name && make('small', null, ' To use it, give it a name.')),
       make('td', null, make('div', {class: 'samples'}, ...values.map(value => named(value)))), make('td', null, choice));
   }
 
-  /** @param {{columns?: Column[], settings?: Record<string, string>}} body @param {string} message says what is wrong with the columns. */
-  function show({columns = [], settings}, message) {
+  /**
+   * @param {{columns?: Column[], settings?: Record<string, string>, undecided?: string[], unused_columns?: string[]}} body
+   * @param {string} message says what is wrong with the columns.
+   */
+  function show({columns = [], settings, undecided = [], unused_columns: suspects = []}, message) {
     if (!isEdited)
-      first = {columns, setting: settings?.columns ?? stored ?? ''};
-    const shown = columns.length > 0 ? columns : first?.columns ?? [];
+      first = {columns, settled: [...pairsOf(settings?.columns ?? proposal ?? stored).map(({field}) => field), ...columns.flatMap(fieldsOf)]};
+    const shown = columns.length > 0 ? columns : withEdits(first.columns, edits), isOpen = undecided.length > 0;
     update(rows, shown.map(({name}) => name), () => shown.map(rowOf));
     rows.querySelectorAll('select').forEach((choice, i) => {
       const value = fieldsOf(shown[i]).join(' ');
       select(choice, value, titleOf(value));
       choice.classList.toggle('unused', ['', 'ignore'].includes(value));
     });
+    choices.forEach(choice => choice.show(shown, undecided));
     setText(summary, `${shown.filter(column => fieldsOf(column).some(field => field !== 'ignore')).length} of ${shown.length} used`);
-    setText(problem, message);
+    setText(question, isOpen ? UNDECIDED : '');
+    setText(problem, isOpen ? '' : suspects.length > 0 ? suspicionOf(suspects) : message);
     element.hidden = shown.length === 0 && !message;
     element.open ||= Boolean(message);
-    table.hidden = shown.length === 0;
-    // A confirmed column may be gone for good. No choice in the table would then differ from what it shows.
-    if (document.activeElement === accept)
-      title.focus({preventScroll: true});
-    accept.hidden = !message || stored === undefined || isEdited || table.hidden;
+    table.hidden = endings.hidden = shown.length === 0;
+  }
+
+  /** Takes up the proposal of a refusal, and returns true if there was one. @param {{proposal?: string | null}} body */
+  function follow(body) {
+    if (typeof body.proposal !== 'string' || query())
+      return false;
+    proposal = body.proposal;
+    element.open = true;
+    return true;
   }
 
   /** Another encoding gives the columns other names and values. */
   function forget() {
     edits.clear();
-    isEdited = false;
+    [isEdited, proposal] = [false, undefined];
     delete rows.dataset.key;
   }
 
-  const query = () => isEdited && first ? {columns: parameterOf(first.columns, edits, first.setting)} : undefined;
-  return {element, show, forget, query};
-}
-
-/** Returns the settings. @param {Record<string, string>} stored are the confirmed ones. @param {(name: string) => void} onChange */
-export function settingChoices(stored, onChange) {
-  /** The day on which a date has passed is that of the administrator. @type {Record<string, string>} */
-  const chosen = {utc_offset: `${-new Date().getTimezoneOffset()}`};
-  const settings = Object.entries(SETTINGS).map(([name, [label, options]]) => {
-    const choice = make('select', {'aria-label': label, 'aria-describedby': `problem-${name}`},
-      ...options.map(([value, text]) => make('option', {value}, name === 'encoding' && value ? `${text} (${value})` : text)));
-    choice.onchange = () => {
-      chosen[name] = choice.value;
-      onChange(name);
-    };
-    const problem = make('p', {class: 'notice', id: `problem-${name}`, role: 'alert'});
-    return {name, choice, problem, standard: options[0][0], element: make('div', null, labelled(label, choice), problem)};
-  });
-  const element = make('div', {class: 'part', id: 'settings'}, make('h3', null, 'Settings'),
-    make('div', {class: 'fields'}, ...settings.map(setting => setting.element)));
-
-  /** @param {{settings?: Record<string, string>}} body @param {(name: string) => string} messageFor says what is wrong with a setting. */
-  function show(body, messageFor) {
-    for (const {name, choice, problem, standard} of settings) {
-      const value = chosen[name] ?? body.settings?.[name] ?? stored[name] ?? standard;
-      select(choice, value, name === 'every' ? `Every ${duration(1000 * Number(value))}` : value);
-      setText(problem, messageFor(name));
-      choice.ariaInvalid = messageFor(name) ? 'true' : null;
-    }
+  function query() {
+    const columns = isEdited ? parameterOf(withEdits(first.columns, edits), first.settled) : proposal;
+    return columns === undefined ? undefined : {columns};
   }
-  return {element, show, query: () => chosen};
+  return {element, endings, show, follow, forget, query, areNew: () => proposal !== undefined};
 }

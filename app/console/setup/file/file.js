@@ -1,14 +1,14 @@
 // The set-up page's step "Send a file": choosing a file, applying its plan, and the result.
 
-import {inPageWords} from './columns.js';
 import {unclaimedOf} from '../../directory/connection.js';
 import {dropZone} from './dropzone.js';
 import {$, count, counted, fill, make, setText, update} from '../../parts/page.js';
-import {lastDayInWords} from './plan.js';
 import {previewOf, refusalInWords} from './preview.js';
+import {sampleOffer} from './sample.js';
 import {datesOfFiles} from '../../directory/source.js';
 import {titleIn} from '../stepper.js';
 import {confirmPlan, isInterrupted} from './upload.js';
+import {inPageWords} from '../../directory/words.js';
 
 /**
  * @typedef {import('./plan.js').Plan} Plan
@@ -51,7 +51,11 @@ function changesInWords({counts}) {
   return parts.length > 0 ? `The file is applied: ${new Intl.ListFormat('en-GB').format(parts)}.` : 'The file is applied. It changed nobody.';
 }
 
-/** Only `done` is a success. The counts are those of the plan, of which another run may have written only a part. @param {Plan} plan */
+/**
+ * Only `done` is a success. The counts are those of the plan, of which another run may have written only a part.
+ * The status says what to do about changes that wait, and about rows that were left out.
+ * @param {Plan} plan
+ */
 function resultInWords(plan) {
   /** @param {string} finding @param {string} remedy */
   const doubt = (finding, remedy) => make('p', {class: 'marked'}, make('b', null, finding), ` ${remedy}`);
@@ -59,9 +63,9 @@ function resultInWords(plan) {
     case 'done':
       return make('p', {class: 'result good'}, changesInWords(plan));
     case 'held':
-      return doubt('The file is applied, but some changes still wait.', 'Choose it again, and answer its questions.');
+      return make('p', {class: 'result'}, 'The file is applied, but some changes still wait.');
     case 'partial':
-      return doubt('The file is applied, but some rows were left out.', 'They changed nothing, even for a leaver. Correct them, and send the file again.');
+      return make('p', {class: 'result'}, 'The file is applied, but some rows were left out.');
     case 'stopped':
       return doubt('The run has stopped before its end.',
         `${inPageWords(plan.detail ?? '')} Only a part of the file may be applied. Choose the current file to see what is left.`);
@@ -70,15 +74,28 @@ function resultInWords(plan) {
   }
 }
 
-/** @param {import('./preview.js').Host} host @param {() => Progress} progress @param {() => void} onChange must call `show`. */
-export function fileStep(host, progress, onChange) {
+/** Returns a text that changes when a later file comes or is refused, which outdates the result of this one. @param {Progress} progress */
+const versionOf = ({source, connection}) => JSON.stringify([source?.run, source?.state, connection.block]);
+
+/**
+ * @param {import('./preview.js').Host} host @param {() => Progress} progress @param {() => void} onChange must call `show`.
+ * @param {{mayMap: boolean, givers: () => import('./cautions.js').Givers}} roles
+ */
+export function fileStep(host, progress, onChange, {mayMap, givers}) {
   /** @type {ReturnType<previewOf> | undefined} */
   let preview;
   /** @type {Run | undefined} */
   let run;
-  let hasApplied = false;
+  let hasApplied = false, resultVersion = '';
   const zone = dropZone(() => !$('file').hidden && !run && !progress().fileObstacle, take), apply = $('apply');
-  $('file-sample').before(zone.element);
+  const sample = sampleOffer(host, mayMap, () => {
+    fill($('file-result'));
+    hasApplied = false;
+    titleIn('file').focus();
+    preview?.repeat();
+    host.reload();
+  });
+  $('file-problem').after(zone.element);
 
   /** Shows a message beside what it concerns. @param {HTMLElement} place @param {...import('../../parts/page.js').Child} message */
   function warn(place, ...message) {
@@ -104,7 +121,7 @@ export function fileStep(host, progress, onChange) {
     fill($('file-result'));
     if (typeof file === 'string')
       return warn(zone.element, file);
-    preview = previewOf(host, file, storedIn(progress().source), {browse: zone.browse, discard, onChange});
+    preview = previewOf(host, file, storedIn(progress().source), {browse: zone.browse, discard, onChange, givers});
     $('file-run').before(preview.element);
     warn(preview.element);
     preview.repeat();
@@ -127,15 +144,16 @@ export function fileStep(host, progress, onChange) {
       return;
     if (answer.ok) {
       shown.close();
-      [preview, hasApplied] = [undefined, true];
-      fill($('file-result'), resultInWords(answer.body), lastDayInWords(answer.body));
+      [preview, hasApplied, resultVersion] = [undefined, true, versionOf(progress())];
+      fill($('file-result'), resultInWords(answer.body));
+      sample.note(answer.body.lists.join);
       return onChange();
     }
     const isOutdated = answer.body.reason === 'other_plan';
     if (isInterrupted(answer) || isOutdated)
       shown.repeat();
     onChange();
-    warn(shown.element, ...isInterrupted(answer) ? [INTERRUPTED] : isOutdated ? [OTHER_PLAN] : refusalInWords(host, answer));
+    warn(shown.element, ...isInterrupted(answer) ? [INTERRUPTED] : isOutdated ? [OTHER_PLAN] : refusalInWords(host, answer, storedIn(progress().source)));
   }
 
   apply.onclick = event => {
@@ -144,7 +162,7 @@ export function fileStep(host, progress, onChange) {
       return;
     if (!box)
       return confirm(preview, plan);
-    warn($('file-run'), 'Tick the box to confirm that the file is complete and current.');
+    warn($('file-run'), 'Tick the box to confirm these changes.');
     box.addEventListener('change', () => fill($('file-problem')), {once: true});
     box.focus();
   };
@@ -164,10 +182,21 @@ export function fileStep(host, progress, onChange) {
 
   /** @param {import('../../directory/source.js').Source} [source] */
   function showLastFile(source) {
-    const dates = source ? datesOfFiles(source) : [], error = !source?.running && source?.error;
+    const dates = source ? datesOfFiles(source) : [];
     update($('file-dates'), dates.map(([term, value]) => [term, value.textContent]),
       () => dates.map(([term, value]) => make('li', null, `${term} `, make('b', null, value))));
-    update($('file-error'), error, () => [error && make('p', {class: 'marked'}, inPageWords(error))]);
+    if (resultVersion !== versionOf(progress())) {
+      resultVersion = '';
+      fill($('file-result'));
+    }
+  }
+
+  function showSample() {
+    const plan = preview?.plan(), place = preview?.element ?? $('file-sample');
+    if (plan)
+      sample.note([...plan.lists.leave, ...plan.lists.questions.map(({user}) => user)]);
+    if (place.previousElementSibling !== sample.element)
+      place.before(sample.element);
   }
 
   /** @param {boolean} isRoutine is true once the set-up is done, so that only files are left to send. */
@@ -178,9 +207,13 @@ export function fileStep(host, progress, onChange) {
     $('file-obstacle').hidden = !fileObstacle;
     $('file-start').hidden = !isIdle;
     $('file-first').hidden = $('file-trial').hidden = Boolean(own);
-    $('file-again').hidden = !own || hasApplied;
+    $('file-again').hidden = !own;
+    $('file-last-days').hidden = !own?.keeps_last_days;
     $('nightly').hidden = !own && !hasNewToken;
     showLastFile(own);
+    sample.check(own);
+    showSample();
+    preview?.showRisks();
     const isNext = !own || !hasApplied && isRoutine || ['held', 'failing'].includes(own.state);
     zone.chooser.classList.toggle('primary', isIdle && isNext);
     preview?.element.toggleAttribute('hidden', Boolean(run || fileObstacle));

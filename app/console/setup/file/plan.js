@@ -1,12 +1,14 @@
-// What a file would change, or has changed: the totals, the cautions and the lists of people.
+// What a file would change, or has changed: the totals and the lists of people.
 
-import {inPageWords} from './columns.js';
-import {button, count, counted, download, make, named, setText, update} from '../../parts/page.js';
+import {badge, button, count, counted, download, make, named, setText, update} from '../../parts/page.js';
 import {csvOf} from '../../parts/spreadsheet.js';
+import {inPageWords} from '../../directory/words.js';
 
 /**
- * @typedef {{externalId: string | null, name: string | null, email: string | null, detail: string | null}} Item
- * @typedef {Item & {externalId: string, user: {name: string | null, email: string | null, active: boolean}}} Question
+ * @typedef {{externalId: string | null, name: string | null, email: string | null, detail: string | null,
+ *   disagrees?: boolean, fields?: string[]}} Item
+ * @typedef {Item & {externalId: string, starts_later?: boolean,
+ *   user: {name: string | null, email: string | null, active: boolean, ends?: boolean}}} Question
  * @typedef {object} Plan is the body of a success of the routes that take a file.
  * @property {string} state
  * @property {string | null} detail
@@ -16,8 +18,12 @@ import {csvOf} from '../../parts/spreadsheet.js';
  * @property {number} rows
  * @property {number} rows_without_id
  * @property {number} managers_not_found
- * @property {string[]} unknown_statuses
- * @property {string | null} next_end
+ * @property {import('./statuses.js').Status[]} statuses
+ * @property {Item[]} without_access
+ * @property {number} without_access_count
+ * @property {Item[]} [last_days] are only in a preview.
+ * @property {number} [last_days_count]
+ * @property {{groups: string[], people: number}[]} group_losses
  * @property {string[]} doubts
  * @property {string[]} notes
  * @property {Record<string, number>} counts
@@ -29,36 +35,28 @@ const SHOWN_FIRST = 10;
 /** The title of each list, in the order of the page. @type {Record<string, string>} */
 const LISTS = {
   leave: 'Lose access', held: 'Wait for a decision', refused: 'Rows that cannot be used', return: 'Get access again',
-  join: 'Join', match: 'Matched to an existing account or group', change: 'Get new details', members_remove: 'Leave a group',
+  join: 'Join', without_access: 'In the file, but get no access', last_days: 'Have a last day that is still to come',
+  match: 'Matched to an existing account or group', change: 'Get new details', members_remove: 'Leave a group',
   members_add: 'Join a group', groups_delete: 'Groups to delete', groups_create: 'New groups',
 };
-const UNFOLDED = ['leave', 'held', 'refused', 'return', 'join', 'groups_delete'];
+const UNFOLDED = ['leave', 'held', 'refused', 'return', 'join', 'without_access', 'groups_delete'];
 
-/** @type {Record<string, [finding: string, sequel: string] | undefined>} */
-const DOUBTS = {
-  cut: ['The file seems to end in the middle of a row.', 'Was it copied completely? People in the lost part would lose access.'],
-  many_missing: ['Many people are missing from this file.', 'Was the export filtered? Everybody who is missing loses access.'],
-  old: ['People who had left are back without a new start date.', 'Is this an old file? They would get access again.'],
-};
+/** The second person with the ID 7 has the external ID `7~2`, which is not in the file. @param {string} externalId */
+export const idOf = externalId => externalId.replace(/~\d+$/, '');
 
-/** @param {string} doubt */
-export const doubtOf = doubt => DOUBTS[doubt] ?? ['This file may be wrong.', 'Check the lists before you apply it.'];
+/** @param {Plan} plan @param {string} kind */
+const itemsOf = (plan, kind) => kind === 'without_access' || kind === 'last_days' ? plan[kind] ?? [] : plan.lists[kind];
+/** @param {Plan} plan @param {string} kind */
+const totalOf = (plan, kind) => kind === 'without_access' || kind === 'last_days' ? plan[`${kind}_count`] ?? 0 : plan.counts[kind];
 
-/** @param {Plan} plan */
-export function totalsOf({counts, rows_without_id: withoutId}) {
+/** @param {Plan} plan @param {number} demoted is the number of people who lose a group that gives a role. */
+export function totalsOf({counts, rows_without_id: withoutId}, demoted) {
   /** @type {[label: string, number: number, needsAttention?: boolean][]} */
   const figures = [['Lose access', counts.leave, true], ['Get access', counts.join + counts.return],
-    ['Change', counts.change], ['Matched', counts.match],
+    ['Change', counts.change], ['Matched', counts.match], ['Lose roles', demoted, true],
     ['Questions', counts.questions, true], ['Left out', counts.refused + withoutId, true]];
   return figures.filter(([, number], i) => i < 3 || number > 0).map(([label, number, needsAttention]) =>
     make('li', {class: needsAttention && number > 0 && 'warn'}, `${label} `, make('b', null, count(number))));
-}
-
-/** Warns of a last day that comes before the next file is due. @param {Plan} plan */
-export function lastDayInWords({next_end: day}) {
-  return day && make('p', {class: 'marked'},
-    make('b', null, `Somebody’s last day is ${new Date(day).toLocaleDateString('en-GB', {dateStyle: 'medium', timeZone: 'UTC'})}, before the next file is due.`),
-    ' A date takes effect only when a file arrives, so send one on the day after.');
 }
 
 /** @param {Plan} plan */
@@ -66,7 +64,7 @@ export function remarksOf({counts, rows_without_id: withoutId, managers_not_foun
   return [
     Object.values(counts).every(number => number === 0) &&
       make('p', {class: 'result'}, 'This file changes nobody. Apply it to confirm that the list is still current.'),
-    withoutId > 0 && make('p', {class: 'marked'}, make('b', null, `${counted(withoutId, 'row has', 'rows have')} no usable ID.`),
+    withoutId > 0 && make('p', null, make('b', null, `${counted(withoutId, 'row has', 'rows have')} no usable ID.`),
       ' Such rows change nothing, even for a leaver. Correct them in the file.'),
     withoutManager > 0 && make('p', {class: 'quiet'}, `For ${counted(withoutManager, 'person', 'people')}, the manager was not found. ` +
       'Name each manager by an ID or email that is in the file.'),
@@ -75,24 +73,25 @@ export function remarksOf({counts, rows_without_id: withoutId, managers_not_foun
 }
 
 /** @param {Item} item @param {string} kind */
-function itemOf({externalId, name, email, detail}, kind) {
+function itemOf({externalId, name, email, detail, disagrees}, kind) {
   const isMembership = kind.startsWith('members_'), isGroup = kind.startsWith('groups_');
-  const aside = isMembership ? detail : email ?? (!isGroup && externalId && `ID ${externalId}`);
+  const aside = isMembership ? detail : email ?? (!isGroup && externalId && `ID ${idOf(externalId)}`);
   return make('li', null, named(name ?? externalId ?? 'No name'), ' ', aside && make('small', null, named(aside)),
-    !isMembership && detail && make('p', {class: 'quiet'}, named(kind === 'refused' ? inPageWords(detail) : detail)));
+    !isMembership && detail && make('p', {class: 'quiet'}, named(kind === 'refused' ? inPageWords(detail) : detail),
+      disagrees && badge('status and date disagree', 'warn')));
 }
 
 /** Returns one list, which stays folded or unfolded when its plan changes. @param {string} kind */
 function listOf(kind) {
   const total = make('span', {class: 'badge'}), items = make('ul', {class: 'plain people', 'aria-label': LISTS[kind], tabindex: -1});
-  const more = button('', () => {}, {class: 'small'}), unlisted = make('p', {class: 'marked'});
+  const more = button('', () => {}, {class: 'small'}), unlisted = make('p', {class: 'quiet'});
   const element = make('details', {class: 'part', 'data-list': kind, open: UNFOLDED.includes(kind)},
     make('summary', null, `${LISTS[kind]} `, total), items, more, unlisted);
   let most = SHOWN_FIRST;
 
   /** @param {Plan} [plan] */
   function show(plan) {
-    const all = plan?.lists[kind] ?? [], shown = all.slice(0, most), rest = (plan?.counts[kind] ?? 0) - all.length;
+    const all = plan ? itemsOf(plan, kind) : [], shown = all.slice(0, most), rest = plan ? totalOf(plan, kind) - all.length : 0;
     element.hidden = all.length + rest === 0;
     setText(total, count(all.length + rest));
     update(items, shown, () => shown.map(item => itemOf(item, kind)));
@@ -110,8 +109,9 @@ function listOf(kind) {
 }
 
 /** @param {Plan} plan */
-const downloadPlan = ({lists}) => download('changes.csv', csvOf([['Change', 'ID', 'Name', 'Email', 'Detail'],
-  ...Object.entries(LISTS).flatMap(([kind, title]) => lists[kind].map(({externalId, name, email, detail}) => [title, externalId, name, email, detail]))]));
+const downloadPlan = plan => download('changes.csv', csvOf([['Change', 'ID', 'Name', 'Email', 'Detail'],
+  ...Object.entries(LISTS).flatMap(([kind, title]) => itemsOf(plan, kind).map(({externalId, name, email, detail}) =>
+    [title, kind.startsWith('groups_') ? '' : externalId && idOf(externalId), name, email, detail]))]));
 
 /** Returns the list of those who lose access, which comes first, and an element with all others. */
 export function planLists() {
@@ -123,7 +123,7 @@ export function planLists() {
   function show(plan) {
     for (const list of [leavers, ...others])
       list.show(plan);
-    save.hidden = !Object.keys(LISTS).some(kind => plan?.counts[kind]);
+    save.hidden = !Object.keys(LISTS).some(kind => plan && totalOf(plan, kind));
     save.onclick = () => plan && downloadPlan(plan);
   }
   return {leavers: leavers.element, others: element, show};

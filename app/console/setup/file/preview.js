@@ -1,11 +1,17 @@
 // The preview of one chosen file, with the choices that decide how it is read. Each change of a choice repeats it.
 
 import {mayRetry, sleep} from '../../parts/api.js';
-import {columnChoices, inPageWords, settingChoices} from './columns.js';
+import {cautionsOf, roleLossOf} from './cautions.js';
+import {quoted} from '../../directory/roles/catalogue.js';
+import {columnChoices, columnsWith, pairsOf} from './columns.js';
 import {button, counted, doubtInWords, fill, make, named, setText, update} from '../../parts/page.js';
-import {doubtOf, lastDayInWords, planLists, remarksOf, totalsOf} from './plan.js';
-import {identityQuestions, statusQuestions} from './questions.js';
+import {planLists, remarksOf, totalsOf} from './plan.js';
+import {identityQuestions} from './questions.js';
+import {ranked} from '../../parts/ranked.js';
+import {settingChoices} from './settings.js';
+import {statusChoices} from './statuses.js';
 import {askPreview} from './upload.js';
+import {inPageWords} from '../../directory/words.js';
 
 /**
  * @typedef {import('../../parts/api.js').Answer} Answer
@@ -17,12 +23,28 @@ import {askPreview} from './upload.js';
 const PAUSE_MS = 300;
 const SETTINGS = ['columns', 'dates', 'encoding', 'statuses'];
 
-/** Says why a file was refused. @param {Host} host @param {Answer} answer @returns {import('../../parts/page.js').Child[]} */
-export function refusalInWords(host, answer) {
+/** Says why the IDs of a file were refused. @param {Host} host @param {Answer} answer @param {Record<string, string>} stored */
+function otherIdsInWords(host, {body}, stored) {
+  const confirmed = pairsOf(stored.columns).find(({field}) => field === 'externalId')?.name;
+  const [chosen] = columnsWith(body.columns ?? [], 'externalId');
+  const isSwitch = confirmed && chosen && chosen.name !== confirmed;
+  const check = !confirmed ? 'They came from an earlier file or provider. To use this file, '
+    : isSwitch ? `The “Permanent ID” is now ${quoted(chosen.name)}, and the last file had ${quoted(confirmed)}. If that column is still there, ` +
+      'choose it again below. Only to change the IDs for good, '
+      : 'Export the file as before, or check below which column is the “Permanent ID”. Only if the IDs have changed for good, ';
+  return make('p', null, make('b', null, 'The IDs in this file do not fit the people who are here.'), ' ', check, ...host.remedyForIds());
+}
+
+/**
+ * Says why a file was refused.
+ * @param {Host} host @param {Answer} answer @param {Record<string, string>} stored @returns {import('../../parts/page.js').Child[]}
+ */
+export function refusalInWords(host, answer, stored) {
   const {status, body: {reason, detail}} = answer;
   if (reason === 'other_ids')
-    return [make('div', null, make('p', null, make('b', null, 'The IDs in this file do not fit the people who are here.'), ' ', inPageWords(detail)),
-      make('p', null, ...host.remedyForIds()))];
+    return [otherIdsInWords(host, answer, stored)];
+  if (reason === 'older_format')
+    return ['Access until the last day can be chosen once the update of the service has ended. Until then, choose another meaning.'];
   if (status === 413)
     return ['This file is too large for the server, or for a proxy on the way. Export fewer columns, or ask support.'];
   if (status === 414)
@@ -45,14 +67,15 @@ function withoutJump(change) {
 /**
  * @param {Host} host @param {import('./dropzone.js').Chosen} file
  * @param {Record<string, string>} stored are the settings of the last confirmed file.
- * @param {{browse: () => void, discard: () => void, onChange: () => void}} step `onChange` is called when `plan` may have changed.
+ * @param {{browse: () => void, discard: () => void, onChange: () => void, givers: () => import('./cautions.js').Givers}} step
+ *   `onChange` is called when `plan` may have changed. `givers` has none for a link that may not see roles.
  */
-export function previewOf(host, file, stored, {browse, discard, onChange}) {
+export function previewOf(host, file, stored, {browse, discard, onChange, givers}) {
   /** The answer for the present choices. @type {Answer | undefined} */
   let answer;
-  let version = 0, isAsking = false, isClosed = false, agreedPlan = '';
+  let version = 0, isAsking = false, isClosed = false, agreedChanges = '';
 
-  const lists = planLists(), questions = identityQuestions(repeat), statuses = statusQuestions(stored.statuses ?? '', repeat);
+  const lists = planLists(), questions = identityQuestions(repeat), statuses = statusChoices(stored.statuses ?? '', repeat);
   const columns = columnChoices(stored.columns, () => {
     questions.forget();
     repeat();
@@ -64,10 +87,10 @@ export function previewOf(host, file, stored, {browse, discard, onChange}) {
   });
   const title = make('h3', {tabindex: -1}, named(file.name)), state = make('small', {role: 'status'});
   const problem = make('div', {class: 'notice', role: 'alert'}), totals = make('ul', {class: 'figures', 'aria-label': 'Totals'});
-  const cautions = make('div'), remarks = make('div'), agrees = make('input', {type: 'checkbox'});
-  const consent = make('label', {class: 'marked consent'}, agrees, make('span', null, 'This file is complete and current'));
-  const body = make('div', {hidden: true}, totals, cautions, lists.leavers, questions.element, statuses.element, remarks, lists.others,
-    settings.element, columns.element, consent);
+  const cautions = make('div', {id: 'cautions'}), remarks = make('div'), agrees = make('input', {type: 'checkbox'}), statement = make('span');
+  const consent = make('label', {class: 'marked consent'}, agrees, statement);
+  const body = make('div', {hidden: true}, totals, cautions, lists.leavers, questions.element, columns.endings, statuses.element,
+    remarks, lists.others, settings.element, columns.element, consent);
   const element = make('div', {id: 'plan'},
     make('div', {class: 'chosen'}, make('div', null, title, state),
       make('span', {class: 'actions'}, button('Choose another file', browse, {class: 'small'}), button('Cancel', discard, {class: 'small'}))),
@@ -79,22 +102,39 @@ export function previewOf(host, file, stored, {browse, discard, onChange}) {
   /** @param {Answer} refusal */
   function showRefusal(refusal) {
     const isBesideChoice = refusal.status === 422 && SETTINGS.includes(refusal.body.setting);
-    fill(problem, ...isBesideChoice ? ['This file cannot be read yet. Look at the marked choice below.'] : refusalInWords(host, refusal),
+    setText(state, `It cannot be applied yet.${isBesideChoice ? ' Look at the marked choice below.' : ''}`);
+    fill(problem, ...isBesideChoice ? [] : refusalInWords(host, refusal, stored),
       mayRetry(refusal) && button('Try again', () => {
         title.focus();
         repeat();
       }, {class: 'small'}));
   }
 
+  /** Shows what depends on the groups' roles too. They may be read later than the plan. */
+  function showRisks() {
+    if (!answer)
+      return;
+    const shown = plan(), loss = roleLossOf(shown, givers()), texts = shown ? cautionsOf(shown, loss, columns.areNew() ? stored.columns : undefined) : [];
+    update(totals, [shown?.counts, shown?.rows_without_id, loss.people], () => shown ? totalsOf(shown, loss.people) : []);
+    update(cautions, texts, () => ranked(texts.map((text, rank) => ({rank, element: doubtInWords(text)}))));
+    const costsRoles = loss.people + loss.byRules > 0;
+    consent.hidden = !shown?.doubts.length && !costsRoles;
+    setText(statement, `This file is complete and current${costsRoles ? ', and the loss of roles is intended' : ''}`);
+    const changes = `${shown?.plan} ${loss.people} ${loss.byRules}`;
+    if (changes !== agreedChanges)   // The box was ticked for other changes.
+      agrees.checked = false;
+    agreedChanges = changes;
+  }
+
   /** @param {Answer} newest */
   function show(newest) {
     const shown = plan(), {setting, detail} = newest.body;
     const messageFor = (/** @type {string} */ name) => newest.status === 422 && setting === name ? inPageWords(detail) : '';
-    setText(state, shown ? `${counted(shown.rows, 'row')}. This is a preview.` : 'It cannot be applied yet.');
-    if (!shown)
+    if (shown)
+      setText(state, `${counted(shown.rows, 'row')}. This is a preview.`);
+    else
       showRefusal(newest);
-    fill(totals, ...shown ? totalsOf(shown) : []);
-    update(cautions, [shown?.doubts, shown?.next_end], () => shown ? [...shown.doubts.map(doubtOf).map(doubtInWords), lastDayInWords(shown)] : []);
+    showRisks();
     fill(remarks, ...shown ? remarksOf(shown) : []);
     lists.show(shown);
     questions.show(shown);
@@ -102,10 +142,6 @@ export function previewOf(host, file, stored, {browse, discard, onChange}) {
     settings.show(newest.body, messageFor);
     columns.show(newest.body, messageFor('columns'));
     columns.element.open ||= newest.body.reason === 'other_ids';
-    consent.hidden = !shown?.doubts.length;
-    if (shown?.plan !== agreedPlan)   // The box was ticked for other changes.
-      agrees.checked = false;
-    agreedPlan = shown?.plan ?? '';
     body.hidden &&= !shown && !setting && !newest.body.columns?.length;
   }
 
@@ -127,7 +163,7 @@ export function previewOf(host, file, stored, {browse, discard, onChange}) {
         query: {...settings.query(), ...columns.query(), ...statuses.query(), ...questions.query()},
         onWait: () => setText(state, 'Waiting for its turn …'),
       });
-      if (!isWanted())
+      if (!isWanted() || columns.follow(newest.body))
         continue;
       answer = newest;
       element.classList.remove('busy');
@@ -141,7 +177,7 @@ export function previewOf(host, file, stored, {browse, discard, onChange}) {
   }
 
   return {
-    element, title, file, plan, repeat,
+    element, title, file, plan, repeat, showRisks,
     /** Returns the box that must still be ticked, if there is one. */
     missingConsent: () => !consent.hidden && !agrees.checked && agrees,
     /** Returns the query that confirms the plan. @param {Plan} shown */

@@ -1,7 +1,8 @@
-// What only the administrator can say about a file: who is who, and what an unknown status means.
-// A preview no longer lists what was answered. It stays here, so that the answer can be changed.
+// The questions whether an ID still means the same person.
+// A preview no longer lists a question that was answered. It stays here, so that the answer can be changed.
 
 import {badge, button, count, make, named, setText, update} from '../../parts/page.js';
+import {idOf} from './plan.js';
 
 /**
  * @typedef {import('./plan.js').Plan} Plan
@@ -38,17 +39,20 @@ export function identityQuestions(onChange) {
 
   /** @param {Question} question @param {number} index */
   function questionOf(question, index) {
-    const {externalId: id, user} = question;
+    const {externalId: id, user, starts_later: startsLater} = question;
+    const created = `A new account is created${startsLater ? ' once the start date has come' : ''}.`;
     /** @param {'same' | 'other'} value @param {string} title @param {string} effect */
     const answer = (value, title, effect) => option(`question-${index}`, answers.get(id) === value, () => {
       answers.set(id, value);
       onChange();
     }, title, ' ', make('small', null, effect));
-    return make('fieldset', {class: 'question'}, make('legend', null, 'ID ', named(id)),
+    return make('fieldset', {class: 'question'}, make('legend', null, 'ID ', named(idOf(id))),
       make('div', {class: 'pair'}, personOf('Until now', user, !user.active && badge('has left')), personOf('In this file', question)),
+      user.ends && user.active && make('p', null, make('b', null, 'The file also says that ', named(user.name ?? 'the earlier person'), ' has left.'),
+        ' That account keeps its access until you answer.'),
       make('div', {class: 'answers'},
         answer('same', 'The same person', user.active ? 'The account gets the new details.' : 'The account is active again, with the new details.'),
-        answer('other', 'Another person', user.active ? 'The old account loses access, and a new one is created.' : 'A new account is created.')));
+        answer('other', 'Another person', user.active ? `The old account loses access. ${created}` : created)));
   }
 
   function render() {
@@ -86,44 +90,4 @@ export function identityQuestions(onChange) {
     return Object.fromEntries(['same', 'other'].map(answer => [answer, ids(answer)]).filter(([, list]) => list));
   }
   return {element, show, forget, query};
-}
-
-/** Returns the choices for statuses. @param {string} stored is the confirmed setting. @param {() => void} onChange */
-export function statusQuestions(stored, onChange) {
-  /** Each status's meaning, which is empty until it is chosen. */
-  const meanings = new Map(stored.split(',').filter(Boolean).map(pair => /** @type {[string, string]} */ (pair.split('='))));
-  const list = make('div'), problem = make('p', {class: 'notice', role: 'alert'});
-  const element = make('div', {class: 'part', id: 'statuses'}, make('h3', null, 'What do these statuses mean?'),
-    make('p', {class: 'quiet'}, 'A row with an unexplained status changes nothing. Your choices also hold for later files.'), problem, list);
-
-  /** @param {string} status @param {number} index */
-  function rowOf(status, index) {
-    /** @param {string} meaning @param {string} title */
-    const choice = (meaning, title) => option(`status-${index}`, meanings.get(status) === meaning, () => {
-      meanings.set(status, meaning);
-      onChange();
-    }, title);
-    const answers = /[,=]/.test(status) ? [make('small', null, 'Rename this status in the file, without “,” and “=”.')]
-      : [choice('active', 'Has access'), choice('inactive', 'Has no access')];
-    return make('div', {class: 'status', role: 'group', 'aria-label': `Status ${status}`}, make('b', null, named(status)), ...answers);
-  }
-
-  /** @param {Plan | undefined} plan @param {string} message says what is wrong with these choices. */
-  function show(plan, message) {
-    const unknown = plan?.unknown_statuses ?? [];
-    for (const [status, meaning] of meanings)
-      if (!meaning && !unknown.includes(status))
-        meanings.delete(status);
-    for (const status of unknown)
-      meanings.set(status, meanings.get(status) ?? '');
-    element.hidden = meanings.size === 0 && !message;
-    setText(problem, message);
-    update(list, [...meanings.keys()], () => [...meanings.keys()].map(rowOf));
-  }
-
-  function query() {
-    const statuses = [...meanings].filter(([, meaning]) => meaning).map(pair => pair.join('=')).join();
-    return statuses ? {statuses} : undefined;
-  }
-  return {element, show, query};
 }
