@@ -75,6 +75,7 @@ class Gate(socketserver.ThreadingUnixStreamServer):
     """Listens at `path`, and passes everything on to a port on loopback."""
 
     daemon_threads = True
+    request_queue_size = 64  # A first run opens many connections.
 
     def __init__(self, path: Path, port: int) -> None:
         super().__init__(str(path), _Relay)

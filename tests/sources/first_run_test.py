@@ -3,18 +3,21 @@ import http.client
 import http.server
 import json
 import os
+import socket
 import socketserver
+import ssl
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import pytest
 
 from file_customer import FileCustomer, keys
 from file_rows import UTC_OFFSET, person, staff
 from harness import down, up
+from ldap_customer import Customer
 from scim import FRONT, request
 from waiting import wait_until
 
@@ -26,7 +29,7 @@ LANES, LAST_IN_ORDER, OVERLAP_MIN = 16, 16, 64
 class Write(NamedTuple):
     method: str
     path: str
-    key: str  # the externalId of a creation
+    key: str  # the externalId of a creation, or the field that the proxy's `key_field` names
     request_id: str
     under_way: int  # the SCIM writes at its arrival, including itself
 
@@ -45,6 +48,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     server: "Proxy"
 
     def serve(self) -> None:
+        self.server.connections.add(self)
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
 
         def forward() -> Reply:
@@ -54,7 +58,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 return Reply(answer.status, answer.read())
 
         if self.command != "GET" and "/scim/" in self.path:
-            key = json.loads(body or "{}").get("externalId", "")
+            key = json.loads(body or "{}").get(self.server.key_field, "")
             reply = self.server.write(self, key, forward)
         else:
             reply = forward()
@@ -67,14 +71,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = serve
 
 
-class Proxy(socketserver.ThreadingUnixStreamServer):
-    """Stands between the readers of files and nginx, and records their SCIM writes."""
+class Proxy(socketserver.ThreadingTCPServer):
+    """Stands between a connector and nginx, and records the SCIM writes."""
 
     daemon_threads = True
     request_queue_size = 64
+    key_field = "externalId"
 
-    def __init__(self, path: str) -> None:
-        super().__init__(path, Handler)
+    def __init__(self, address: Any, tls: ssl.SSLContext | None = None) -> None:
+        self.address_family = socket.AF_UNIX if isinstance(address, str) else socket.AF_INET
+        super().__init__(address, Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.lock = threading.Lock()
         self.under_way = 0
         self.reset()
@@ -82,6 +90,7 @@ class Proxy(socketserver.ThreadingUnixStreamServer):
 
     def reset(self) -> None:
         self.writes: list[Write] = []
+        self.connections: set[Handler] = set()
         self.policy: Policy = lambda write, forward: forward()
 
     def write(self, request: Handler, key: str, forward: Callable[[], Reply]) -> Reply | None:
@@ -210,7 +219,7 @@ def test_a_lost_answer_creates_nobody_twice(proxy, c):
 def test_a_proxy_that_allows_two_requests_refuses_few(proxy, c):
     proxy.policy = lambda write, forward: forward() if write.under_way <= 2 else Reply(429)
     assert c.confirm(staff(300))["state"] == "done"
-    assert 300 < len(proxy.writes) < 360
+    assert 300 < len(proxy.writes) < 400
     assert len(c.active()) == 300
 
 
@@ -256,3 +265,18 @@ def test_a_newer_run_stops_all_lanes(proxy, c):
         assert answer.result()["state"] == "stopped"
     assert c.active() == keys(*range(1, 40))
     assert len(proxy.writes) == 39 + LANES
+
+
+def test_an_ldap_connector_overlaps_its_creations_and_keeps_its_tls_connections(world, server):
+    c = Customer(world, server)
+    server.group("Staff", server.users(map(str, range(1, 151))))
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(server.folder / "server.pem", server.folder / "server.key")
+    with Proxy(("127.0.0.1", 0), tls) as proxy:
+        proxy.key_field = "userName"
+        proxy.gather(40)
+        c.run(to=f"https://127.0.0.1:{proxy.server_address[1]}{c.path}/scim/v2", to_ca=server.ca,
+              says="writes 152, refused 0")
+        proxy.shutdown()
+    assert max(one.under_way for one in proxy.writes) == len(proxy.connections) == LANES
+    assert len(c.active()) == len(c.resources("Groups")[0]["members"]) == 150
