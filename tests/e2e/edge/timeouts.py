@@ -66,7 +66,7 @@ for front in (LOCAL, PACKAGED):
 rising(timeout(NODE, "/.large"), timeout(PACKAGED, "/.large"))
 rising(constant("PACING_LARGE_WAIT_MS"), constant("UPLOAD_QUEUE_WAIT_MS"))
 rising(1000 * constant("OUTPUT_ANSWER_S"), 1000 * constant("OUTPUT_PLAN_S"),
-       constant("UPLOAD_ANSWER_MS") - constant("UPLOAD_QUEUE_WAIT_MS") - deadline)
+       constant("UPLOAD_ANSWER_MS") - constant("UPLOAD_QUEUE_WAIT_MS"))
 for where in ("@file", "@file_again"):
     for edge in (NODE, LOCAL):
         rising(constant("UPLOAD_ANSWER_MS") + worker, timeout(edge, where))
