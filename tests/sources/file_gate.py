@@ -50,19 +50,28 @@ class _Relay(socketserver.BaseRequestHandler):
     server: "Gate"
 
     def handle(self) -> None:
+        # nginx closes a new connection that stays silent for 5 s, so it is not opened earlier.
+        data = self.next_data()
         with socket.create_connection(("127.0.0.1", self.server.port)) as nginx, suppress(OSError):
             threading.Thread(target=self.pass_answers, args=[nginx], daemon=True).start()
-            while data := self.request.recv(65536):
-                for outage in list(self.server.outages):
-                    if data.startswith(outage.start):
-                        self.request.sendall(outage.answer())
-                        nginx.shutdown(socket.SHUT_RDWR)
-                        return
-                for stop in list(self.server.stops):
-                    if data.startswith(stop.start):
-                        stop.hold()
+            while data:
                 nginx.sendall(data)
+                data = self.next_data()
             nginx.shutdown(socket.SHUT_RDWR)
+
+    def next_data(self) -> bytes:
+        """Returns what the child sends next, once it may pass. The result is empty at the end."""
+        with suppress(OSError):
+            data = self.request.recv(65536)
+            for outage in list(self.server.outages):
+                if data.startswith(outage.start):
+                    self.request.sendall(outage.answer())
+                    return b""
+            for stop in list(self.server.stops):
+                if data.startswith(stop.start):
+                    stop.hold()
+            return data
+        return b""
 
     def pass_answers(self, nginx: socket.socket) -> None:
         with suppress(OSError):

@@ -122,8 +122,9 @@ def test_files_that_have_waited_30_s_are_told_to_return_at_different_times(gate,
         take_slot(gate, pool, staff(3))
     began = time.monotonic()
     answers = list(pool.map(lambda c: c.upload("file", rows), customers))
-    assert time.monotonic() - began > 29
+    assert [answer.status for answer in answers] == [429] * 6, answers
     assert all(is_busy(answer, "as many files") for answer in answers)
+    assert time.monotonic() - began > 29
     waits = {int(answer.headers["Retry-After"]) for answer in answers}
     assert len(waits) > 1 and waits <= set(range(5, 60))
     assert [c.warnings() for c in customers] == [{}] * 6
