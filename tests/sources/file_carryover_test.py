@@ -73,6 +73,14 @@ class TestStoredDays:
         fir.send(rows.plus(person(2, **second)))
         assert last_days(fir) == expected
 
+    def test_a_run_whose_additions_wait_still_stores_them(self, fir):
+        """The new group would hide that the only group is missing, so nothing is written."""
+        rows = fir.begin(3, groups="Shop").edit(1, 2, 3, groups="Office").edit(2, end=day(5))
+        before = stored(fir)["last_rows"]
+        with fir.unchanged():
+            assert fir.send(rows.plus(person(4, end=day(6))))["state"] == "held"
+        assert last_days(fir) == {"2": end_of(5)} and stored(fir)["last_rows"] == before != []
+
     def test_the_earliest_2000_are_stored(self, fir):
         rows = Staff(person(number, end=day(3000 - number)) for number in range(1, 2003))
         query = {"confirm": fir.preview(rows)["plan"], "utc_offset": UTC_OFFSET}
@@ -127,6 +135,15 @@ def test_a_file_that_says_nothing_certain_leaves_that_chance(_):
                  csv_of(rows).replace(b"\n2,", b"\nA,B,2,")):
         assert fir.send(file)["state"] in ("held", "partial") and not fir.user(2).active
     assert listed(fir.send(rows))["return"] == ["2"]
+
+
+@on_timeline
+def test_an_id_that_passes_to_another_person_ends_that_chance(_):
+    later = lapse(5, 2)
+    yield TOMORROW
+    fir, rows = later()
+    assert listed(fir.confirm(rows.edit(2, **STRANGER), other="2"))["join"] == ["2~2"]
+    assert stored(fir)["lapsed"] == []
 
 
 @on_timeline

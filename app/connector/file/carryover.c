@@ -89,7 +89,7 @@ static bool is_cut(const struct review *review)
 static uint64_t user_of(const struct review *review, const struct source_plan *plan, uint32_t row)
 {
     uint32_t record = review->outcomes[row].record;
-    return record != RECORD_NONE && !plan->source->at[record].disabled ? plan->id[record] : 0;
+    return record != RECORD_NONE ? plan_active_id(plan, record) : 0;
 }
 
 /* Applies rule 1. */
@@ -190,8 +190,8 @@ static bool may_lack_id(const struct guards *guards, const struct record_item *u
 }
 
 /*
- * Applies rule 3. The write of a return may be refused or deferred, so a user who was to return
- * stays in the list too. The node itself drops those who have returned.
+ * Applies rule 3. The write of a return may have been refused or deferred, so a user who was to
+ * return stays in the list too. The node itself drops those who have returned.
  */
 static bool stays_lapsed(const struct review *review, const struct source_plan *plan,
                          uint32_t stored)
@@ -202,8 +202,10 @@ static bool stays_lapsed(const struct review *review, const struct source_plan *
         return true;
     if (row == RECORD_NONE)
         return may_lack_id(guards, &plan->directory->at[stored]);
-    return review->roster->people.at[row].doubt || review->outcomes[row].is_question ||
-           user_of(review, plan, row) != 0;
+    struct row_outcome outcome = review->outcomes[row];
+    bool was_to_return = plan->pairing.of_source[outcome.record].stored == stored &&
+                         !plan->source->at[outcome.record].disabled;
+    return review->roster->people.at[row].doubt || outcome.is_question || was_to_return;
 }
 
 static void choose_lapsed(const struct review *review, const struct source_plan *plan,
