@@ -38,6 +38,11 @@ class Uploader(Story):
         return self.client.ask("GET", self.root + path, None, (200, 404), owner=self.name,
                                token=self.token if path else "").json
 
+    def write(self, method: str, path: str, body: Object) -> None:
+        """Only the vendor may approve."""
+        self.client.ask(method, self.root + path, body, (200, 202, 204), owner=self.name,
+                        token=self.token if path.startswith("/scim/") else "")
+
     def upload(self, route: str, query: dict[str, str], token: str = "") -> Answer:
         path = f"{self.root}/source/{route}" + (f"?{urlencode(query)}" if query else "")
         answer = send(self.stack.port, "POST" if route == "preview" else "PUT", path, self.file,

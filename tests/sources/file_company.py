@@ -3,14 +3,35 @@ import itertools
 import random
 from dataclasses import dataclass, field
 from datetime import date, timedelta
+from typing import NamedTuple
 
-from file_model import ACTIVE, INACTIVE, plain
-from file_rows import HEADERS, LONG_AGO, Row, csv_of
+from file_rows import ALL_HEADERS, LONG_AGO, Row, csv_of
+from file_sheet import EMPTY, ON_LEAVE, plain
 
 GIVEN_NAMES = ["Ines", "Jörg", "Kei", "Léa", "Omar", "Zoë"]
 TEAMS = ["Shop", "Office", "Stock", "Büro", "Admins"]
 TITLES = ["", "Baker", "Buyer", "Clerk"]
+FOOTERS = [[], [], ["Vertraulich"], ["Made by PayPlan", "Page 1 of 1"]]
+EVENTS = (["hire"] * 6 + ["leave", "notice"] * 3 + ["season", "next job", "rename", "email"] * 2 +
+          ["regroup", "regroup", "status", "status", "closure"])
 DAY = timedelta(1)
+
+
+class Dialect(NamedTuple):
+    """The statuses of an HR system, and what its administrator says about them."""
+    present: list[str]
+    notice: list[str]
+    gone: list[str]
+    meanings: dict[str, str]
+
+
+USUAL = Dialect(["Active", "Active", ON_LEAVE], ["Resigned", "Retired - notice"],
+                ["Terminated", "Laid off"], {})
+DIALECTS = [
+    USUAL, USUAL, USUAL, USUAL._replace(present=["", "", ON_LEAVE]),
+    Dialect(["In post"], ["Winding down"], ["Off books"],
+            {"In post": "active", "Winding down": "leaving", "Off books": "inactive"}),
+    Dialect(["In post"], ["Resigned"], [""], {"In post": "active", EMPTY: "inactive"})]
 
 
 @dataclass(eq=False)
@@ -35,7 +56,12 @@ class Company:
         self.exports: list[list[Row]] = []
         self.lists_leavers, self.lists_history = rng.random() < 0.7, rng.random() < 0.5
         self.share_with_email = rng.choice([1, 1, 0.7, 0])
-        for _ in range(rng.choice([2, 4, 7, 12, 20, 32])):
+        self.dialect, self.footer = rng.choice(DIALECTS), rng.choice(FOOTERS)
+        self.meanings, self.every = dict(self.dialect.meanings), rng.choice([1, 1, 2, 7])
+        size = rng.choice([2, 4, 7, 12, 20, 32, 32, 48, 110])
+        self.departments = [""] + [f"Branch {one}" for one in range(1 + size // 3)]
+        self.team_names = TEAMS + [f"Crew {one}" for one in range(size // 8)]
+        for _ in range(size):
             self.hire(LONG_AGO)
 
     def owner_of(self, name: str) -> Employee:
@@ -57,7 +83,7 @@ class Company:
         return f"p{next(self.serials)}@{self.domain}"
 
     def teams(self) -> str:
-        return "|".join(self.rng.sample(TEAMS, self.rng.choice([0, 1, 1, 2])))
+        return "|".join(self.rng.sample(self.team_names, self.rng.choice([0, 1, 1, 2])))
 
     def near(self, *days: int) -> date:
         return self.today + self.rng.choice(days) * DAY
@@ -68,17 +94,50 @@ class Company:
         employee = Employee(starts=[start])
         employee.jobs.append(Row(number or str(next(self.numbers)), self.new_name(employee),
                                  self.new_email(), self.rng.choice(TITLES), self.teams(),
-                                 start=start))
+                                 status=self.dialect.present[0], start=start,
+                                 department=self.rng.choice(self.departments)))
         self.people.append(employee)
 
-    def dismiss(self, employee: Employee) -> None:
+    def end_job(self, employee: Employee, end: date | None, status: str | None = None) -> None:
         """Planned jobs are dropped."""
         employee.jobs = [job for job in employee.jobs if job.start <= self.today] or employee.jobs
         last = employee.jobs[-1]
-        status, end = self.rng.choice(INACTIVE), max(self.near(-1, -1, 0, 2), last.start)
-        employee.jobs[-1] = last.but(**self.rng.choice([{"status": status}, {"end": end},
-                                                        {"status": status, "end": end}]))
+        employee.jobs[-1] = last.but(end=max(end, last.start) if end else "",
+                                     status=last.status if status is None else status)
         employee.has_left = True
+
+    def dismiss(self, employee: Employee) -> None:
+        status, end = self.rng.choice(self.dialect.gone), self.near(-1, -1, 0, 2)
+        self.end_job(employee, *self.rng.choice([(None, status), (end, None), (end, status)]))
+
+    def take_notice(self, employee: Employee) -> None:
+        end = self.near(0, 0, 1, 2, 300, 400) if self.rng.random() < 0.85 else None
+        self.end_job(employee, end, self.rng.choice(self.dialect.notice))
+
+    def extend(self, employees: list[Employee]) -> None:
+        """This often happens after the last day."""
+        end = self.rng.choice(["", self.near(0, 1, 30)])
+        for employee in employees:
+            last = employee.jobs[-1]
+            employee.jobs[-1] = last.but(status=self.dialect.present[0],
+                                         end=end and max(end, last.start))
+            employee.has_left = bool(end)
+
+    def close_department(self, name: str) -> None:
+        for employee in self.staff():
+            if employee.jobs[-1].department == name:
+                self.end_job(employee, None, self.dialect.gone[0])
+
+    def staff(self) -> list[Employee]:
+        return [one for one in self.people if not one.has_left]
+
+    def begin_day(self, today: date) -> None:
+        """Some of the contracts that have just run out are extended."""
+        ended = [one for one in self.people if not one.is_forgotten and
+                 self.today <= (one.jobs[-1].end or date.min) < today]
+        self.today = today
+        share = self.rng.choice([0, 0.5, 1, 1])
+        self.extend([one for one in ended if self.rng.random() < share])
 
     def give_next_job(self, employee: Employee) -> None:
         """This is a transfer, or the return of a leaver."""
@@ -86,7 +145,8 @@ class Company:
         if start > last.start:
             end = start - self.rng.choice([1, 1, 3]) * DAY
             employee.jobs[-1] = last.but(end=min(last.end or end, end))
-            job = last.but(status="Active", start=start, end="", groups=self.teams())
+            job = last.but(status=self.dialect.present[0], start=start, end="", groups=self.teams(),
+                           department=self.rng.choice(self.departments))
             employee.jobs.append(job)
             employee.starts.append(start)
             employee.has_left = False
@@ -97,15 +157,23 @@ class Company:
         for _ in range(rng.randint(0, 4)):
             employee = rng.choice([one for one in self.people if not one.is_forgotten])
             if employee.has_left:
-                event = rng.choice(["next job", "next job", "reuse number"])
+                event = rng.choice(["next job", "next job", "reuse number", "extension"])
             else:
-                event = rng.choice(["hire", "hire", "leave", "leave", "leave", "next job", "rename",
-                                    "email", "regroup", "status"])
+                event = rng.choice(EVENTS)
             match event:
                 case "hire":
                     self.hire(self.near(-3, 0, 0, 2))
                 case "leave":
                     self.dismiss(employee)
+                case "notice":
+                    self.take_notice(employee)
+                case "season":
+                    for one in self.staff()[-rng.randint(1, 4):]:
+                        self.end_job(one, self.today)
+                case "closure":
+                    self.close_department(employee.jobs[-1].department)
+                case "extension":
+                    self.extend([employee])
                 case "next job":
                     self.give_next_job(employee)
                 case "reuse number":
@@ -119,7 +187,8 @@ class Company:
                 case "regroup":
                     employee.change(groups=self.teams(), title=rng.choice(TITLES))
                 case "status":
-                    employee.jobs[-1] = employee.jobs[-1].but(status=rng.choice(ACTIVE))
+                    status = rng.choice(self.dialect.present)
+                    employee.jobs[-1] = employee.jobs[-1].but(status=status)
 
     # --- Files ---
 
@@ -146,6 +215,17 @@ class Company:
                 return rng.choice(self.exports)
             case "filtered":
                 return [row for row in rows if row.id not in hit]
+            case "few lost":
+                lost = {row.id for row in rng.sample(rows, len(rows) // 12)}
+                return [row for row in rows if row.id not in lost]
+            case "department lost":
+                name = rng.choice(self.departments)
+                return [row for row in rows if row.department != name]
+            case "team lost":
+                name = rng.choice(self.team_names)
+                return [row for row in rows if name not in row.groups.split("|")]
+            case "end lost":
+                return rows[:-rng.randint(1, 3)]
             case "renumbered":
                 step = rng.choice([1, 1, 500])
                 return [row.but(id=str(int(row.id) + step)) if row.id in hit else row
@@ -155,7 +235,11 @@ class Company:
             case "groups lost":
                 return with_changes({"groups": ""})
             case "unknown status":
-                return with_changes({"status": "Furloughed"})
+                return with_changes({"status": rng.choice(["Furloughed", "Left on leave"])})
+            case "statuses lost":
+                return with_changes({"status": ""})
+            case "dates spoiled":
+                return with_changes({"end": "31-DEC-12"})
             case "accents lost":
                 return [row.but(name=plain(row.name).upper()) for row in rows]
             case "emails shifted":
@@ -164,15 +248,22 @@ class Company:
         return rows
 
     def save(self, rows: list[Row], damage: str) -> bytes:
-        rng, fields = self.rng, list(HEADERS)
+        rng, fields = self.rng, list(ALL_HEADERS)
         if rng.random() < 0.3:
             rng.shuffle(fields)
+        if rng.random() < 0.15:
             rows = rng.sample(rows, len(rows))
         if damage == "column lost":
             fields.remove(rng.choice(fields))
+        if damage == "question open":
+            fields.remove(rng.choice(["status", "end"]))
         if rng.random() < 0.25:  # A spreadsheet has saved it again.
-            return "\ufeff".encode() + csv_of(rows, fields, ";", "\r\n", "%d.%m.%Y")
-        return csv_of([row.but(id=row.id and row.id.zfill(4)) for row in rows], fields)
+            mark, line_end, file = "\ufeff", "\r\n", csv_of(rows, fields, ";", "\r\n", "%d.%m.%Y")
+        else:
+            rows = [row.but(id=row.id and row.id.zfill(4)) for row in rows]
+            mark, line_end, file = "", "\n", csv_of(rows, fields)
+        text = file.decode() + "".join(line + line_end for line in self.footer)
+        return text.encode("windows-1252") if damage == "other encoding" else (mark + text).encode()
 
     def file(self, damage: str = "") -> bytes:
         """The damage `cut` is left to `cut`."""
@@ -193,4 +284,5 @@ class Company:
 
 DAMAGES = ["cut", "cut", "old", "old", "old", "filtered", "filtered", "renumbered", "renumbered",
            "ids lost", "groups lost", "unknown status", "accents lost", "emails shifted",
-           "column lost"]
+           "column lost", "few lost", "department lost", "department lost", "team lost", "end lost",
+           "end lost", "statuses lost", "dates spoiled", "other encoding"]

@@ -1,18 +1,16 @@
-"""What a file must do to a directory, in plain Python. It shares nothing with the connector.
+"""What files, approvals and midnights do to a directory. It shares nothing with the product.
 
-The model knows the columns of file_rows.py, and no placeholders or managers.
+file_sheet.py reads the files. The model knows no placeholders or managers.
 """
-import csv
-import unicodedata
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from datetime import date, datetime
+from datetime import date
+from fractions import Fraction
 from typing import NamedTuple
 
-from file_rows import HEADERS, Row
-
-ACTIVE, INACTIVE = ("Active", "On Leave"), ("Terminated", "Laid off")
+from file_rows import Row
+from file_sheet import Person, Refusal, Sheet, Terms, plain
 
 #: A user is (key,), a group is ("", name), and a membership is (key, the group's name).
 Item = tuple[str, ...]
@@ -22,6 +20,7 @@ class User(NamedTuple):
     name: str
     email: str
     title: str
+    department: str
     active: bool
     groups: frozenset[str]
     user_name: str
@@ -33,16 +32,18 @@ class State(NamedTuple):
     users: dict[str, User]  # by external ID
     groups: frozenset[str]
     hold: frozenset[Item]
-    needs_line_end: bool
+    waiting: frozenset[tuple[str, str]]  # `returns`, `questions` or `transfers`, and a key
+    last_days: dict[str, date]
+    lapsed: frozenset[str]  # A last day has deactivated them, and a file may still overrule it.
+    last_rows: frozenset[str]
+    terms: Terms
 
 
-class Refusal(Exception):
-    """Its arguments are the status and the `reason`."""
-
-
-def plain(name: str) -> str:
-    letters = unicodedata.normalize("NFKD", name.casefold())
-    return " ".join("".join(one for one in letters if not unicodedata.combining(one)).split())
+class Choices(NamedTuple):
+    """What an administrator gives with a file."""
+    answers: dict[str, str]  # `same` or `other`, by key
+    meanings: dict[str, str]
+    every: int
 
 
 def id_of(key: str) -> str:
@@ -54,78 +55,24 @@ def are_many(count: int, active: int) -> bool:
             0 < count == active)
 
 
-# --- What a file says ---
-
-class Sheet(NamedTuple):
-    rows: list[Row]  # Their ids have no leading zeros, and are empty if they were lost.
-    is_cut: bool
-    has_line_end: bool  # A cut row is taken to have had one if the confirmed file had.
-    skipped: int  # rows without an id, and a cut row that does not count
+def exceed_turnover(count: int, active: int, every: int) -> bool:
+    return count > 5 + Fraction(2, 100) * active + Fraction(2, 1000) * every * active
 
 
-def _date_of(text: str) -> date | str:
-    return text and datetime.strptime(text, "%d.%m.%Y" if "." in text else "%Y-%m-%d").date()
+def whole_teams(keys: set[str], active: dict[str, User]) -> set[str]:
+    """Returns the members of each department or group of at least three that `keys` includes."""
+    teams = defaultdict(set)
+    for key, user in active.items():
+        for team in [*user.groups, *[(user.department,)] * bool(user.department)]:
+            teams[team].add(key)
+    return {key for team in teams.values() if len(team) >= 3 and team <= keys for key in team}
 
 
-def _row_of(cells: dict[str, str]) -> Row:
-    row = Row(**{name: cells.get(header, "") for name, header in HEADERS.items()})
-    return row.but(id=row.id.lstrip("0"), start=_date_of(row.start), end=_date_of(row.end))
-
-
-def read(file: bytes, needs_line_end: bool, is_attended: bool = False) -> Sheet:
-    """If an administrator attends, a last row that only lacks its line end is read."""
-    text = file.decode("utf-8-sig", errors="replace")
-    if text.endswith("\ufffd"):  # The file is cut within a character.
-        text = text[:-1]
-        if is_attended or not needs_line_end or text.endswith("\n"):
-            raise Refusal(422, "unreadable")
-    header, *lines = csv.reader(text.splitlines() or [""], delimiter=";" if ";" in text else ",")
-    if not lines or set(HEADERS.values()) - {HEADERS["salary"], *header}:
-        raise Refusal(422, "unreadable")
-    lacks_line_end = needs_line_end and text[-1] not in "\r\n"
-    has_cut_row = len(lines[-1]) < len(header) or (lacks_line_end and not is_attended)
-    rest = dict(zip(header, lines.pop()[:-1])) if has_cut_row else {}
-    counts = bool(rest.get(HEADERS["id"])) and rest.get(HEADERS["status"]) in INACTIVE
-    rows = [_row_of(dict(zip(header, line))) for line in lines] + [_row_of(rest)] * counts
-    if not any(row.id for row in rows):
-        raise Refusal(422, "unreadable")
-    skipped = sum(not row.id for row in rows) + (has_cut_row and not counts)
-    return Sheet(rows, has_cut_row or lacks_line_end,
-                 text[-1] in "\r\n" or (has_cut_row and needs_line_end), skipped)
-
-
-def starts_later(row: Row, today: date) -> bool:
-    return bool(row.start) and row.start > today
-
-
-def is_inactive(row: Row, today: date) -> bool:
-    has_started_again = row.end and row.start and row.end < row.start <= today
-    return row.status in INACTIVE or bool(row.end and row.end < today and not has_started_again)
-
-
-class Person(NamedTuple):
-    """What all rows with one id say."""
-    row: Row  # the one that counts
-    groups: frozenset[str]
-    is_refused: bool
-    is_inactive: bool
-    starts_later: bool
-    has_next_job: bool
-
-
-def person_of(rows: list[Row], today: date) -> Person:
-    def rank(row: Row) -> tuple[bool, date]:
-        return (False, date.min) if starts_later(row, today) else (True, row.start or date.min)
-
-    first = max(rows, key=rank)
-    tied = [row for row in rows if rank(row) == rank(first)]
-    active = [row for row in rows if not is_inactive(row, today)]
-    is_refused = (any(row.status not in ACTIVE for row in active) or
-                  len({is_inactive(row, today) for row in tied}) > 1 or
-                  len({plain(row.name) for row in active if not starts_later(row, today)}) > 1)
-    return Person(first, frozenset(name for row in tied for name in row.groups.split("|") if name),
-                  is_refused, is_inactive(first, today) and not is_refused,
-                  starts_later(first, today), any(starts_later(row, today) for row in active))
+def read(state: State, file: bytes, today: date, choices: Choices | None = None) -> Sheet:
+    terms = state.terms
+    if choices:
+        terms = terms._replace(meanings=choices.meanings, every=choices.every)
+    return Sheet(file, terms, map(id_of, state.users), today, is_attended=bool(choices))
 
 
 def is_found(user: User, rows: Iterable[Row]) -> bool:
@@ -142,28 +89,26 @@ class Outcome:
     doubts: set[str] = field(default_factory=set)
     lists: dict[str, list[str]] = field(default_factory=lambda: defaultdict(list))
     skipped: int = 0
+    statuses: dict[str, str | None] = field(default_factory=dict)
+    #: For each id, this is the reason, and whether the status and the date disagree.
+    without_access: dict[str, tuple[str, bool]] = field(default_factory=dict)
 
 
 class Run:
-    """One file. `answers` maps keys to `same` or `other`, and is None for an unattended file."""
+    """One file. `choices` is None if it is unattended."""
 
-    def __init__(self, before: State, file: bytes, today: date,
-                 answers: dict[str, str] | None) -> None:
-        self.before, self.today, self.answers = before, today, answers or {}
-        self.is_attended = answers is not None
-        self.sheet = read(file, before.needs_line_end, self.is_attended)
-        self.needs_line_end = self.sheet.has_line_end if self.is_attended else before.needs_line_end
-        rows_of = defaultdict(list)
-        for row in self.sheet.rows:
-            rows_of[row.id].append(row)
-        self.rows_without_id = rows_of.pop("", [])
-        self.people = {id: person_of(rows, today) for id, rows in rows_of.items()}
+    def __init__(self, before: State, file: bytes, today: date, choices: Choices | None) -> None:
+        self.before, self.is_attended = before, bool(choices)
+        self.answers = choices.answers if choices else {}
+        self.sheet = read(before, file, today, choices)
+        self.people = self.sheet.people
         self.active = {key: user for key, user in before.users.items() if user.active}
         by_age = sorted(before.users, key=lambda key: before.users[key].id)
         self.key_of = {id_of(key): key for key in by_age}  # An id stands for its last user.
         self.wanted: dict[str, User] = {}
         self.successors: dict[str, str] = {}  # the user names of those who get a used id
-        self.outcome = Outcome(before, skipped=self.sheet.skipped)
+        self.waiting: set[tuple[str, str]] = set()
+        self.outcome = Outcome(before, skipped=self.sheet.skipped, statuses=self.sheet.statuses())
         self.lists = self.outcome.lists
 
     # Who is who
@@ -195,6 +140,13 @@ class Run:
         if because:
             self.lists[because].append(key)
 
+    def wait(self, key: str, kind: str) -> None:
+        self.keep(key, "questions" if kind == "questions" else "held")
+        self.waiting.add((kind, key))
+
+    def exclude(self, person: Person) -> None:
+        self.outcome.without_access[person.row.id] = self.sheet.explain_exclusion(person.row)
+
     def deactivate(self, key: str) -> None:
         self.wanted[key] = self.before.users[key]._replace(active=False, groups=frozenset())
 
@@ -202,8 +154,23 @@ class Run:
         row, old = person.row, self.before.users.get(key)
         if old or not person.starts_later:
             groups = old.groups if person.starts_later else person.groups
-            self.wanted[key] = User(row.name, row.email, row.title, True, groups,
+            self.wanted[key] = User(row.name, row.email, row.title, row.department, True, groups,
                                     row.email or row.id, old.id if old else 0)
+        else:
+            self.exclude(person)
+
+    def is_rehired(self, user: User, row: Row) -> bool:
+        return bool(row.start) and row.start > user.changed
+
+    def find_extensions(self) -> set[str]:
+        """Returns the users whose last day this file may overrule."""
+        back = {key: person for id, person in self.people.items()
+                if (key := self.key_of.get(id)) in self.before.lapsed and
+                not (person.is_refused or person.is_inactive or person.starts_later) and
+                self.is_same(key, person.row)}
+        open_ended = {key for key, person in back.items() if not self.sheet.last_day(person.row)}
+        is_crowd = len(open_ended) > 1 and are_many(len(open_ended), len(self.active))
+        return back.keys() - (open_ended if is_crowd else set())
 
     def judge(self, key: str, person: Person) -> None:
         user = self.before.users[key]
@@ -211,25 +178,28 @@ class Run:
             self.keep(key, "refused")
         elif person.is_inactive:
             if user.active and person.has_next_job and not self.is_attended:
-                self.keep(key, "held")
+                self.wait(key, "transfers")
             else:
                 self.deactivate(key)
+            if not user.active:
+                self.exclude(person)
         elif person.starts_later and not user.active:
             self.keep(key)
+            self.exclude(person)
         elif not self.is_same(key, person.row):
             self.follow_answer(key, person)
-        elif user.active or (person.row.start and person.row.start > user.changed):
+        elif user.active or self.is_rehired(user, person.row) or key in self.extensions:
             self.copy(key, person)
         else:
             self.outcome.doubts.add("old")
             if self.is_attended:
                 self.copy(key, person)
             else:
-                self.keep(key, "held")
+                self.wait(key, "returns")
 
     def follow_answer(self, key: str, person: Person) -> None:
         if key not in self.answers:
-            self.keep(key, "questions")
+            self.wait(key, "questions")
         elif self.answers[key] == "same":
             self.copy(key, person)
         else:
@@ -238,33 +208,38 @@ class Run:
             self.copy(successor, person)
             self.successors[successor] = person.row.email or person.row.id
 
-    def is_old_leaver(self, person: Person) -> bool:
-        """Returns true if a row with an unknown id is a leaver's, and shows no newer start."""
-        row, users = person.row, self.before.users.values()
-        leavers = [user for user in users if not user.active and
+    def find_old_leaver(self, row: Row) -> str | None:
+        """A row with an unknown id may be a leaver's, and show no newer start."""
+        users = self.before.users
+        leavers = [key for key, user in users.items() if not user.active and
                    (user.email, plain(user.name)) == (row.email, plain(row.name))]
         if not leavers or (row.email and row.email in {one.email for one in self.active.values()}):
-            return False
-        return not (row.start and row.start > max(leavers, key=lambda user: user.id).changed)
+            return None
+        key = max(leavers, key=lambda key: users[key].id)
+        return None if self.is_rehired(users[key], row) else key
 
     def add_newcomer(self, id: str, person: Person) -> None:
-        if self.is_old_leaver(person):
+        if leaver := self.find_old_leaver(person.row):
             self.outcome.doubts.add("old")
             if not self.is_attended:
                 self.lists["held"].append(id)
+                self.waiting.add(("questions", leaver))
                 return
         self.copy(id, person)
 
     def want(self) -> None:
+        self.extensions = self.find_extensions()
         for id, person in self.people.items():
             if id in self.key_of:
                 self.judge(self.key_of[id], person)
             elif person.is_refused:
                 self.lists["refused"].append(id)
-            elif not person.is_inactive:
+            elif person.is_inactive:
+                self.exclude(person)
+            else:
                 self.add_newcomer(id, person)
         for key, user in self.active.items():
-            if key not in self.wanted and is_found(user, self.rows_without_id):
+            if key not in self.wanted and is_found(user, self.sheet.rows_without_id):
                 self.keep(key)
 
     # Removals
@@ -285,16 +260,26 @@ class Run:
         self.groups = frozenset().union(*(user.groups for user in self.wanted.values()))
         self.missing_users = {(key,) for key in self.active.keys() - self.wanted.keys()}
         self.missing_groups = {("", name) for name in self.before.groups - self.groups}
+        self.emptied_groups = self.missing_groups - {
+            ("", name) for user in self.active.values() for name in user.groups}
         self.memberships = {(key, name) for key in self.active.keys() | self.wanted.keys()
                             if key in self.before.users for name in self.before.users[key].groups}
         self.lacking = {(key, name) for key, name in self.memberships
                         if key not in self.wanted or name not in self.wanted[key].groups}
         self.missing_memberships = {(key, name) for key, name in self.lacking
                                     if key in self.wanted or name not in self.groups}
-        if are_many(len(self.missing_users), len(self.active)):
-            self.outcome.doubts.add("many_missing")
-        if self.sheet.is_cut:
-            self.outcome.doubts.add("cut")
+
+    def find_crowds(self) -> None:
+        missing, last = {key for key, in self.missing_users}, self.before.last_rows
+        lacks_end = len(last) == 2 and not last & self.wanted.keys() and bool(last & missing)
+        has_many = (are_many(len(missing), len(self.active)) or
+                    exceed_turnover(len(missing), len(self.active), self.sheet.terms.every))
+        self.is_cut = self.sheet.is_cut or lacks_end
+        self.lost_teams = whole_teams(missing, self.active)
+        doubts = {"many_missing": has_many,
+                  "cut": self.sheet.is_cut or (lacks_end and not has_many),
+                  "team": self.lost_teams and not (self.is_cut or has_many)}
+        self.outcome.doubts.update(filter(doubts.get, doubts))
 
     def with_memberships(self, items: set[Item]) -> set[Item]:
         return items | {one for one in self.lacking if ("", one[1]) in items}
@@ -302,7 +287,8 @@ class Run:
     def is_mass_removal(self, held: set[Item], added: tuple[int, int, int] = (0, 0, 0)) -> bool:
         """This is the hold of all sources, which app/connector/doubt.c describes."""
         def count(missing: set[Item], stored: set[Item], more: int) -> tuple[int, int]:
-            return len(missing - held), len(stored - held) + more
+            expected = held | self.emptied_groups
+            return len(missing - expected), len(stored - expected) + more
 
         counts = [count(self.missing_users, {(key,) for key in self.active}, added[0]),
                   count(self.missing_groups, {("", name) for name in self.before.groups}, added[1]),
@@ -313,6 +299,7 @@ class Run:
     def decide_hold(self) -> tuple[set[Item], bool]:
         """Also returns whether all writes wait, because the additions would dilute the hold."""
         held = self.before.hold & (self.missing_users | self.missing_groups | self.lacking)
+        held -= self.emptied_groups
         held |= self.missing_groups & {("", one[-1]) for one in held & self.lacking}
         held = self.with_memberships(set(held))
         if self.is_mass_removal(held):
@@ -324,8 +311,10 @@ class Run:
                     not self.is_mass_removal(held, added))
         if self.outcome.doubts & {"cut", "many_missing"}:
             return held | self.with_memberships(self.missing_users | self.missing_groups), False
-        return held | {one for one in self.missing_users
-                       if self.is_doubtful(self.active[one[0]])}, False
+        their_groups = {("", name) for key in self.lost_teams for name in self.active[key].groups}
+        held |= self.with_memberships(their_groups & self.missing_groups)
+        return held | {(key,) for key, in self.missing_users
+                       if key in self.lost_teams or self.is_doubtful(self.active[key])}, False
 
     # Writes
 
@@ -362,7 +351,7 @@ class Run:
         self.lists["members_remove"] += [key] * len((old.groups - new.groups) & self.groups)
         self.lists["return"] += [key] * (new.active and not old.active)
         if any(getattr(new, one) != getattr(old, one)
-               for one in ("name", "email", "title", "user_name")):
+               for one in ("name", "email", "title", "department", "user_name")):
             self.lists["change"].append(key)
         return new
 
@@ -383,20 +372,103 @@ class Run:
             kind = "groups_create" if name in groups else "groups_delete"
             self.lists[kind].append("file:" + name.lower())
         users = {key: user._replace(groups=user.groups & groups) for key, user in users.items()}
-        return State(users, groups, frozenset(hold), self.needs_line_end)
+        return self.before._replace(users=users, groups=groups, hold=frozenset(hold),
+                                    waiting=frozenset(self.waiting))
+
+    # What the source remembers
+
+    def find_last_day(self, key: str) -> date | None:
+        earlier, person = self.before.last_days.get(key), self.people.get(id_of(key))
+        if not person:
+            return earlier
+        if key in self.lists["questions"]:
+            user, row = self.before.users[key], person.row
+            if plain(row.name) != plain(user.name) and not row.email == user.email != "":
+                return earlier
+        return person.last_day
+
+    def keeps_chance(self, key: str) -> bool:
+        is_unread = (id_of(key) not in self.people and
+                     is_found(self.before.users[key], self.sheet.rows_without_id))
+        is_deferred = key in self.wanted and self.wanted[key].active
+        return ((self.is_cut and not self.is_attended) or is_unread or is_deferred or
+                key in self.lists["refused"] + self.lists["questions"])
+
+    def remember(self, state: State) -> State:
+        active = {id_of(key): key for key, user in state.users.items() if user.active}
+        last_days = {key: day for key in active.values() if (day := self.find_last_day(key))}
+        lapsed = {key for key in state.lapsed
+                  if not state.users[key].active and self.keeps_chance(key)}
+        state = state._replace(last_days=last_days, lapsed=frozenset(lapsed))
+        if self.is_attended or not self.is_cut:
+            present = [active[id] for id in self.people if id in active]
+            state = state._replace(last_rows=frozenset(present[-2:]))
+        if self.is_attended:
+            state = state._replace(terms=self.sheet.terms._replace(
+                needs_line_end=self.sheet.has_line_end,
+                has_active_word=self.sheet.has_active_word or state.terms.has_active_word))
+        return state
 
 
-def predict(before: State, file: bytes, today: date, answers: dict[str, str] | None) -> Outcome:
+def other_memberships(hold: Iterable[Item]) -> set[Item]:
+    """Returns the held memberships of users whose own removal is not held."""
+    return {one for one in hold if len(one) == 2 and one[0] and one[:1] not in hold}
+
+
+def predict(before: State, file: bytes, today: date, choices: Choices | None) -> Outcome:
     """Raises `Refusal` if the whole file is refused."""
-    run = Run(before, file, today, answers)
+    run = Run(before, file, today, choices)
     run.check_ids()
     run.want()
     run.find_missing()
+    run.find_crowds()
     outcome = run.outcome
-    outcome.state = run.write(*((set(), False) if run.is_attended else run.decide_hold()))
+    hold, is_postponed = run.decide_hold()
+    if other_memberships(hold) or (hold and not hold & run.missing_users):
+        outcome.doubts.add("groups")
+    outcome.state = run.remember(run.write(*((set(), False) if choices else (hold, is_postponed))))
     outcome.lists = {kind: sorted(keys) for kind, keys in outcome.lists.items() if keys}
-    if outcome.state.hold or outcome.lists.keys() & {"held", "questions"}:
+    if is_held(outcome.state):
         outcome.word = "held"
     elif outcome.skipped or "refused" in outcome.lists:
         outcome.word = "partial"
     return outcome
+
+
+# --- What happens without a file ---
+
+def is_held(state: State) -> bool:
+    return bool(state.hold or state.waiting)
+
+
+def held_users(state: State) -> set[str]:
+    return {one[0] for one in state.hold if len(one) == 1}
+
+
+def set_active(state: State, keys: set[str], active: bool) -> State:
+    """Whoever writes `active` settles what waits for these users. Their groups stay."""
+    users = state.users | {key: state.users[key]._replace(active=active) for key in keys}
+    waiting = state.waiting - {("returns" if active else "transfers", key) for key in keys}
+    after = state._replace(
+        users=users, waiting=waiting, lapsed=state.lapsed - keys,
+        hold=frozenset(one for one in state.hold if active or one[0] not in keys))
+    has_settled = (after.hold, after.waiting) != (state.hold, state.waiting)
+    if has_settled and not held_users(after) and not other_memberships(after.hold):
+        return after._replace(hold=frozenset())
+    return after
+
+
+def approve(state: State) -> State:
+    return set_active(state, held_users(state), False)
+
+
+def reach_day(state: State, today: date) -> State:
+    due = {key for key, day in state.last_days.items() if day < today}
+    leavers = {key for key in due if state.users[key].active}
+    return set_active(state, leavers, False)._replace(
+        last_days={key: day for key, day in state.last_days.items() if key not in due},
+        lapsed=state.lapsed | leavers)
+
+
+def is_overdue(state: State, silent_days: int) -> bool:
+    return silent_days >= min(3 * state.terms.every, state.terms.every + 2)

@@ -2,6 +2,7 @@
 
 Each answer, and the directory after it, must agree with file_model.py. The companies send in
 rounds, all at once. Some rounds have kills, and between some the cluster's clock moves on.
+Last days must then take effect before any file has come.
 """
 import os
 import random
@@ -28,6 +29,7 @@ from web import BROKEN, connections
 
 SEED = os.environ.get("SEED", "1")
 ROUNDS_A_DAY = 5
+GRACE = timedelta(minutes=2)  # A source is overdue a minute after its time.
 VICTIMS = ["child"] * 6 + ["worker"] * 2 + ["raft", "nginx"]
 restarting = threading.Lock()  # Only one node is down at a time.
 
@@ -74,6 +76,15 @@ class LocalStory(Story):
         port = FRONT + random.choice([0, *NODES])
         return self.customer.upload(route, self.file, port=port, **query)
 
+    def write(self, method, path, body):
+        token = self.customer.d.bearer if path.startswith("/scim/") else None
+        answer = request(method, self.customer.root + path, body, token)
+        assert answer.status < 300, f"{method} {path}: {answer.status} {answer.json}"
+
+    def consider(self):
+        if self.rng.random() < 0.3:
+            self.decide()
+
     def await_children(self):
         wait_until(lambda: not children(STACK, self.name), "the end of a child")
 
@@ -96,32 +107,33 @@ class LocalStory(Story):
 
 
 def run(companies, days):
-    def each(step):
+    def each(step, among):
         def take(story):
             vars(connections).clear()
             with story.explaining():
                 step(story)
 
         with ThreadPoolExecutor(4) as pool:
-            list(pool.map(take, stories))
+            list(pool.map(take, among))
 
     rng = random.Random(SEED)
-    stories = [LocalStory(number) for number in range(companies)]
+    senders = stories = [LocalStory(number) for number in range(companies)]
     programs, ahead = Path(os.environ["ROLLCALL_BIN"]), timedelta()
     for number in range(days * ROUNDS_A_DAY):
         if number and number % ROUNDS_A_DAY == 0:
-            ahead += timedelta(rng.choice([1, 1, 2]))
+            ahead += timedelta(rng.choice([1, 1, 2])) + GRACE
             down()
             os.environ["ROLLCALL_BIN"] = str(shift_programs(programs, STACK, ahead))
             up()
-            for story in stories:
-                story.company.today = TODAY + ahead
-        each(Story.prepare_any)
+            each(lambda story: story.reach_day(TODAY + ahead), stories)
+            senders = [story for story in stories if rng.random() < 0.8]
+        each(Story.prepare_any, senders)
         if number % 4 == 0:
-            each(LocalStory.send_and_kill)
-            each(Story.send_again)
+            each(LocalStory.send_and_kill, senders)
+            each(Story.send_again, senders)
         else:
-            each(Story.send)
+            each(Story.send, senders)
+        each(LocalStory.consider, senders)
     seen = sum((story.seen for story in stories), Counter())
     print(f"SEED={SEED}:", ", ".join(f"{kind} {count}" for kind, count in sorted(seen.items())))
     return seen
@@ -136,4 +148,6 @@ def test_a_few_companies_agree_with_the_model(own_cluster):
 def test_many_companies_agree_with_the_model(own_cluster):
     assert run(companies=40, days=6).keys() >= {
         "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other",
-        "unattended return", "unattended held", "unattended questions", "confirmed return"}
+        "unattended return", "unattended held", "unattended questions", "confirmed return",
+        "team", "groups", "last day", "extension", "chance kept", "approval", "approval of a part",
+        "return by hand", "overdue", "waiting transfers", "no access by last_day"}

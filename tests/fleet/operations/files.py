@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from file_judge import children
+from file_model import is_held
 from fleet import Actor, Skip, operation
 from journal import note
 from uploader import Uploader
@@ -31,6 +32,15 @@ def send_damaged_file(a: Actor, u: Uploader) -> None:
 @operation("file", 2)
 def preview_and_confirm(a: Actor, u: Uploader) -> None:
     send(u, is_attended=True, is_damaged=a.randrange(5) == 0)
+
+
+@operation("file", 2)
+def decide_what_waits(a: Actor, u: Uploader) -> None:
+    if not is_held(u.state):
+        send(u, is_attended=False, is_damaged=True)
+    with u.explaining():
+        u.decide()
+    u.follow_events()
 
 
 @operation("file", 2)
