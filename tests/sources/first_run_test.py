@@ -162,8 +162,23 @@ def test_creations_overlap_and_each_person_gets_the_right_groups(proxy, c):
     assert max(one.under_way for one in proxy.writes) > 1
     assert {key: user.groups for key, user in c.users().items()} == {
         row.id: {row.groups} for row in rows}
-    assert {one.under_way for one in proxy.writes if one.method == "PATCH"} == {1}
     assert c.source()["counts"]["written"] == len(proxy.writes) == 120 + 2 * 41
+
+
+@pytest.mark.parametrize("size, at_once", [(3, LANES), (200, 2)])
+def test_groups_are_filled_together_up_to_500_members(proxy, c, size, at_once):
+    all_arrived = threading.Barrier(at_once, timeout=15)
+
+    def gather_patches(write, forward):
+        if write.method == "PATCH":
+            all_arrived.wait()
+        return forward()
+
+    proxy.policy = gather_patches
+    groups = "|".join(f"Team {i}" for i in range(2 * at_once))
+    c.confirm(staff(200).edit(*range(1, size + 1), groups=groups))
+    assert max(one.under_way for one in proxy.writes if one.method == "PATCH") == at_once
+    assert [len(group["members"]) for group in c.resources("Groups")] == [size] * 2 * at_once
 
 
 def test_rows_without_access_do_not_hold_up_the_lanes(proxy, c):
@@ -184,14 +199,14 @@ def test_the_last_people_get_the_highest_ids_in_the_order_of_their_rows(proxy, c
     assert max(one.under_way for one in proxy.writes) == LANES
 
 
-def test_few_creations_go_one_at_a_time(proxy, c):
-    rows = c.begin(OVERLAP_MIN - 1)
+def test_a_run_with_few_creations_writes_one_at_a_time(proxy, c):
+    rows = c.begin(OVERLAP_MIN - 4, groups="Sales|Staff|Support")
     assert {one.under_way for one in proxy.writes} == {1}
     assert _keys_by_id(c) == [row.id for row in rows]
 
 
 def test_leavers_are_written_before_any_creation(proxy, c):
-    rows = c.begin(30).edit(29, 30, status="Terminated").plus(*map(person, range(31, 131)))
+    rows = c.begin(30).edit(9, status="Terminated").without(10).plus(*map(person, range(31, 131)))
     proxy.reset()
     c.confirm(rows)
     assert [(one.method, one.under_way) for one in proxy.writes[:3]] == [

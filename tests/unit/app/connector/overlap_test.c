@@ -1,10 +1,11 @@
-/* Which creations a plan lets overlap. The sink carries them out in the worst order. */
+/* Which steps a plan lets overlap. The sink carries them out in the worst order. */
 #include "tests/unit/app/connector/world.h"
 
 #include <stdio.h>
 
 static struct {
     struct plan_step step;
+    struct step_subject member[2];
     uint64_t *id;
 } under_way[256];
 static unsigned waiting, started;
@@ -19,7 +20,12 @@ TestSuite(plan_overlap, .init = begin, .fini = world_end, .timeout = 120);
 static bool on_start(void *context UNUSED, const struct plan_step *step, uint64_t *id)
 {
     must(waiting < ARRAY_LEN(under_way));
+    must(waiting == 0 || under_way[0].step.verb == step->verb);
     under_way[waiting].step = *step;
+    under_way[waiting].step.member = under_way[waiting].member;
+    must(step->members <= ARRAY_LEN(under_way[waiting].member));
+    for (uint32_t i = 0; i < step->members; i++)
+        under_way[waiting].member[i] = step->member[i];
     under_way[waiting++].id = id;
     started++;
     return true;
@@ -29,7 +35,8 @@ static bool on_finish(void *context)
 {
     while (waiting > 0) {
         waiting--;
-        world_write(context, &under_way[waiting].step, under_way[waiting].id);
+        uint64_t unused, *id = under_way[waiting].id;
+        world_write(context, &under_way[waiting].step, id ? id : &unused);
     }
     return true;
 }
@@ -108,6 +115,20 @@ Test(plan_overlap, of_two_groups_with_one_name_the_first_is_created_first)
     crowd("G", 70);
     copy();
     must(find("First") != RECORD_NONE && find("First") < find("Second"));
+}
+
+Test(plan_overlap, users_join_together_and_groups_are_nested_in_order)
+{
+    uint32_t outer = add("Outer", "Outer"), inner = add("Inner", "Inner");
+    records_join(&w.source, outer, inner);
+    records_join(&w.source, inner, outer);
+    crowd("u", 70);
+    records_join(&w.source, add("Sales", "Sales"), add("u0", "u0"));
+    records_join(&w.source, add("Staff", "Staff"), add("u0", "u0"));
+    copy();
+    must(started == 70 - 16 + 2);
+    must(records_find_edge(&w.directory, find("Outer"), find("Inner")) != RECORD_NONE);
+    must(records_find_edge(&w.directory, find("Sales"), find("u0")) != RECORD_NONE);
 }
 
 Test(plan_overlap, nobody_is_created_who_would_not_be_in_a_small_run)
