@@ -117,7 +117,7 @@ Test(plan_overlap, of_two_groups_with_one_name_the_first_is_created_first)
     must(find("First") != RECORD_NONE && find("First") < find("Second"));
 }
 
-Test(plan_overlap, users_join_together_and_groups_are_nested_in_order)
+Test(plan_overlap, users_join_together_and_groups_are_nested_one_at_a_time)
 {
     uint32_t outer = add("Outer", "Outer"), inner = add("Inner", "Inner");
     records_join(&w.source, outer, inner);
