@@ -10,7 +10,7 @@ from urllib.parse import urlencode
 import announcements
 import model
 from client import Client
-from file_judge import children, observe
+from file_judge import children
 from file_story import Story
 from journal import PATIENCE_S, check_marks, note, wait_until
 from scim import Object
@@ -96,7 +96,7 @@ class Uploader(Story):
         self.follow_events()
         listed = model.rows_of_lists(lambda path: self.get("/scim/v2" + path))
         model.check_rows(listed, self.rows, f"the lists of {self.name}")
-        assert observe(self.get) == self.state, f"{self.name} has changed without a file"
+        assert self.observe() == self.state, f"{self.name} has changed without a file"
         self.announced.await_agreement(self.warnings)
 
     def await_restore(self, rows: model.Rows, announced: list[announcements.State]) -> None:
@@ -111,7 +111,7 @@ class Uploader(Story):
         self.announced.begin_with(announced)
         for message in later:
             self.announced.take(message)
-        self.state = observe(self.get)
+        self.state = self.observe()
         refusal = self.refusal("file")
         assert (refusal.status, refusal.json["reason"]) == (409, "not_run"), refusal
         self.client.ask("POST", f"{self.root}/source/run", {}, (202,))

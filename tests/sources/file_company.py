@@ -202,6 +202,10 @@ class Company:
         self.exports.append(rows)
         return rows
 
+    def draw_damage(self) -> str:
+        is_large = len(self.people) >= 30
+        return self.rng.choice(SMALL_LOSSES if is_large and self.rng.random() < 0.45 else DAMAGES)
+
     def spoil(self, rows: list[Row], damage: str) -> list[Row]:
         rng = self.rng
         share = rng.choice([0.1, 0.4, 0.7, 1])
@@ -216,7 +220,7 @@ class Company:
             case "filtered":
                 return [row for row in rows if row.id not in hit]
             case "few lost":
-                lost = {row.id for row in rng.sample(rows, len(rows) // 12)}
+                lost = {row.id for row in rng.sample(rows, len(rows) // rng.randint(11, 17))}
                 return [row for row in rows if row.id not in lost]
             case "department lost":
                 name = rng.choice(self.departments)
@@ -282,7 +286,8 @@ class Company:
         return file[:length]
 
 
-DAMAGES = ["cut", "cut", "old", "old", "old", "filtered", "filtered", "renumbered", "renumbered",
+DAMAGES = ["cut", "cut", "cut", "old", "old", "old", "filtered", "renumbered", "renumbered",
            "ids lost", "groups lost", "unknown status", "accents lost", "emails shifted",
-           "column lost", "few lost", "department lost", "department lost", "team lost", "end lost",
-           "end lost", "statuses lost", "dates spoiled", "other encoding"]
+           "column lost", "end lost", "statuses lost", "dates spoiled", "other encoding"]
+#: In a small company, these people would be many anyway.
+SMALL_LOSSES = ["few lost", "few lost", "department lost", "team lost", "end lost"]

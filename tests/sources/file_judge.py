@@ -9,7 +9,7 @@ from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 
 from file_company import Company
-from file_model import Choices, Outcome, State, User, id_of, predict, read
+from file_model import Awaited, Choices, Outcome, State, User, id_of, predict, read
 from file_rows import UTC_OFFSET
 from file_sheet import Refusal, Sheet, Terms, plain
 from scim import ENTERPRISE, Object
@@ -39,7 +39,7 @@ def terms_of(memo: Object) -> Terms:
                  memo.get("names_access", False))
 
 
-def observe(get: Callable[[str], Object]) -> State:
+def observe(get: Callable[[str], Object], unhash: Callable[[str], Awaited]) -> State:
     """`get` answers a path below the directory, also with the body of a 404."""
     def user_of(one: Object) -> User:
         return User(one["displayName"], one.get("emails", [{}])[0].get("value", ""),
@@ -57,7 +57,7 @@ def observe(get: Callable[[str], Object]) -> State:
     key_of = {one["id"]: one["externalId"] for one in users}
     assert len(set(key_of.values())) == len(users), f"two users have one external ID: {key_of}"
     source, days = get("/source"), get("/source/last-days")
-    hold, waiting = set(), set()
+    hold, waiting, memo = set(), set(), json.loads(source["memo"] or "{}")
     if source.get("held"):
         held = get("/source/held")
         hold = {*((key_of[one["id"]],) for one in held["users"]),
@@ -73,7 +73,7 @@ def observe(get: Callable[[str], Object]) -> State:
                  frozenset(one["displayName"] for one in groups), frozenset(hold),
                  frozenset(waiting), last_days, frozenset(key_of[str(id)] for id in days["lapsed"]),
                  frozenset(key_of[str(id)] for id in days["last_rows"]),
-                 terms_of(json.loads(source["memo"] or "{}")))
+                 unhash(memo.get("successors", "")), terms_of(memo))
 
 
 def expect(before: State, file: bytes, today: date, choices: Choices | None) -> Outcome | Refusal:

@@ -14,6 +14,8 @@ from file_sheet import Person, Refusal, Sheet, Terms, plain
 
 #: A user is (key,), a group is ("", name), and a membership is (key, the group's name).
 Item = tuple[str, ...]
+#: These people start later with a leaver's id. Each is the leaver's key, a name and an email.
+Awaited = frozenset[tuple[str, str, str]]
 
 
 class User(NamedTuple):
@@ -36,6 +38,7 @@ class State(NamedTuple):
     last_days: dict[str, date]
     lapsed: frozenset[str]  # A last day has deactivated them, and a file may still overrule it.
     last_rows: frozenset[str]
+    awaited: Awaited
     terms: Terms
 
 
@@ -89,6 +92,7 @@ class Outcome:
     doubts: set[str] = field(default_factory=set)
     lists: dict[str, list[str]] = field(default_factory=lambda: defaultdict(list))
     skipped: int = 0
+    crowd: str = ""  # the first of the rules that hold all missing people
     statuses: dict[str, str | None] = field(default_factory=dict)
     #: For each id, this is the reason, and whether the status and the date disagree.
     without_access: dict[str, tuple[str, bool]] = field(default_factory=dict)
@@ -108,6 +112,7 @@ class Run:
         self.wanted: dict[str, User] = {}
         self.successors: dict[str, str] = {}  # the user names of those who get a used id
         self.waiting: set[tuple[str, str]] = set()
+        self.awaited: set[tuple[str, str, str]] = set()
         self.outcome = Outcome(before, skipped=self.sheet.skipped, statuses=self.sheet.statuses())
         self.lists = self.outcome.lists
 
@@ -173,7 +178,7 @@ class Run:
         return back.keys() - (open_ended if is_crowd else set())
 
     def judge(self, key: str, person: Person) -> None:
-        user = self.before.users[key]
+        user, row = self.before.users[key], person.row
         if person.is_refused:
             self.keep(key, "refused")
         elif person.is_inactive:
@@ -183,12 +188,14 @@ class Run:
                 self.deactivate(key)
             if not user.active:
                 self.exclude(person)
+        elif not user.active and (key, plain(row.name), row.email) in self.before.awaited:
+            self.replace(key, person)
         elif person.starts_later and not user.active:
             self.keep(key)
             self.exclude(person)
-        elif not self.is_same(key, person.row):
+        elif not self.is_same(key, row):
             self.follow_answer(key, person)
-        elif user.active or self.is_rehired(user, person.row) or key in self.extensions:
+        elif user.active or self.is_rehired(user, row) or key in self.extensions:
             self.copy(key, person)
         else:
             self.outcome.doubts.add("old")
@@ -203,10 +210,15 @@ class Run:
         elif self.answers[key] == "same":
             self.copy(key, person)
         else:
-            self.deactivate(key)
-            successor = f"{id_of(key)}~{int(key.partition('~')[2] or 1) + 1}"
-            self.copy(successor, person)
-            self.successors[successor] = person.row.email or person.row.id
+            self.replace(key, person)
+
+    def replace(self, key: str, person: Person) -> None:
+        self.deactivate(key)
+        successor = f"{id_of(key)}~{int(key.partition('~')[2] or 1) + 1}"
+        self.copy(successor, person)
+        self.successors[successor] = person.row.email or person.row.id
+        if person.starts_later:
+            self.awaited.add((key, plain(person.row.name), person.row.email))
 
     def find_old_leaver(self, row: Row) -> str | None:
         """A row with an unknown id may be a leaver's, and show no newer start."""
@@ -272,8 +284,11 @@ class Run:
     def find_crowds(self) -> None:
         missing, last = {key for key, in self.missing_users}, self.before.last_rows
         lacks_end = len(last) == 2 and not last & self.wanted.keys() and bool(last & missing)
-        has_many = (are_many(len(missing), len(self.active)) or
-                    exceed_turnover(len(missing), len(self.active), self.sheet.terms.every))
+        counts = len(missing), len(self.active)
+        crowds = {"many": are_many(*counts),
+                  "turnover": exceed_turnover(*counts, self.sheet.terms.every), "end": lacks_end}
+        has_many = crowds["many"] or crowds["turnover"]
+        self.outcome.crowd = next(filter(crowds.get, crowds), "")
         self.is_cut = self.sheet.is_cut or lacks_end
         self.lost_teams = whole_teams(missing, self.active)
         doubts = {"many_missing": has_many,
@@ -404,7 +419,7 @@ class Run:
             present = [active[id] for id in self.people if id in active]
             state = state._replace(last_rows=frozenset(present[-2:]))
         if self.is_attended:
-            state = state._replace(terms=self.sheet.terms._replace(
+            state = state._replace(awaited=frozenset(self.awaited), terms=self.sheet.terms._replace(
                 needs_line_end=self.sheet.has_line_end,
                 has_active_word=self.sheet.has_active_word or state.terms.has_active_word))
         return state
@@ -449,9 +464,9 @@ def set_active(state: State, keys: set[str], active: bool) -> State:
     """Whoever writes `active` settles what waits for these users. Their groups stay."""
     users = state.users | {key: state.users[key]._replace(active=active) for key in keys}
     waiting = state.waiting - {("returns" if active else "transfers", key) for key in keys}
-    after = state._replace(
-        users=users, waiting=waiting, lapsed=state.lapsed - keys,
-        hold=frozenset(one for one in state.hold if active or one[0] not in keys))
+    removed = keys & held_users(state)
+    after = state._replace(users=users, waiting=waiting, lapsed=state.lapsed - keys,
+                           hold=frozenset(one for one in state.hold if one[0] not in removed))
     has_settled = (after.hold, after.waiting) != (state.hold, state.waiting)
     if has_settled and not held_users(after) and not other_memberships(after.hold):
         return after._replace(hold=frozenset())

@@ -141,7 +141,7 @@ def run(companies, days):
 
 @pytest.mark.group("file_random/a_few_companies")
 def test_a_few_companies_agree_with_the_model(own_cluster):
-    assert run(companies=10, days=2).keys() >= {"confirmed join", "unattended leave"}
+    assert run(companies=10, days=2).keys() >= {"confirmed join", "unattended leave", "last day"}
 
 
 @pytest.mark.group("file_random/many_companies")
@@ -150,4 +150,5 @@ def test_many_companies_agree_with_the_model(own_cluster):
         "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other",
         "unattended return", "unattended held", "unattended questions", "confirmed return",
         "team", "groups", "last day", "extension", "chance kept", "approval", "approval of a part",
-        "return by hand", "overdue", "waiting transfers", "no access by last_day"}
+        "return by hand", "overdue", "waiting transfers", "no access by last_day",
+        "crowd by turnover", "crowd by end"}

@@ -8,7 +8,7 @@ from datetime import date
 
 import file_judge as judge
 import file_model as model
-from file_company import DAMAGES, Company
+from file_company import Company
 from file_model import Choices, Outcome, State
 from file_rows import TODAY
 from file_sheet import EMPTY, Refusal
@@ -26,7 +26,8 @@ class Story(ABC):
     def __init__(self, name: str, rng: random.Random) -> None:
         self.name, self.rng = name, rng
         self.company = Company(rng, f"{name}.example", TODAY)
-        self.state = self.first_state = judge.observe(self.get)
+        self.awaited: dict[str, model.Awaited] = {"": frozenset()}  # by the memo's hashes
+        self.state = self.first_state = self.observe()
         self.calendar = judge.Calendar()
         self.is_confirmed = self.is_failing = False
         self.last_read = TODAY  # the day of the last file that was not refused
@@ -50,6 +51,17 @@ class Story(ABC):
 
     def upload_without_faults(self, query: dict[str, str]) -> Answer:
         return self.upload("file", query)
+
+    def observe(self) -> State:
+        def unhash(hashes: str) -> model.Awaited:
+            """New hashes are taken for the people whom the model awaits, if they are as many."""
+            awaited = self.awaited.get(hashes)
+            if awaited is None:
+                awaited = self.awaited[hashes] = self.expected.state.awaited
+            assert len(awaited) == hashes.count(","), f"the memo has {hashes}, for {awaited}"
+            return awaited
+
+        return judge.observe(self.get, unhash)
 
     def expect(self, choices: Choices | None) -> Outcome | Refusal:
         return judge.expect(self.state, self.file, self.company.today, choices)
@@ -76,7 +88,7 @@ class Story(ABC):
             self.damage, self.file = "question open", company.file("question open")
             self.preview(self.choose({}))
         company.live()
-        self.damage = self.rng.choice(DAMAGES) if is_damaged else ""
+        self.damage = company.draw_damage() if is_damaged else ""
         self.file = company.file(self.damage)
         if self.damage == "cut":
             self.file = company.cut(self.file, self.state.terms.needs_line_end and not is_attended)
@@ -113,7 +125,7 @@ class Story(ABC):
             assert self.seen["unfinished"] < 10, f"the answer is {answer.status} {answer.json}"
             return self.send_again()
         judge.check_answer(answer.status, answer.json, expected, is_preview=False)
-        before, self.state = self.state, judge.observe(self.get)
+        before, self.state = self.state, self.observe()
         wrong = judge.differences(self.state, before, expected)
         assert not wrong, "\n".join(wrong)
         if self.choices is None:
@@ -142,6 +154,8 @@ class Story(ABC):
                           *(self.choices.answers.values() if self.choices else ()),
                           *(f"no access by {why}" for why, _ in expected.without_access.values()),
                           *(f"waiting {what}" for what, _ in self.state.waiting)])
+        self.seen.update(["awaited successor"] * len(self.state.awaited) +
+                         [f"crowd by {expected.crowd}"] * bool(expected.crowd))
         for key in before.lapsed:
             self.seen["extension" if self.state.users[key].active else
                       "chance kept" if key in self.state.lapsed else
@@ -156,7 +170,7 @@ class Story(ABC):
     def send_again(self) -> None:
         """The model goes on from whatever the interrupted run has written."""
         self.await_children()
-        before, self.state = self.state, judge.observe(self.get)
+        before, self.state = self.state, self.observe()
         is_whole = not judge.differences(self.state, before, self.expected)
         self.seen["partly written"] += self.state.users != before.users and not is_whole
         if self.choices is None:
@@ -175,7 +189,7 @@ class Story(ABC):
     def await_state(self, wanted: State) -> None:
         """The warning `source` must follow too."""
         def has_settled() -> bool:
-            self.state = judge.observe(self.get)
+            self.state = self.observe()
             wrong[:] = judge.differences(self.state, wanted, Outcome(wanted))
             wrong.extend(judge.compare({"the warning": "source" in self.warning_kinds()},
                                        {"the warning": warns}))
