@@ -45,6 +45,16 @@ static void become(struct runs_model *m, uint64_t type)
         m->source = (struct source_row){.type = type, .run = m->source.run};
 }
 
+/* A simulated hold lists its users first. */
+static bool may_approve(const struct runs_model *m, struct bytes hold)
+{
+    const struct source_row *source = &m->source;
+    bool has_users = source->items.len > 0 && source->items.at[0] != 'g';
+    return bytes_equal(hold, source->held) &&
+           (source->type != SOURCE_FILE ||
+            (has_users && m->view->counters.format >= FORMAT_DEFAULTS));
+}
+
 /* Returns true if the command must succeed. */
 static bool step(struct runs_model *m, const struct users_command *command)
 {
@@ -65,11 +75,13 @@ static bool step(struct runs_model *m, const struct users_command *command)
         if (m->is_paused)
             now->running = now->approved.len = 0;
         m->is_audited = m->is_paused || (wanted->approved.len > 0 && old.approved.len == 0);
-        now->approved = wanted->approved.len > 0 ? wanted->approved : now->approved;
+        if (wanted->approved.len > 0 && old.type != SOURCE_FILE)
+            now->approved = wanted->approved;
         return old.type != SOURCE_NONE && m->by_key &&
-               (wanted->approved.len == 0 ||
-                (old.type != SOURCE_FILE && bytes_equal(wanted->approved, old.held)));
+               (wanted->approved.len == 0 || may_approve(m, wanted->approved));
     case ADMIN_ADMIT_FILE:
+        if (wanted->is_refused != 0)
+            return old.type == SOURCE_FILE;
         return m->by_key && !m->is_paused && (old.type == SOURCE_NONE || old.type == SOURCE_FILE);
     case ADMIN_BEGIN_RUN:
         RULE(world_now, !world_now->service->is_trial, "a trial begins a run");

@@ -106,6 +106,8 @@ static void read_write(struct step *step, const struct users_command *command,
         step->written = ref_of(ITEM_USER, answer->replaced.id);
     if (answer->kind == USERS_PATCHED)
         step->written = ref_of(ITEM_USER, answer->patched.id);
+    if (command->kind == USERS_LAST_DAY && answer->kind == USERS_DONE)
+        step->written = ref_of(ITEM_USER, answer->done.id);
     if (command->kind != USERS_SCIM && command->kind != USERS_FINISH)
         return;
     if (answer->kind == USERS_SCIM_REFUSED && answer->scim_refused.refusal != SCIM_PARTS_MISSING)

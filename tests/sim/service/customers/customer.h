@@ -23,10 +23,14 @@ struct customer {
     bool is_intruder;
     /* The operation goes on here once its write has succeeded. */
     void (*then)(struct customer *customer, const struct users_answer *answer);
+    bool goes_on_when_done; /* USERS_DONE counts as a success too. */
     struct cut cut;
     uint32_t part;
     uint64_t leaver, leavers; /* the next id of a mass removal, and how many are left */
     uint64_t announced;       /* the id to withdraw */
+    struct {
+        uint64_t run, now_s, users[3];
+    } file;
     struct bytes loaded_roles;
     uint64_t loaded_own; /* a set of roles */
     bool loads_settings;
@@ -74,6 +78,9 @@ void customer_remove_many(struct customer *c);
 void customer_import_user(struct customer *c);
 void customer_read_directory(struct customer *c);
 void customer_find_person(struct customer *c);
+
+/* files.c */
+void customer_run_file(struct customer *c);
 
 /* roles.c */
 struct bytes customer_any_role(void);

@@ -42,6 +42,8 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
     /* A provider goes on with a group's members although its key was refused. */
     bool goes_on =
         result.kind == USERS_SCIM_REFUSED && result.scim_refused.refusal == SCIM_GROUP_REPLACED;
+    goes_on |= c->goes_on_when_done && result.kind == USERS_DONE;
+    c->goes_on_when_done = false;
     if (then != NULL && (goes_on || result.kind == USERS_SCIM_DONE || result.kind == USERS_OBJECT ||
                          result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND ||
                          result.kind == USERS_CREATED || result.kind == USERS_PATCHED))
@@ -120,7 +122,7 @@ static void operate(struct customer *c)
         {customer_change_domain, 16},  {customer_list_domains, 1},
         {customer_report, 14},         {customer_announce_or_withdraw, 1},
         {customer_claim_group, 3},     {customer_replace_group, 4},
-        {customer_find_person, 2},
+        {customer_find_person, 2},     {customer_run_file, 5},
     };
     uint64_t sum = 0;
     size_t i = 0;
