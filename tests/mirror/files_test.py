@@ -15,7 +15,7 @@ pytestmark = [
 ]
 
 
-def _upload(c: Customer, method: str, route: str, rows: Staff) -> dict:
+def upload(c: Customer, method: str, route: str, rows: Staff) -> dict:
     headers = bearer(new_token("write", directory=c.org))
 
     def attempt() -> dict | None:
@@ -33,10 +33,10 @@ def test_the_leaver_of_a_file_is_removed_and_confirmed(c: Customer) -> None:
     c.verify(f"{c.org}.example")
     rows = Staff(person(number, email=c.email(name))
                  for number, name in enumerate(["owner", "ann", "bob"], 1))
-    _upload(c, "PUT", "file?confirm=" + _upload(c, "POST", "preview", rows)["plan"], rows)
+    upload(c, "PUT", "file?confirm=" + upload(c, "POST", "preview", rows)["plan"], rows)
     api("PATCH", c.root, {"live": True})
     c.ends_with("owner", "ann", "bob")
 
-    _upload(c, "PUT", "file", rows.edit(3, status="Terminated"))
+    upload(c, "PUT", "file", rows.edit(3, status="Terminated"))
     c.ends_with("owner", "ann")
     wait_until(lambda: c.run() and c.is_confirmed())

@@ -140,6 +140,10 @@ Test(objects, the_largest_object_of_each_type_fits_its_answer_or_list)
             bytes -= SOURCE_ITEMS_BYTES_MAX;
         if (type == ADMIN_SOURCE) /* A source with a long memo is alone in its chunk. */
             bytes -= SOURCE_FILE_MEMO_BYTES_MAX - SOURCE_MEMO_BYTES_MAX;
+        if (type == ADMIN_SOURCE) /* So is one with the people of its hold. */
+            bytes -= 3 * SOURCE_PEOPLE_BYTES_MAX;
+        if (type == ADMIN_LAST_DAYS) /* The lists are alone in their chunk. */
+            bytes -= LAST_DAYS_BYTES_MAX + LAST_DAYS_IDS_BYTES_MAX;
         if (type == ADMIN_RULE) /* The list is alone in its chunk. */
             bytes -= RULES_BYTES_MAX;
         must(bytes <= ADMIN_BYTES_MAX);

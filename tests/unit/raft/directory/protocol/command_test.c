@@ -205,12 +205,12 @@ Test(command, an_unknown_tag_is_refused)
         at[0] = (uint8_t)tag;
         bool fits = tag == USERS_CREATE || tag == USERS_DELETE || tag == USERS_REVOKE_TOKEN ||
                     tag == USERS_RESERVE || tag == USERS_ERASE || tag == USERS_EVIDENCE ||
-                    tag == USERS_ANNOUNCE || tag == USERS_WITHDRAW || tag == USERS_LAST_DAY;
+                    tag == USERS_ANNOUNCE || tag == USERS_WITHDRAW;
         int error = fits ? 0 : -EBADMSG; /* all is empty */
         cr_assert(eq(int, users_command_decode(bytes_of(at, 10), &command), error));
         error = tag == USERS_REPLACE ? 0 : -EBADMSG;
         cr_assert(eq(int, users_command_decode(bytes_of(at, 18), &command), error));
-        error = tag == USERS_PATCH ? 0 : -EBADMSG;
+        error = tag == USERS_PATCH || tag == USERS_LAST_DAY ? 0 : -EBADMSG;
         cr_assert(eq(int, users_command_decode(bytes_of(at, 19), &command), error));
     }
     at[0] = 0;
