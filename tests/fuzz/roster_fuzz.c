@@ -86,6 +86,7 @@ static bool plan(struct records *directory)
         check(source.fault == NULL);
         records_sort(&source);
         check(doubt_reconcile(&doubt, &plan, &(struct source_reader){.confirm = on_confirm}));
+        check(effects_find(&upload.effects, &upload.review, &plan));
         plan_done(&plan);
     }
     if (is_accepted && upload.roster.is_attended)
@@ -112,8 +113,8 @@ static bool send(struct bytes file, struct bytes settings, struct records *direc
     memset(&upload, 0, offsetof(struct file_upload, summary));
     upload.is_preview = upload.roster.is_attended = settings.len == 0;
     upload.file = (struct source){copy, bytes_of(copy, file.len), .is_roster = true};
-    upload.review =
-        (struct review){&upload.roster, &upload.summary, "", "", .read_change = read_no_change};
+    upload.review = (struct review){
+        &upload.roster, &upload.summary, "", "", .successors = "", .read_change = read_no_change};
     choices_recall(&upload.choices, settings);
     upload.choices.has_last_days = true;
     check(choices_apply(&upload.choices, &upload.roster, NOW_MS, &error) == 0);
