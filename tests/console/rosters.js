@@ -166,6 +166,9 @@ export async function fileRoles() {
   await preview(plain, staffOf(40, 'Groups', () => ''));
   await has(plain, 'People lose the roles that these groups give');
   await has(plain, TICK);
+  await plain.close();
+  assert.equal((await (await newJob())(staffOf(40, 'Groups', () => ''))).state, 'held');
+  await has(page.locator('.held'), /Groups that are no longer in the file: .Editors/);
   assert.equal((await get(ACME)).groups, 2);
   await page.getByLabel(TICK).check();
   await apply(page, 'groups were updated');

@@ -3,12 +3,12 @@
 import {ask} from '../parts/api.js';
 import {inWords, quoted} from './roles/catalogue.js';
 import {button, count, counted, fold, make, named, toast, update} from '../parts/page.js';
-import {heldInWords, reviewRemovals, sourcePath} from './source.js';
+import {reviewRemovals, sourcePath} from './source.js';
 
 /**
  * @typedef {import('./source.js').Source} Source
- * @typedef {{id: string, userName: string, displayName: string}} Person
- * @typedef {Record<'users' | 'returns' | 'questions' | 'transfers', Person[] | undefined>} Lists
+ * @typedef {{id: string, userName?: string, displayName: string}} Person
+ * @typedef {Record<'users' | 'groups' | 'returns' | 'questions' | 'transfers', Person[] | undefined> & {memberships: {member: Person}[]}} Lists
  * @typedef {import('./source.js').Host & {write?: (call: import('../parts/api.js').Call) => Promise<import('../parts/api.js').Answer>}} Host
  *   `write` sends a request that changes a user, on a page that may.
  */
@@ -20,7 +20,7 @@ const REACTIVATION = {schemas: ['urn:ietf:params:scim:api:messages:2.0:PatchOp']
 /** @param {Person} person */
 const nameOf = ({id, userName, displayName}) => displayName || userName || `ID ${id}`;
 /** @param {Person} person @param {...import('../parts/page.js').Child} more */
-const itemOf = (person, ...more) => make('li', null, make('span', null, named(nameOf(person)), ' ', make('small', null, named(person.userName))), ...more);
+const itemOf = (person, ...more) => make('li', null, make('span', null, named(nameOf(person)), ' ', person.userName && make('small', null, named(person.userName))), ...more);
 /** @param {HTMLElement[]} items */
 const listOf = items => make('ul', {class: 'plain people'}, ...items);
 
@@ -57,9 +57,9 @@ function returnsOf(host, people, isUnfolded) {
     rest.length > 0 && Object.assign(fold(`${count(rest.length)} more`, listOf(rest)), {className: 'returns', open: isUnfolded}));
 }
 
-/** @param {string} title @param {Person[]} people */
-const undecidedOf = (title, people) => people.length > 0 && make('div', null,
-  make('p', null, make('b', null, `${title}: `), `${namesOf(people, people.length)}. Choose the file to decide.`),
+/** @param {Host} host @param {string} title @param {Person[]} people */
+const undecidedOf = ({isForCustomer}, title, people) => people.length > 0 && make('div', null,
+  make('p', null, make('b', null, `${title}: `), `${namesOf(people, people.length)}. ${isForCustomer ? 'Choose' : 'The customer must choose'} the file to decide.`),
   people.length > NAMED && fold(`All ${count(people.length)}`, listOf(people.map(person => itemOf(person)))));
 
 /** Returns an element that names who waits, and a function that shows a source in it. @param {Host} host */
@@ -68,13 +68,15 @@ export function heldChanges(host) {
   let seen = '';
 
   /** @param {Source} source @param {import('./source.js').Held} held @param {Lists} lists */
-  function render(source, held, {users = [], returns = [], questions = [], transfers = []}) {
+  function render(source, held, {users = [], groups = [], memberships, returns = [], questions = [], transfers = []}) {
     const hadFocus = element.contains(document.activeElement), isUnfolded = Boolean(element.querySelector('.returns[open]'));
-    const groups = held.users === 0 && heldInWords(held);
-    update(element, [held, users, returns, questions, transfers], () => [
+    // The memberships of missing people end with their removal, and so do the groups that only they are in.
+    const members = new Map(memberships.map(({member}) => [member.id, member]));
+    users.forEach(({id}) => members.delete(id));
+    update(element, [held, users, groups, [...members.keys()], returns, questions, transfers], () => [
       removalsOf(host, source, users), returnsOf(host, returns, isUnfolded),
-      undecidedOf('The ID may have passed to somebody else', questions), undecidedOf('Leaving, or only moving to another job', transfers),
-      groups && make('p', null, make('b', null, 'No longer in the file: '), `${groups}. Choose the file to decide.`)]);
+      undecidedOf(host, 'The ID may have passed to somebody else', questions), undecidedOf(host, 'Leaving, or only moving to another job', transfers),
+      undecidedOf(host, 'Would leave a group', [...members.values()]), held.users === 0 && undecidedOf(host, 'Groups that are no longer in the file', groups)]);
     element.hidden = !element.hasChildNodes();
     if (hadFocus && !element.contains(document.activeElement))
       element.focus({preventScroll: true});

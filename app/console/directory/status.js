@@ -160,7 +160,7 @@ function failureOf({info, connection: {people}, refusals = []}) {
 
 /** Returns the words for the most important cause of the state `attention`. @param {Context} context @returns {Words | undefined} */
 function doubtOf(context) {
-  const {info, connection: {state, causes}, delivery} = context, totals = totalsOf(info), isOfFile = sendsFiles(context);
+  const {info, source, connection: {state, causes}, delivery} = context, totals = totalsOf(info), isOfFile = sendsFiles(context);
   const [warning] = warningsOf(info);
   if (state === 'good')
     return undefined;
@@ -172,7 +172,7 @@ function doubtOf(context) {
     return {headline: 'Connected, but nobody is active',
       remark: `Now: ${totals}. Check ${isOfFile ? 'the statuses and dates in your file' : 'who is assigned to the application in your provider'}.`};
   if (warning?.kind === 'skipped' && isOfFile)
-    return {headline: 'Connected, but some rows were left out', explains: 'skipped',
+    return {headline: 'Connected, but some rows were left out', explains: 'skipped', hint: inPageWords(source?.error ?? ''),
       remark: `${counted(warning.users, 'row')} of the last file could not be used, and changed nothing, even for a leaver. ` +
         'Choose the file under “Send a file” to see why.'};
   if (warning)

@@ -161,7 +161,7 @@ const KINDS = {
     advice: 'Correct the last run’s error, review the removals, or verify your ownership. ' +
       'If this page asks for none of these, check that your connector is running; ' +
       'for Google Workspace, ask support. This notice ends with the next complete run.',
-    forFile: 'Choose a current file under “Send a file”, answer its questions, and apply it. If a job sends your files, check that it runs.',
+    forFile: 'Decide about the people who wait, or choose a current file under “Send a file”, and apply it. If a job sends your files, check that it runs.',
   },
   skipped: {
     mark: 'people left out', state: 'some people were left out', title: 'Some people were left out',
