@@ -1,5 +1,6 @@
 """Files that arrive together wait for their turn, and none is lost without a warning."""
 import os
+import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
@@ -58,13 +59,15 @@ def take_slot(gate, pool, rows):
     return future
 
 
+def worker():
+    return int(Path(os.environ["N"], "app.pid").read_text().split()[-1])
+
+
 def await_queued(count):
     """The worker keeps a copy in memory of each file that waits."""
-    worker = Path(os.environ["N"], "app.pid").read_text().split()[-1]
-
     def copies():
         return sum("roster" in os.path.realpath(link)
-                   for link in Path(f"/proc/{worker}/fd").iterdir())
+                   for link in Path(f"/proc/{worker()}/fd").iterdir())
 
     wait_until(lambda: copies() == count)
 
@@ -108,10 +111,9 @@ class TestTurns:
     def test_a_stopping_worker_sends_its_queue_away(self, gate, pool):
         for _ in range(3):
             take_slot(gate, pool, staff(3))
-        waiting = pool.submit(FileCustomer().upload, "preview", staff(3))
+        waiting = pool.submit(FileCustomer().upload, "preview", staff(3), port=FRONT + 1)
         await_queued(1)
-        down()
-        up()
+        os.kill(worker(), signal.SIGTERM)
         assert waiting.result().status == 503
 
 

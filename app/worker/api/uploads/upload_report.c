@@ -65,9 +65,8 @@ static void on_timer(uv_timer_t *timer)
         end_attempt(report, false);
 }
 
-static struct upload_report *start(struct service *service, struct bytes directory,
-                                   enum admin_verb verb, struct admin_source source,
-                                   struct upload_listener listener)
+static struct upload_report *start(struct service *service, struct bytes directory, uint8_t verb,
+                                   struct admin_source source, struct upload_listener listener)
 {
     struct upload_report *report = malloc(sizeof(*report));
     if (report == NULL)
