@@ -4,7 +4,7 @@ import pytest
 from file_customer import keys, listed
 from file_rows import ALL_HEADERS, UTC_OFFSET, Staff, csv_of, day, person, staff
 from file_unattended_test import holds
-from vendor import ask
+from vendor import ask, fitting
 
 WEEK = 7 * 86400
 
@@ -100,7 +100,7 @@ class TestWithoutAccess:
 
     def test_each_row_has_its_reason_and_disputed_ones_come_first(self, fir):
         for answer in fir.preview(self.ROWS), fir.confirm(self.ROWS), fir.send(self.ROWS):
-            items = answer["without_access"]
+            items = fitting("FileResult", answer)["without_access"]
             assert [(one["externalId"], one["reason"], one["disagrees"]) for one in items] == [
                 ("4", "last_day", True), ("5", "status", True), ("2", "status", False),
                 ("3", "start", False)]
@@ -124,7 +124,8 @@ class TestWithoutAccess:
 
     def test_only_a_preview_names_the_coming_last_days(self, fir):
         rows = staff(3).edit(1, end=day(9)).edit(3, end=day(0))
-        assert [(one["externalId"], one["detail"]) for one in fir.preview(rows)["last_days"]] == [
+        coming = fitting("FileResult", fir.preview(rows))["last_days"]
+        assert [(one["externalId"], one["detail"]) for one in coming] == [
             ("3", day(0).isoformat()), ("1", day(9).isoformat())]
         assert "last_days" not in fir.confirm(rows) | fir.send(rows)
 
@@ -141,7 +142,7 @@ class TestLostGroups:
     def losses(fir, answer):
         names = {one["id"]: one["displayName"] for one in fir.resources("Groups")}
         return {"|".join(sorted(names[group] for group in one["groups"])): one["people"]
-                for one in answer["group_losses"]}
+                for one in fitting("FileResult", answer)["group_losses"]}
 
     def test_emptied_cells_are_doubted_and_each_person_counts_once(self, fir):
         fir.confirm(rows := staff(9, groups="Shop").edit(1, 4, 9, groups="Shop|Admins"))
@@ -185,7 +186,7 @@ class TestReasons:
         for file, ends, starts_later in [
                 (rows.edit(2, status="Terminated").plus(heir), True, False),
                 (rows.without(2).plus(heir.but(start=day(1))), False, True)]:
-            question, = fir.preview(file)["lists"]["questions"]
+            question, = fitting("FileResult", fir.preview(file))["lists"]["questions"]
             assert (question["user"]["ends"], question["starts_later"]) == (ends, starts_later)
 
     def test_a_change_names_its_fields(self, fir):
