@@ -7,6 +7,7 @@
 """
 import json
 import sys
+import time
 import urllib.request
 
 from hooks import ADMIN, URL, Object, ask, show
@@ -42,6 +43,26 @@ def write(number: str) -> None:
     upload("PUT", f"{path}/source/file?{SETTINGS}&confirm={plan}", roster(set()))
     upload("PUT", f"{path}/source/file", roster({7}))
     assert inactive(path) == {7}
+    if ask("GET", path + "/source").get("keeps_last_days"):
+        write_last_days(f"days{number}")
+
+
+def write_last_days(name: str) -> None:
+    """The node deactivates person 1 by its last day, and person 3 by an approval."""
+    path = "/directories/" + name
+    ask("POST", "/directories", {"name": name, "match": "externalId"})
+    ids = [ask("POST", path + "/scim/v2/Users", {"userName": f"p{n}", "externalId": str(n)})["id"]
+           for n in (1, 2, 3, 4)]
+    run = ask("POST", path + "/source/runs", {"type": "file"})["run"]
+    days = [[int(ids[0]), 1], [int(ids[1]), 4_000_000_000]]
+    ask("PUT", path + "/source/last-days", {"run": run, "last_days": days})
+    hold = {"id": "a", "users": 1, "items": [ids[2]], "others": 1, "questions": [ids[3]]}
+    ask("PUT", f"{path}/source/runs/{run}", {"users": 3, "held": hold})
+    ask("POST", path + "/source/run", {"approve": "a"})
+    deadline = time.monotonic() + 60
+    while inactive(path) != {1, 3}:
+        assert time.monotonic() < deadline, "the node has not deactivated them"
+        time.sleep(0.1)
 
 
 def show_sources() -> None:
@@ -49,6 +70,11 @@ def show_sources() -> None:
         show(ask("GET", path + "/source"), "type every")
         show(ask("GET", path), "users active_users groups")
         print(sorted(inactive(path)))
+    for directory in ask("GET", "/directories"):
+        if directory["name"] in ("days1", "days2"):
+            path = "/directories/" + directory["name"]
+            show(ask("GET", path + "/source/last-days"), "last_days lapsed")
+            show(ask("GET", path + "/source")["held"], "users questions")
 
 
 def resume() -> None:
