@@ -9,6 +9,7 @@ from urllib.parse import urlencode
 
 import announcements
 import model
+from audit import ledger
 from client import Client
 from file_judge import children
 from file_story import Story
@@ -39,9 +40,11 @@ class Uploader(Story):
                                token=self.token if path else "").json
 
     def write(self, method: str, path: str, body: Object) -> None:
-        """Only the vendor may approve."""
+        is_approval = path == "/source/run"  # Only the vendor may send it.
         self.client.ask(method, self.root + path, body, (200, 202, 204), owner=self.name,
-                        token=self.token if path.startswith("/scim/") else "")
+                        token="" if is_approval else self.token)
+        if is_approval:
+            ledger.acknowledged[object()] = "source.approved", self.name
 
     def upload(self, route: str, query: dict[str, str], token: str = "") -> Answer:
         path = f"{self.root}/source/{route}" + (f"?{urlencode(query)}" if query else "")

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from file_judge import children
-from file_model import is_held
+from file_model import held_users
 from fleet import Actor, Skip, operation
 from journal import note
 from uploader import Uploader
@@ -36,11 +36,15 @@ def preview_and_confirm(a: Actor, u: Uploader) -> None:
 
 @operation("file", 2)
 def decide_what_waits(a: Actor, u: Uploader) -> None:
-    if not is_held(u.state):
-        send(u, is_attended=False, is_damaged=True)
+    for _ in range(3):
+        if not held_users(u.state):
+            send(u, is_attended=False, is_damaged=True)
+    has_removals = held_users(u.state)
     with u.explaining():
         u.decide()
     u.follow_events()
+    if not has_removals:
+        raise Skip
 
 
 @operation("file", 2)
