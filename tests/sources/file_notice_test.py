@@ -1,0 +1,20 @@
+"""People whose last day is still to come, and columns that only resemble a last day."""
+import pytest
+
+from file_customer import listed
+from file_rows import day
+
+
+def file_with(column, status="Active", end="", cell=""):
+    """Returns three people. The arguments are the cells of the first."""
+    return (f"ID,Name,Status,Last day,{column}\n1,Ann Ames,{status},{end},{cell}\n"
+            "2,Bo Berg,Active,,\n3,Cy Cole,Active,,\n")
+
+
+@pytest.mark.parametrize("column, cell", [("Leaver", "Yes"), ("Termination Notice", day(-20))])
+@pytest.mark.parametrize("status, lists", [("Resigned", {}),
+                                           ("Left on garden leave", {"refused": ["1"]})])
+def test_the_unused_columns_of_a_notice_refuse_no_file(fir, column, cell, status, lists):
+    fir.confirm(file_with(column))
+    assert listed(fir.send(file_with(column, status, day(9), cell))) == lists
+    assert fir.send(file_with(column, "Active", "", cell), 422)["unused_columns"] == [column]
