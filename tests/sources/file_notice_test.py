@@ -18,3 +18,11 @@ def test_the_unused_columns_of_a_notice_refuse_no_file(fir, column, cell, status
     fir.confirm(file_with(column))
     assert listed(fir.send(file_with(column, status, day(9), cell))) == lists
     assert fir.send(file_with(column, "Active", "", cell), 422)["unused_columns"] == [column]
+
+
+@pytest.mark.parametrize("column, status", [
+    ("Last Day of Probation", 200), ("Last day on leave", 200), ("Employee Last Day", 422)])
+def test_the_last_day_of_another_period_shows_no_leaver(fir, column, status):
+    fir.confirm(file_with(column))
+    with fir.unchanged():
+        fir.send(file_with(column, cell=day(-20)), status)
