@@ -37,6 +37,12 @@ def test_one_date_with_dots_shows_the_order_of_the_others(fir, other, joins):
     assert listed(fir.preview(rows, dates="mdy")) == {"join": joins}
 
 
+def test_a_preview_finds_that_dates_with_dots_begin_with_the_month(fir):
+    rows = [person(1, start="03.25.2015"), person(2, start="2020-03-01", end="06.01.2020")]
+    answer = fir.preview(rows)
+    assert listed(answer) == {"join": ["1"]} and answer["settings"]["dates"] == "mdy"
+
+
 def test_a_date_with_dots_does_not_contradict_the_confirmed_order(fir):
     fir.confirm(rows := staff(3), dates="dmy")
     answer = fir.send(rows.edit(1, end="03.25.2020").edit(2, end="25032020"))
