@@ -45,6 +45,13 @@ class TestStoredDays:
         assert last_days(fir) == {"2": end_of(5)}
         return rows
 
+    def test_a_held_return_gets_its_day(self, fir, rows):
+        fir.send(rows.edit(3, status="Terminated"))
+        fir.send(rows.edit(3, status="Resigned", end=day(7)))
+        assert waiting(fir) == {"returns": ["3"]}
+        ask(200, "PATCH", f"{fir.root}/users/{fir.user(3).id}", {"active": True})
+        assert last_days(fir) == {"2": end_of(5), "3": end_of(7)}
+
     def test_each_file_replaces_them(self, fir, rows):
         fir.send(rows.edit(2, end="").edit(3, end=day(0)).plus(person(10, end=day(7))))
         assert last_days(fir) == {"3": end_of(0), "10": end_of(7)}

@@ -41,7 +41,9 @@ def restart(programs: Path, customer: FileCustomer, has_risen: bool) -> None:
 @pytest.mark.usefixtures("own_cluster")
 def test_the_new_meanings_begin_when_the_format_has_risen() -> None:
     shell(f"ROLLCALL_BIN={LAST_PROGRAMS} {LAST_TREE}/deploy/local up --nodes 1 --dir $D --port $P")
-    fir, own_words, unused = FileCustomer(), FileCustomer(), FileCustomer()
+    fir, own_words, unused, early = (FileCustomer() for _ in range(4))
+    notice = early.begin(5).edit(1, status="Resigned", end=day(9))
+    assert listed(early.send(notice)) == {"leave": ["1"]}
     rows = fir.begin(5)
     own_words.confirm(in_post := staff(3, status="In post").edit(3, status=""),
                       statuses="In post=active")
@@ -57,6 +59,9 @@ def test_the_new_meanings_begin_when_the_format_has_risen() -> None:
     restart(NEW_PROGRAMS, fir, has_risen=True)
     assert listed(fir.send(rows)) == {"refused": ["2"]} and len(fir.active()) == 5
     assert unused.send(with_pay)["state"] == "done" and listed(unused.preview(with_pay)) == {}
+    with early.unchanged():
+        assert listed(early.send(notice)) == {"held": ["1"]}
+        assert early.source()["held"]["returns"] == 1
     with own_words.unchanged():
         assert listed(own_words.send(in_post)) == {"refused": ["3"]}
         assert "skipped" in own_words.warnings()

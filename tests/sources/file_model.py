@@ -411,7 +411,9 @@ class Run:
 
     def remember(self, state: State) -> State:
         active = {id_of(key): key for key, user in state.users.items() if user.active}
-        last_days = {key: day for key in active.values() if (day := self.find_last_day(key))}
+        returns = (key for kind, key in self.waiting if kind == "returns")
+        last_days = {key: day for key in (*active.values(), *returns)
+                     if (day := self.find_last_day(key))}
         lapsed = {key for key in state.lapsed
                   if not state.users[key].active and self.keeps_chance(key)}
         state = state._replace(last_days=last_days, lapsed=frozenset(lapsed))

@@ -124,6 +124,15 @@ static bool keeps_last_day(const struct review *review, const struct source_plan
     return row == RECORD_NONE || !speaks_for(review, row, user);
 }
 
+/* Returns the id of the user who gets this row's last day, or 0. */
+static uint64_t owner_of(const struct review *review, const struct source_plan *plan, uint32_t row)
+{
+    if (!review->outcomes[row].is_held_return)
+        return user_of(review, plan, row);
+    struct bytes id = bytes_of_text(review->roster->people.at[row].key);
+    return plan->directory->at[guards_find_user(&review->guards, id)].id;
+}
+
 /* Applies rule 2. `ret_days` has room for the stored days, and one for each row. */
 static uint32_t find_last_days(const struct review *review, const struct source_plan *plan,
                                struct last_day *ret_days)
@@ -137,7 +146,7 @@ static uint32_t find_last_days(const struct review *review, const struct source_
             ret_days[count++] = stored->last_days[i];
     }
     for (uint32_t i = 0; i < roster->people.count; i++) {
-        uint64_t id = roster_counts(roster, i) ? user_of(review, plan, i) : 0;
+        uint64_t id = roster_counts(roster, i) ? owner_of(review, plan, i) : 0;
         if (id == 0 || roster->rows[i].last_day == DAY_NONE)
             continue;
         uint32_t user = inventory_find_user(plan->directory, id);

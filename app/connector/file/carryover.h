@@ -6,7 +6,8 @@
  *     counts where its first row stands. A cut file leaves them as they are.
  *  2. Each user with access gets the last day of the row, and the node deactivates the user when
  *     that day has ended. The earlier day stays if the file does not speak for the user: if it has
- *     no row, or a question in which neither the name nor the email is the user's.
+ *     no row, or a question in which neither the name nor the email is the user's. A user whose
+ *     return is held gets the day too, because that may be approved before the next file.
  *  3. A user whom the node has deactivated has *lapsed*, and the next file may bring that user back
  *     (review.h). The user stays lapsed if the file is cut, or if the row is refused, is a question
  *     or lacks its id.
