@@ -26,3 +26,9 @@ def test_the_last_day_of_another_period_shows_no_leaver(fir, column, status):
     fir.confirm(file_with(column))
     with fir.unchanged():
         fir.send(file_with(column, cell=day(-20)), status)
+
+
+def test_the_last_day_worked_is_not_proposed_because_a_leave_has_one_too(fir):
+    file = file_with("Last Day Worked", "On leave", cell=day(-20))
+    assert fir.preview(file, 422)["unused_columns"] == ["Last Day Worked"]
+    assert "1" in listed(fir.preview(file, columns="ignore=Last Day Worked"))["join"]

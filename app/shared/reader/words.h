@@ -15,7 +15,7 @@
     " terminationdate termdate enddate lastday lastworkingday lastdayofwork leavingdate exitdate" \
     " employmentenddate separationdate contractenddate contractends dateofleaving dateleft"       \
     " leftdate lefton leaverdate dateoftermination dateterminated terminatedon dateofexit"        \
-    " endofemployment lastdayworked lastdayofemployment lastworkingdate lastworkday"              \
+    " endofemployment lastdayofemployment lastworkingdate lastworkday"                            \
     " austrittsdatum austritt austrittam ausgetretenam ausgeschiedenam vertragsende"              \
     " beschäftigungsende endedesarbeitsverhältnisses letzterarbeitstag datedesortie"            \
     " datededépart fechadebaja datumuitdienst "
@@ -24,7 +24,7 @@
     " endat endsat endedat endson contractend endofcontract employmentend leavedate leftat"     \
     " departuredate employeeleavedatetime validuntil validto activeuntil employeduntil expires" \
     " expiresat expireson expiredat expiry expirydate expirationdate accountexpires"            \
-    " accountexpirationdate "
+    " accountexpirationdate lastdayworked "
 
 /* Import prefers a column `Email` to these, and a roster does the opposite. */
 #define WORDS_WORK_EMAIL_COLUMNS " workcontactworkemail primaryworkemail emailprimarywork "
