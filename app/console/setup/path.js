@@ -3,6 +3,7 @@
 import {accountPages, UNMATCHED} from '../directory/accounts.js';
 import {arrivedOf, unclaimedOf} from '../directory/connection.js';
 import {attributesIn} from '../directory/profiles/declared.js';
+import {askRoles} from '../directory/roles/catalogue.js';
 import {domainEditor} from '../directory/domains.js';
 import {endingIn} from './ending.js';
 import {fileStep} from './file/file.js';
@@ -200,6 +201,13 @@ function buildDomains(host, details, link) {
   return {show, noLogin, suggest: editor.suggest};
 }
 
+/** Some links may not see what gives roles. That is then known only if there are no roles. @param {Host} host */
+function hiddenGivers({directory}) {
+  let hasNoRoles = false;
+  askRoles(directory, true).then(({ok, body}) => { hasNoRoles = ok && body.length === 0; });
+  return () => hasNoRoles ? {mapped: [], rules: []} : undefined;
+}
+
 /** Builds the sections. @param {import('./file/preview.js').Host} host @param {Link} link @param {() => Progress} progress */
 export function setupPath(host, link, progress) {
   /** @type {Details} */
@@ -208,7 +216,7 @@ export function setupPath(host, link, progress) {
   const reloadRoles = link.mayMap ? buildRoles(host, details, show) : undefined;
   const refresh = link.mayMap ? buildPeople(host, progress, details, show) : undefined;
   const domains = buildDomains(host, details, link);
-  const file = fileStep(host, progress, show, {mayMap: link.mayMap, givers: () => details.choices ?? {mapped: [], rules: []}});
+  const file = fileStep(host, progress, show, {mayMap: link.mayMap, givers: link.mayMap ? () => details.choices : hiddenGivers(host)});
   const removal = make('div', {id: 'removal', role: 'status'}), showRemoval = removalIn(removal, host.signal, progress, link.mayMap);
   const showEnding = endingIn(host, link, {removal, noLogin: domains.noLogin}), showOverview = overviewIn(host, link, domains.noLogin);
   if (!link.mayMap)

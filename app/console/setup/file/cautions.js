@@ -8,8 +8,9 @@ import {counted} from '../../parts/page.js';
  * @typedef {import('./plan.js').Plan} Plan
  * @typedef {import('../../directory/roles/mappings.js').Group} Group
  * @typedef {Pick<import('../../directory/roles/mappings.js').Choices, 'mapped' | 'rules'>} Givers are the groups and rules that give roles.
- * @typedef {{people: number, isExact: boolean, groups: Group[], byRules: number}} RoleLoss
+ * @typedef {{people: number, isExact: boolean, groups: Group[], byRules: number, unchecked: number}} RoleLoss
  *   `people` lose one of the `groups`. `byRules` counts those who get another value in an attribute that a rule reads.
+ *   If it is not known what gives roles, `unchecked` counts all whose changes could cost one.
  */
 
 /** @type {Record<string, string[] | undefined>} */
@@ -21,21 +22,34 @@ const DOUBTS = {
   groups: ['Many people leave their groups, or groups are deleted.', 'Is the column for groups complete? People lose the roles that these groups give.'],
 };
 
+/** The fields of a file that a rule can read. */
+const RULED = ['department', 'title'];
+
+/** Counts the people who may get another value in one of these fields. @param {Plan | undefined} plan @param {string[]} names */
+function changesIn(plan, names) {
+  if (!plan || names.length === 0)
+    return 0;
+  const unlisted = plan.counts.change - plan.lists.change.length;
+  return unlisted + plan.lists.change.filter(({fields = []}) => fields.some(field => names.includes(field))).length;
+}
+
+/** @param {Plan['group_losses']} losses */
+const peopleIn = losses => losses.reduce((sum, {people}) => sum + people, 0);
+
 /**
  * Counts the people who keep their access, but may lose a role.
- * @param {Plan | undefined} plan @param {Givers} givers @returns {RoleLoss}
+ * @param {Plan | undefined} plan @param {Givers | undefined} givers @returns {RoleLoss}
  */
-export function roleLossOf(plan, {mapped, rules}) {
-  const ids = new Set(mapped.map(({id}) => id));
+export function roleLossOf(plan, givers) {
+  const {mapped = [], rules = []} = givers ?? {}, ids = new Set(mapped.map(({id}) => id));
   // An entry without groups stands for all losses that did not fit into the answer.
   const losses = plan?.group_losses.filter(({groups}) => groups.length === 0 ? ids.size > 0 : groups.some(id => ids.has(id))) ?? [];
   const lost = new Set(losses.flatMap(({groups}) => groups));
   const attributes = rules.map(({attribute}) => attribute.split(':').at(-1)?.toLowerCase());
-  const changed = plan?.lists.change.filter(({fields = []}) => fields.some(field => attributes.includes(field))).length ?? 0;
-  const unlisted = plan && attributes.some(name => name === 'department' || name === 'title') ? plan.counts.change - plan.lists.change.length : 0;
   return {
-    people: losses.reduce((sum, {people}) => sum + people, 0), isExact: losses.every(({groups}) => groups.length > 0),
-    groups: mapped.filter(({id}) => lost.has(id)), byRules: changed + unlisted,
+    people: peopleIn(losses), isExact: losses.every(({groups}) => groups.length > 0), groups: mapped.filter(({id}) => lost.has(id)),
+    byRules: changesIn(plan, RULED.filter(name => attributes.includes(name))),
+    unchecked: givers ? 0 : peopleIn(plan?.group_losses ?? []) + changesIn(plan, RULED),
   };
 }
 
@@ -66,6 +80,8 @@ export function cautionsOf(plan, loss, confirmed) {
       .map(doubt => DOUBTS[doubt] ?? ['This file may be wrong.', 'Check the lists before you apply it.']),
     loss.people > 0 && lossInWords(loss),
     loss.byRules > 0 && [`Up to ${counted(loss.byRules, 'person', 'people')} may lose a role that a department or job title gives.`, 'They are listed under “Get new details”.'],
+    loss.unchecked > 0 && [`Up to ${counted(loss.unchecked, 'person', 'people')} may lose a role.`,
+      'Groups, departments and job titles can give roles. Check the lists “Leave a group” and “Get new details”.'],
     lacks('name', 'given', 'family') && ['No column is used for names.', 'People would be shown by their email or ID. Choose the names under “Columns”.'],
     unknown > 0 && [`${counted(unknown, 'status is', 'statuses are')} not understood.`, 'Such rows change nothing, even for a leaver. Choose the meaning below.'],
     lacks('active', 'blocked', 'end') && ['No column says who has left.', 'So only people who are missing from the file lose access.'],

@@ -67,8 +67,8 @@ function withoutJump(change) {
 /**
  * @param {Host} host @param {import('./dropzone.js').Chosen} file
  * @param {Record<string, string>} stored are the settings of the last confirmed file.
- * @param {{browse: () => void, discard: () => void, onChange: () => void, givers: () => import('./cautions.js').Givers}} step
- *   `onChange` is called when `plan` may have changed. `givers` has none for a link that may not see roles.
+ * @param {{browse: () => void, discard: () => void, onChange: () => void, givers: () => import('./cautions.js').Givers | undefined}} step
+ *   `onChange` is called when `plan` may have changed. `givers` returns nothing while they are not known.
  */
 export function previewOf(host, file, stored, {browse, discard, onChange, givers}) {
   /** The answer for the present choices. @type {Answer | undefined} */
@@ -117,10 +117,10 @@ export function previewOf(host, file, stored, {browse, discard, onChange, givers
     const shown = plan(), loss = roleLossOf(shown, givers()), texts = shown ? cautionsOf(shown, loss, columns.areNew() ? stored.columns : undefined) : [];
     update(totals, [shown?.counts, shown?.rows_without_id, loss.people], () => shown ? totalsOf(shown, loss.people) : []);
     update(cautions, texts, () => ranked(texts.map((text, rank) => ({rank, element: doubtInWords(text)}))));
-    const costsRoles = loss.people + loss.byRules > 0;
+    const costsRoles = loss.people + loss.byRules + loss.unchecked > 0;
     consent.hidden = !shown?.doubts.length && !costsRoles;
-    setText(statement, `This file is complete and current${costsRoles ? ', and the loss of roles is intended' : ''}`);
-    const changes = `${shown?.plan} ${loss.people} ${loss.byRules}`;
+    setText(statement, `This file is complete and current${costsRoles ? ', and any loss of roles is intended' : ''}`);
+    const changes = `${shown?.plan} ${loss.people} ${loss.byRules} ${loss.unchecked}`;
     if (changes !== agreedChanges)   // The box was ticked for other changes.
       agrees.checked = false;
     agreedChanges = changes;
