@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {at, button, dialog, get, has, isAccessible, lacks, open, openLink, send} from './browser.js';
 import {isForCustomers} from './connection.js';
-import {openStep} from './steps.js';
+import {highlighted, openStep} from './steps.js';
 import {
   ACME, activeUsers, APPLY, apply, column, CONFIRMATIONS, customerWithSample, isPreviewed, list, meaning, newCustomer, newLink, preview,
   setting, STEP, totals, without, writeTokens,
@@ -136,6 +136,27 @@ export async function fileAfterSample() {
   await has(page, 'No column is used for names');
 }
 
+export async function sampleInLiveDirectory() {
+  const page = await customerWithSample({live: true});
+  await button(page, 'Remove them').click();
+  await button(dialog(page), 'Remove the sample').click();
+  await has(page.locator('#headline'), 'Nobody is here');
+  await hasOneNotice(page);
+  assert.deepEqual(await highlighted(page), ['Choose a file']);
+
+  // The application has no roles, so a link that cannot see them needs no tick for a lost group.
+  const plain = await openLink((await send('POST', '/tokens', {name: 'plain', role: 'setup', directory: 'acme'})).url);
+  await preview(plain, staffOf(10, 'Groups,Status', id => `Staff,${id === 5 ? 'Terminated' : 'Active'}`));
+  await apply(plain, '9 people joined');
+  await has(page.locator('#headline'), 'Connected: 9 users');
+  await preview(plain, staffOf(10, 'Groups,Status', id => `${id === 1 ? '' : 'Staff'},${[5, 6].includes(id) ? 'Terminated' : 'Active'}`));
+  await apply(plain, '1 person was deactivated and groups were updated');
+
+  // A leaver who is back under another ID is named.
+  await (await newJob())(staffOf(10, 'Groups,Status', id => `Staff,${id === 5 ? 'Terminated' : 'Active'}`).replace('\n6,', '\n66,'));
+  await has(page.locator('.held'), /The ID has changed.*Person 6/);
+}
+
 export async function fileRoles() {
   await send('POST', '/roles', {name: 'editor', display_name: 'Editor'});
   const page = await newCustomer({live: true}), groupsOf = id => id <= 4 ? 'Editors|Staff' : 'Staff';
@@ -166,6 +187,13 @@ export async function fileRoles() {
   await preview(plain, staffOf(40, 'Groups', () => ''));
   await has(plain, 'People lose the roles that these groups give');
   await has(plain, TICK);
+  await preview(plain, staffOf(40, 'Groups', id => id === 1 ? 'Staff' : groupsOf(id)));
+  await has(plain, 'Up to 1 person may lose a role');
+  await button(plain, APPLY).click();
+  await has(plain.getByRole('alert'), 'Tick the box');
+  await preview(plain, staffOf(41, 'Groups', groupsOf));
+  await totals(plain, 'Get access 1');
+  await lacks(plain, TICK);
   await plain.close();
   assert.equal((await (await newJob())(staffOf(40, 'Groups', () => ''))).state, 'held');
   await has(page.locator('.held'), /Groups that are no longer in the file: .Editors/);

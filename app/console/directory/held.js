@@ -75,7 +75,7 @@ export function heldChanges(host) {
     users.forEach(({id}) => members.delete(id));
     update(element, [held, users, groups, [...members.keys()], returns, questions, transfers], () => [
       removalsOf(host, source, users), returnsOf(host, returns, isUnfolded),
-      undecidedOf(host, 'The ID may have passed to somebody else', questions), undecidedOf(host, 'Leaving, or only moving to another job', transfers),
+      undecidedOf(host, 'The ID has changed, or may have passed to somebody else', questions), undecidedOf(host, 'Leaving, or only moving to another job', transfers),
       undecidedOf(host, 'Would leave a group', [...members.values()]), held.users === 0 && undecidedOf(host, 'Groups that are no longer in the file', groups)]);
     element.hidden = !element.hasChildNodes();
     if (hadFocus && !element.contains(document.activeElement))

@@ -171,6 +171,9 @@ function doubtOf(context) {
   if (causes.includes('nobody_active'))
     return {headline: 'Connected, but nobody is active',
       remark: `Now: ${totals}. Check ${isOfFile ? 'the statuses and dates in your file' : 'who is assigned to the application in your provider'}.`};
+  // A file deletes nobody. So the customer has removed the sample, and there is no mistake to undo.
+  if (warning?.kind === 'mass_removal' && isOfFile && info.users === 0)
+    return {headline: 'Nobody is here', explains: 'mass_removal', remark: 'People arrive when you apply your file under “Send a file”.'};
   if (warning?.kind === 'skipped' && isOfFile)
     return {headline: 'Connected, but some rows were left out', explains: 'skipped', hint: inPageWords(source?.error ?? ''),
       remark: `${counted(warning.users, 'row')} of the last file could not be used, and changed nothing, even for a leaver. ` +

@@ -5,6 +5,7 @@ import {quoted} from './roles/catalogue.js';
 /** @type {[string, string][]} */
 const TERMS = [
   ['Set `manager_by` to `externalId`', 'Ask support to change that'], ['`externalId`', '“Permanent ID”'], ['`dates`', 'dates'],
+  ['Refused user ', 'Left out the row of '],
 ];
 
 /** Returns a message of the server in the page's words. @param {string} message */

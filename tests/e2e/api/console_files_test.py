@@ -29,6 +29,7 @@ STORIES = {
     "go_on_after_a_reload": "reloadDuringRun",
     "mean_what_the_administrator_says": "fileMeanings",
     "follow_the_sample": "fileAfterSample",
+    "follow_the_sample_in_a_live_directory": "sampleInLiveDirectory",
     "count_who_loses_a_role": "fileRoles",
     "name_who_waits": "whoWaits",
     "keep_ids_apart": "fileIds",

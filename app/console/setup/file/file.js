@@ -79,7 +79,7 @@ const versionOf = ({source, connection}) => JSON.stringify([source?.run, source?
 
 /**
  * @param {import('./preview.js').Host} host @param {() => Progress} progress @param {() => void} onChange must call `show`.
- * @param {{mayMap: boolean, givers: () => import('./cautions.js').Givers}} roles
+ * @param {{mayMap: boolean, givers: () => import('./cautions.js').Givers | undefined}} roles
  */
 export function fileStep(host, progress, onChange, {mayMap, givers}) {
   /** @type {ReturnType<previewOf> | undefined} */
@@ -214,7 +214,7 @@ export function fileStep(host, progress, onChange, {mayMap, givers}) {
     sample.check(own);
     showSample();
     preview?.showRisks();
-    const isNext = !own || !hasApplied && isRoutine || ['held', 'failing'].includes(own.state);
+    const isNext = !own || info.users === 0 || !hasApplied && isRoutine || ['held', 'failing'].includes(own.state);
     zone.chooser.classList.toggle('primary', isIdle && isNext);
     preview?.element.toggleAttribute('hidden', Boolean(run || fileObstacle));
     $('file-run').hidden = !run;
