@@ -1,6 +1,6 @@
 /*
- * The lists that a file source stores about its users (admin/last_days.h, admin/holds.h). They have
- * only ids and times, packed as numbers of 8 bytes.
+ * The lists that a file source stores about its users (admin/last_days.h, history/holds.h). They
+ * have only ids and times, packed as numbers of 8 bytes.
  */
 #ifndef ROLLCALL_DIRECTORY_PROTOCOL_LAST_DAYS_H
 #define ROLLCALL_DIRECTORY_PROTOCOL_LAST_DAYS_H

@@ -15,7 +15,7 @@
  * quota. That user can be reactivated only when it has shrunk, or the directory is within its
  * quota.
  */
-#include "raft/directory/admin/last_days.h"
+#include "raft/directory/history/day_lists.h"
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/document.h"
@@ -234,7 +234,7 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
         announced_end(entry, patch.id);
     if ((patch.sets & USERS_SETS_STATE) != 0) {
         unsettled_follow_decision(entry, patch.id);
-        last_days_follow_decision(entry, patch.id, (patch.sets & USERS_SETS_ACTIVE) != 0);
+        day_lists_follow_decision(entry, patch.id, (patch.sets & USERS_SETS_ACTIVE) != 0);
     }
     bool inactive = person_simple(&row.user).inactive;
     if (toggles && inactive)

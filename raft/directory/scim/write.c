@@ -11,7 +11,7 @@
  *
  * A command that changes nothing leaves the version as it was.
  */
-#include "raft/directory/admin/last_days.h"
+#include "raft/directory/history/day_lists.h"
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/document.h"
@@ -379,7 +379,7 @@ static struct users_answer write_user(struct writing *w)
     if (decides)
         unsettled_follow_decision(w->entry, ref_id(w->ref));
     if (names_active(w->command))
-        last_days_follow_decision(w->entry, ref_id(w->ref),
+        day_lists_follow_decision(w->entry, ref_id(w->ref),
                                   (w->row.user.flags & PERSON_INACTIVE) == 0);
     kept_follow_write(w->entry, w->command, ref_id(w->ref));
     return answer;

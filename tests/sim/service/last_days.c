@@ -1,7 +1,7 @@
 #include "tests/sim/service/last_days.h"
 
-#include "raft/directory/admin/last_days.h"
 #include "raft/directory/admin/sources.h"
+#include "raft/directory/history/day_lists.h"
 #include "raft/directory/protocol/event.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"

@@ -1,6 +1,7 @@
 /* The rules of last_days.h and holds.h, and those of sources.c that begin with FORMAT_DEFAULTS. */
 #include "raft/directory/admin/last_days.h"
 #include "raft/directory/admin/sources.h"
+#include "raft/directory/history/day_lists.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 #include "tests/unit/raft/directory/admin/warnings_support.h"
@@ -380,6 +381,6 @@ Test(last_days, invalid_lists_are_refused)
                                          {.list = LIST_LAST_ROWS, .entries = PACK(1, 2, 3)},
                                          {.list = LIST_APPROVED, .approver = T("a b")}};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-        must(!last_days_row_valid(&rows[i]));
-    must(last_days_row_valid(&(struct last_days_row){.entries = PACK(1, 1, 2, 1)}));
+        must(!day_lists_row_valid(&rows[i]));
+    must(day_lists_row_valid(&(struct last_days_row){.entries = PACK(1, 1, 2, 1)}));
 }

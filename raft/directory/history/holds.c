@@ -1,6 +1,4 @@
-#include "raft/directory/admin/holds.h"
-
-#include "raft/directory/admin/sources.h"
+#include "raft/directory/history/holds.h"
 
 #define STILL_HELD    "Some changes of the last file still wait for a decision."
 #define STILL_REFUSED "Some rows of the last file could not be used."
@@ -107,7 +105,9 @@ void holds_follow_user(const struct applying *entry, uint64_t id, enum hold_chan
 {
     static uint8_t buffer[SOURCE_ITEMS_BYTES_MAX + 3 * SOURCE_PEOPLE_BYTES_MAX];
     struct writer out = writer_of(buffer, sizeof(buffer));
-    struct source_row source = sources_get(entry->view, entry->directory.number);
+    struct row row = ROW(TABLE_SOURCES, source, .directory = entry->directory.number);
+    (void)view_get(entry->view, &row);
+    struct source_row source = row.source;
     if (source.type != SOURCE_FILE || source.held.len == 0)
         return;
     bool has_changed = false;

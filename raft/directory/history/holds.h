@@ -5,7 +5,7 @@
  * whose return, transfer or question waits. Its `held_others` counts whatever the removal of its
  * users does not settle: those three lists, and the memberships of other people.
  *
- *  1. An approval makes the held users due (last_days.h). It needs a complete list of them.
+ *  1. An approval makes the held users due (admin/last_days.h). It needs a complete list of them.
  *  2. A deactivation settles the user's removal, with its memberships, and its transfer. A
  *     reactivation settles its return. A deletion settles all of these, and its question.
  *  3. When no held user and no other person's membership is left, the held groups are empty. They
@@ -13,8 +13,8 @@
  *  4. The hold ends when nothing is left. One that is not itemized stays until the next file,
  *     because a question may wait in it.
  */
-#ifndef ROLLCALL_DIRECTORY_ADMIN_HOLDS_H
-#define ROLLCALL_DIRECTORY_ADMIN_HOLDS_H
+#ifndef ROLLCALL_DIRECTORY_HOLDS_H
+#define ROLLCALL_DIRECTORY_HOLDS_H
 
 #include "raft/directory/store/store_private.h"
 
