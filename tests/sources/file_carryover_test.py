@@ -5,6 +5,7 @@ import pytest
 
 from file_customer import FileCustomer, keys, listed
 from file_rows import UTC_OFFSET, Staff, csv_of, day, person, staff
+from scim import events
 from timeline import on_timeline
 from vendor import ask
 from waiting import wait_until
@@ -120,6 +121,16 @@ def test_the_next_file_brings_back_a_person_whose_contract_was_extended(_):
     answer = fir.send(rows)
     assert (answer["state"], answer["doubts"], listed(answer)["return"]) == ("done", [], ["2"])
     assert fir.user(2).active and fir.user(2).groups == {"Shop"} and stored(fir)["lapsed"] == []
+
+
+@on_timeline
+def test_one_customers_last_days_do_not_keep_anothers_waiting(_):
+    """Each has more due users than one pass of the leader deactivates."""
+    customers = [lapse(100, *range(1, 91)) for _ in range(2)]
+    yield TOMORROW
+    times = [[one["timestamp"] for one in events(later()[0].root, type="user.deactivated")[0]]
+             for later in customers]
+    assert max(map(min, times)) < min(map(max, times))
 
 
 @on_timeline

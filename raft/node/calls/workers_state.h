@@ -176,6 +176,8 @@ struct workers {
         uint64_t rank;      /* of the directory that the round has reached */
         bool has_tried;     /* That one has had an EXPIRE. */
         uint64_t news_ms, news_rank; /* as `round_ms` and `rank`, for the round of warnings */
+        uint32_t due_users;          /* the LAST_DAYs so far for the directory at `news_rank` */
+        bool has_left_due;           /* This round has passed a directory that may need more. */
     } upkeep;
     struct sender_watch {
         uint64_t up_until_ms; /* The sender counts as alive until then. */
