@@ -20,6 +20,7 @@ def test_the_first_run_in_the_new_format_stores_the_last_rows_and_days() -> None
     fir.send(rows := Staff((person(99), *rows)))
 
     restart(with_the_old_node(), fir, has_risen=False)
+    assert fir.upload("file", rows, nonsense=1).status == 400, "a job would repeat it after a 503"
     assert listed(fir.send(rows.without(1, 2, 3))) == {"held": keys(1, 2, 3)}
     assert listed(fir.send(rows := rows[:-2]))["leave"] == keys(49, 50)
 
