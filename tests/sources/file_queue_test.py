@@ -4,6 +4,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
@@ -107,6 +108,17 @@ class TestTurns:
         assert not any(future.done() for future in large)
         gate.open()
         assert [future.result().status for future in large] == [200] * 4
+
+    def test_a_waiting_file_is_applied_although_its_job_has_hung_up(self, gate, pool):
+        (c,), rows = nightly_customers(1)
+        for _ in range(3):
+            take_slot(gate, pool, staff(3))
+        job = HTTPConnection("127.0.0.1", FRONT)
+        job.request("PUT", c.root + "/source/file", csv_of(rows), c.d.bearer)
+        await_queued(1)
+        job.close()
+        gate.open()
+        wait_until(lambda: c.active() == keys(1, 3) and not c.source()["running"])
 
     def test_a_stopping_worker_sends_its_queue_away(self, gate, pool):
         for _ in range(3):
