@@ -1,6 +1,7 @@
 """A random company, and the right and damaged files that its HR system sends."""
 import itertools
 import random
+from collections import Counter
 from dataclasses import dataclass, field
 from datetime import date, timedelta
 from typing import NamedTuple
@@ -223,7 +224,8 @@ class Company:
                 lost = {row.id for row in rng.sample(rows, len(rows) // rng.randint(11, 17))}
                 return [row for row in rows if row.id not in lost]
             case "department lost":
-                name = rng.choice(self.departments)
+                sizes = Counter(one.jobs[-1].department for one in self.staff())
+                name = rng.choice([one for one in sizes if sizes[one] in (3, 4)] or [""])
                 return [row for row in rows if row.department != name]
             case "team lost":
                 name = rng.choice(self.team_names)
@@ -290,4 +292,4 @@ DAMAGES = ["cut", "cut", "cut", "old", "old", "old", "filtered", "renumbered", "
            "ids lost", "groups lost", "unknown status", "accents lost", "emails shifted",
            "column lost", "end lost", "statuses lost", "dates spoiled", "other encoding"]
 #: In a small company, these people would be many anyway.
-SMALL_LOSSES = ["few lost", "few lost", "department lost", "team lost", "end lost"]
+SMALL_LOSSES = ["few lost", "department lost"] * 2 + ["team lost", "end lost"]

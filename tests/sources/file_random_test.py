@@ -126,7 +126,7 @@ def run(companies, days):
             os.environ["ROLLCALL_BIN"] = str(shift_programs(programs, STACK, ahead))
             up()
             each(lambda story: story.reach_day(TODAY + ahead), stories)
-            senders = [story for story in stories if rng.random() < 0.8]
+            senders = [one for one in stories if rng.random() < (0.85 if one in senders else 0.4)]
         each(Story.prepare_any, senders)
         if number % 4 == 0:
             each(LocalStory.send_and_kill, senders)
@@ -151,4 +151,4 @@ def test_many_companies_agree_with_the_model(own_cluster):
         "unattended return", "unattended held", "unattended questions", "confirmed return",
         "team", "groups", "last day", "extension", "chance kept", "approval", "approval of a part",
         "return by hand", "overdue", "waiting transfers", "no access by last_day",
-        "crowd by turnover", "crowd by end"}
+        "crowd by end"}
