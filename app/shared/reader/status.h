@@ -27,8 +27,6 @@ enum import_status status_read(const struct column *column, struct bytes text);
  * those that need a last day. A roster tells these words apart itself.
  */
 enum import_status status_read_for_import(const struct column *column, struct bytes text);
-/* Returns true for a word such as `inactive`, which disables a user in any status column. */
-bool status_is_disabling_word(struct bytes text);
 /* Merges a cell's status into the row's `*status`. If the result is unknown, `why` says so. */
 void status_add(enum import_status *status, const struct column *column, struct bytes text,
                 char why[static WHY_BYTES]);

@@ -1,6 +1,6 @@
 #include "app/shared/reader/words.h"
 
-#include "app/shared/reader/status.h"
+#include "app/shared/reader/columns.h"
 
 #include <ctype.h>
 
@@ -8,7 +8,9 @@
 #define ON_LEAVE                                                                  \
     " leave onleave leaveofabsence onleaveofabsence parentalleave maternityleave" \
     " paternityleave sickleave medicalleave paidleave unpaidleave "
-#define LEAVING              " left leaver former resigned retired separated exited ausgetreten ausgeschieden "
+#define LEAVING                                             \
+    " left leaver former resigned retired separated exited" \
+    " ausgetreten ausgeschieden "
 #define INACTIVE             " exemployee deceased dismissed laidoff "
 
 #define KNOWN_WORD_BYTES_MAX 24u
@@ -32,7 +34,7 @@ enum words_status words_read_status(struct bytes text)
         bool ends_word = rest.len == 0 || ispunct(rest.at[0]) || csv_blank_len(rest) > 0;
         if (!ends_word || ispunct(words.at[len - 1]))
             continue;
-        if (status_is_disabling_word(words) || columns_is_among(words, INACTIVE))
+        if (columns_is_among(words, WORDS_DISABLED INACTIVE))
             return WORDS_INACTIVE;
         if (columns_is_among(words, LEAVING))
             return words_has_leave(rest) ? WORDS_LEAVING_OR_ON_LEAVE : WORDS_LEAVING;

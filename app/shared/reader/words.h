@@ -29,6 +29,13 @@
 /* Import prefers a column `Email` to these, and a roster does the opposite. */
 #define WORDS_WORK_EMAIL_COLUMNS " workcontactworkemail primaryworkemail emailprimarywork "
 
+/* These words disable a user in any status column. */
+#define WORDS_DISABLED                                                                            \
+    " inactive disabled deactivated suspended deprovisioned staged blocked blocksignin"           \
+    " signinblocked archived deleted terminated notactive deactive locked banned revoked"         \
+    " offboarded ldapblocked accountdisable accountdisabled inaktiv deaktiviert gesperrt inactif" \
+    " désactivé suspendu inactivo suspendido "
+
 enum words_status {
     WORDS_UNKNOWN,
     WORDS_ACTIVE,   /* such as `Hired` */

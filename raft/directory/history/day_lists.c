@@ -13,6 +13,23 @@ struct last_days_row day_lists_get(const struct state_view *view, uint64_t direc
     return row.last_days;
 }
 
+uint64_t day_lists_until_ms(const struct state_view *view, uint64_t directory)
+{
+    uint64_t until_s = day_lists_get(view, directory, LIST_DAYS).until_s;
+    return until_s != 0 ? 1000 * until_s : UINT64_MAX;
+}
+
+struct admin_object day_lists_describe(const struct state_view *view, uint64_t directory)
+{
+    struct admin_object object = admin_empty(ADMIN_LAST_DAYS);
+    struct last_days_row days = day_lists_get(view, directory, LIST_DAYS);
+    object.last_days.days = days.entries;
+    object.last_days.until_s = days.until_s;
+    object.last_days.lapsed = day_lists_get(view, directory, LIST_LAPSED).entries;
+    object.last_days.last_rows = day_lists_get(view, directory, LIST_LAST_ROWS).entries;
+    return object;
+}
+
 void day_lists_store(struct state_view *view, struct last_days_row list)
 {
     struct row row = {TABLE_LAST_DAYS, .last_days = list};

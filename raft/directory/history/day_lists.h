@@ -13,6 +13,9 @@ enum last_days_list { LIST_DAYS, LIST_LAPSED, LIST_LAST_ROWS, LIST_APPROVED, LAS
 /* An empty list has no row. */
 struct last_days_row day_lists_get(const struct state_view *view, uint64_t directory,
                                    enum last_days_list list);
+/* Returns the first last day that did not fit into the list, or UINT64_MAX. */
+uint64_t day_lists_until_ms(const struct state_view *view, uint64_t directory);
+struct admin_object day_lists_describe(const struct state_view *view, uint64_t directory);
 void day_lists_store(struct state_view *view, struct last_days_row list);
 void day_lists_drop(const struct applying *entry, enum last_days_list list, uint64_t user);
 void day_lists_forget(struct state_view *view, uint64_t directory);

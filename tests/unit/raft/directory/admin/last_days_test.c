@@ -42,7 +42,7 @@ static struct source_row stored(void)
 
 static struct admin_last_days lists(void)
 {
-    return last_days_describe(s.view, 1).last_days;
+    return day_lists_describe(s.view, 1).last_days;
 }
 
 static uint64_t begin_run(void)
