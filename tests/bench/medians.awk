@@ -12,10 +12,3 @@ function sorted(values, n,    i, j, v) {
 function median(values, n) {
     return n % 2 ? values[(n + 1) / 2] : (values[n / 2] + values[n / 2 + 1]) / 2
 }
-
-function median_of(key,    i, values) {
-    for (i = 1; i <= rounds[key]; i++)
-        values[i] = value[key, i]
-    sorted(values, rounds[key])
-    return median(values, rounds[key])
-}

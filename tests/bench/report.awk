@@ -7,7 +7,7 @@
 #   text|any text
 #   head|label|column|column…
 #   row|label|key|key…
-#   ratio|label|key|key[+key…]|>= or <=|target     of the printed medians, with the range of the rounds;
+#   ratio|label|key|key[+key…]|>= or <=|target     the median and the range of the rounds' ratios;
 #                                                  without a target where the last two are missing
 #   limit|label|key|>= or <=|target|unit           the median itself
 # A key without a value (its part failed or could not run) prints as "-" and misses its target.
@@ -35,12 +35,13 @@ function verdict(got, op, target) {
     return sprintf("MISSED by %.0f %%", 100 * (op == ">=" ? 1 - got / target : got / target - 1))
 }
 
-function judge(label, got, values, n, op, target, unit,    shown) {
+function judge(label, values, n, op, target, unit,    got, shown) {
     if (n == 0) {
         printf "  %-46s %-24s target %s %s%s: not measured\n", label, "-", op, target, unit
         return
     }
     sorted(values, n)
+    got = median(values, n)
     shown = digits(got) unit
     if (n > 1)
         shown = shown " [" digits(values[1]) ".." digits(values[n]) "]"
@@ -80,10 +81,7 @@ field[1] == "ratio" {
             sum += value[below[p], i]
         ratio[i] = sum > 0 ? value[field[3], i] / sum : 0
     }
-    sum = 0
-    for (p = 1; p <= parts; p++)
-        sum += digits(median_of(below[p]))
-    judge(field[2], sum > 0 ? digits(median_of(field[3])) / sum : 0, ratio, n, field[5], field[6], "")
+    judge(field[2], ratio, n, field[5], field[6], "")
 }
 
 field[1] == "limit" {
@@ -91,5 +89,5 @@ field[1] == "limit" {
     delete single
     for (i = 1; i <= n; i++)
         single[i] = value[field[3], i]
-    judge(field[2], median_of(field[3]), single, n, field[4], field[5], field[6])
+    judge(field[2], single, n, field[4], field[5], field[6])
 }

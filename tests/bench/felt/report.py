@@ -19,18 +19,13 @@ def rounded(figure: float) -> str:
     return f"{figure:,.0f}" if figure >= 10 else f"{figure:#.2g}"
 
 
-def printed_median(values: list[float]) -> float:
-    return float(rounded(median(values)).replace(",", ""))
-
-
 def ratio(above: list[list[float]], below: list[list[float]]) -> str:
-    """Divides two sums of printed medians, so that a reader can check the result.
+    """Returns the median and the range of the rounds' ratios.
 
-    Each inner list has one figure for each round. The range is that of the rounds' own ratios.
+    Each inner list has one figure for each round. A round's ratio divides the sums of its figures.
     """
     each = [sum(top) / sum(bottom) for top, bottom in zip(zip(*above), zip(*below))]
-    whole = sum(map(printed_median, above)) / sum(map(printed_median, below))
-    return f"{rounded(whole)} ({rounded(min(each))} to {rounded(max(each))})"
+    return f"{rounded(median(each))} ({rounded(min(each))} to {rounded(max(each))})"
 
 
 def print_row(*cells: str) -> None:

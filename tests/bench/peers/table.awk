@@ -1,12 +1,15 @@
 # Prints the tables of docs/reference/performance.md from the results, and writes the rates for plot.gnuplot to the file `plot`.
 
-# Rounds to two significant digits, because runs differ in the second one.
-function rounded(v) {
-    return sprintf("%.1e", v) + 0
+function median_of(key,    i, values) {
+    for (i = 1; i <= rounds[key]; i++)
+        values[i] = value[key, i]
+    sorted(values, rounds[key])
+    return median(values, rounds[key])
 }
 
+# Rounds to two significant digits, because runs differ in the second one.
 function short(v) {
-    v = rounded(v)
+    v = sprintf("%.1e", v) + 0
     if (v >= 1e6)
         return sprintf("%d,%03d,000", v / 1e6, v % 1e6 / 1000)
     if (v >= 1000)
@@ -14,18 +17,17 @@ function short(v) {
     return sprintf(v < 1 ? "%.2f" : v < 10 ? "%.1f" : "%.0f", v)
 }
 
-# A ratio divides the printed rates, so that a reader can check it. Its range is that of the rounds.
+# Prints the median of the rounds' ratios, because a quotient of rounded rates can lie outside their range.
 function print_ratio(label, work, peer,    ours, theirs, n, i, each) {
     ours = "peers." work ".rollcall.rate"
     theirs = "peers." work "." peer ".rate"
     for (i = 1; i <= rounds[ours] && i <= rounds[theirs]; i++)
         if (value[theirs, i] > 0)
             each[++n] = value[ours, i] / value[theirs, i]
-    if (n == 0 || median_of(theirs) == 0)
+    if (n == 0)
         return
     sorted(each, n)
-    printf "| %s | %s (%s to %s) |\n", label, short(rounded(median_of(ours)) / rounded(median_of(theirs))),
-        short(each[1]), short(each[n])
+    printf "| %s | %s (%s to %s) |\n", label, short(median(each, n)), short(each[1]), short(each[n])
 }
 
 { value[$1, ++rounds[$1]] = $2 }
@@ -62,7 +64,7 @@ END {
     print "| OpenLDAP | HTTP, SCIM, replication, unique names; it syncs each write to one disk |"
     print "| SCIMMY | replication and durability: its store is in memory |"
     print "\nRatios carry over to another machine better than rates do:\n"
-    print "| Rollcall's rate | ratio of the rates above |"
+    print "| Rollcall's rate | median and range of the rounds' ratios |"
     print "|---|---|"
     print_ratio("plain user / PostgreSQL", "plain", "postgres")
     print_ratio("plain user / etcd", "plain", "etcd")
