@@ -1,9 +1,7 @@
 // Runs the README's code, while Ann joins and leaves. There is no webhook endpoint.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { runInNewContext } from 'node:vm';
+import { readFileSync, writeFileSync } from 'node:fs';
 import pg from 'pg';
-import { Members, postgres } from 'rollcall-client';
 
 const [root, url] = process.argv.slice(2);
 const [, code] = readFileSync(`${root}/README.md`, 'utf8').match(/```js\n(.*?)```/s);
@@ -17,8 +15,10 @@ async function send(method, path, body, token) {
     return response.json();
 }
 
+// The README sends its reader to provisioning.md for the roles and the token.
 await send('POST', '/roles', { name: 'admin' });
 const { token } = await send('POST', '/tokens', { name: 'app', role: 'support' });
+Object.assign(process.env, { ROLLCALL_URL: url, ROLLCALL_TOKEN: token });
 
 // The store knows only Ann, whose roles at Acme are in `rows` while she is a member.
 const rows = new Map();
@@ -38,16 +38,14 @@ const logins = {
     setRoles: (db, org, id, old, wanted) => rows.set(id, wanted),
     removeMember: (db, org, id) => rows.delete(id),
 };
+
+// The code runs as a module, with its own imports. Only its timer is replaced, so that no step waits a minute.
 const timers = [];
-const link = await runInNewContext(`(async () => { ${code} return link; })()`, {
-    Members,
-    postgres,
-    url,
-    token,
-    pool: new pg.Pool(),
-    logins,
-    setInterval: timer => timers.push(timer),
-});
+globalThis.application = { logins, pool: new pg.Pool(), setInterval: timer => timers.push(timer) };
+const [store, main] = ['store.js', 'main.js'].map(name => new URL(name, import.meta.url));
+writeFileSync(store, 'export const { logins, pool } = application;');
+writeFileSync(main, `const { setInterval } = application;\n${code}\nexport { link };`);
+const { link } = await import(main.href);
 const [runJob] = timers;
 
 await send('POST', '/directories/acme/domains', { name: 'acme.example' });
