@@ -91,7 +91,7 @@ def alembic_keeps_the_librarys_tables() -> None:
 
 
 def test_the_guide_quotes_the_example() -> None:
-    guide = (ROOT / "docs/guides/fastapi.md").read_text()
+    guide = (ROOT / "docs/guides/fastapi.md").read_text() + (EXAMPLE / "README.md").read_text()
     excerpts = re.findall(r"```python\n# (\S+)\n(.*?)```", guide, re.S)
     assert excerpts and len(excerpts) == guide.count("```python")
     for name, excerpt in excerpts:
