@@ -199,7 +199,8 @@ class TestMaven:
             (app / "settings.xml").write_text(settings)
             return _maven("mvn -B -s settings.xml compile", app, tmp_path / "local", succeeds)
 
-        everything, *remedies = re.findall("<mirrorOf>(.*?)</mirrorOf>", GUIDE.read_text())
+        advice = GUIDE.with_name("mirror.md").read_text()
+        everything, *remedies = re.findall("<mirrorOf>(.*?)</mirrorOf>", advice)
         assert "Could not find artifact rollcall:" in compile_with(everything, succeeds=False)
         assert remedies
         for remedy in remedies:

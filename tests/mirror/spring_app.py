@@ -27,7 +27,8 @@ def _page(tree: Path) -> str:
 
 
 def block(first_line: str, tree: Path = ROOT) -> str:
-    return re.search(rf"^{re.escape(first_line)}\n(.*?)^```", _page(tree), re.M | re.S)[1]
+    pages = _page(tree) + (tree / "docs/guides/mirror.md").read_text()
+    return re.search(rf"^{re.escape(first_line)}\n(.*?)^```", pages, re.M | re.S)[1]
 
 
 def without_dependency(pom: str, name: str) -> str:
