@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.group("clients/the_test_of_the_express_guide_passes"),
 
 HERE = Path(__file__).resolve().parent
 PAGE = (HERE.parents[1] / "docs/guides/express.md").read_text()
-PROVISIONING = (HERE.parents[1] / "docs/guides/provisioning.md").read_text()
+STORE = (HERE.parents[1] / "docs/reference/store.md").read_text()
 TOOLS = HERE.parents[1] / "deploy/examples/app/node_modules"
 # What the reader's application already has. A form's field is any text.
 HOST = """
@@ -86,7 +86,7 @@ def test_the_types_fit() -> None:
 
 
 def test_the_new_column_trusts_only_emails_that_accepted_an_invitation() -> None:
-    [migration] = re.findall(r"```sql\n(ALTER .*?)```", PROVISIONING, re.S)
+    [migration] = re.findall(r"```sql\n(ALTER .*?)```", STORE, re.S)
     with postgres():
         query("""CREATE TABLE logins (id int, email text);
                  CREATE TABLE invitations (email text, accepted_by int);
