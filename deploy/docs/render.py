@@ -31,7 +31,8 @@ ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 INDEX = DOCS / "README.md"
 ROUTES = "docs/reference/routes.md"
-EXAMPLES = [ROOT / f"deploy/examples/{name}/README.md" for name in ("app", "authjs", "better-auth")]
+EXAMPLES = [ROOT / f"deploy/examples/{name}/README.md"
+            for name in ("app", "authjs", "better-auth", "fastapi")]
 OTHER_PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "tests/README.md", *EXAMPLES]
 SDK_PAGES = {ROOT / "build/reference/typescript.md": "TypeScript SDK",
              ROOT / "build/reference/python.md": "Python SDK"}
