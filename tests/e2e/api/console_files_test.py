@@ -1,4 +1,4 @@
-"""The set-up page's step "Send a file". files.js and rosters.js in tests/console have the stories."""
+"""The set-up page's step "Send a file". Its stories are in tests/console/{files,rosters}.js."""
 import json
 import os
 import subprocess
