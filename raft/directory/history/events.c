@@ -28,9 +28,9 @@ void events_add(struct applying *entry, struct event_row event)
     event.time_ms = entry->time_ms;
     event.nonce = entry->nonce;
     event.actor = entry->actor;
-    causes_set(entry, &event);
     if (is_leaver(&event))
         entry->state->leaver_sequence = event.sequence;
+    causes_set(entry, &event);
     view_add(entry->view, &(struct row){.table = TABLE_EVENTS, .event = event});
 }
 
