@@ -3,6 +3,7 @@
 #include "app/shared/reader/columns.h"
 
 #include <ctype.h>
+#include <string.h>
 
 #define ACTIVE " current hired onboarding "
 #define ON_LEAVE                                                                  \
@@ -20,7 +21,8 @@ bool words_has_leave(struct bytes text)
     for (size_t begin = 0, end = 0; end <= text.len; end++) {
         if (end < text.len && isalpha(text.at[end]))
             continue;
-        if (columns_is_among(bytes_of(text.at + begin, end - begin), " leave "))
+        struct bytes word = bytes_of(text.at + begin, end - begin);
+        if (word.len == strlen("leave") && columns_is_among(word, " leave "))
             return true;
         begin = end + 1;
     }
