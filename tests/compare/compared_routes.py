@@ -41,6 +41,12 @@ ARGUMENTS = {
 ABOUT_THE_PROGRAM = ("/openapi.json", "/metrics", "/doctor", "/cluster")
 
 
+def await_test_event(twins, endpoint):
+    """The next answer shows the test's result only if the sender has noted it by then."""
+    for side in twins.sides:
+        wait_until(lambda: "last_test" in side.ask("GET", endpoint)["body"])
+
+
 def ask_rows(twins, document, rows):
     """A lookup of a domain would race with the next row, so `domain check` stands for it."""
     for name, path, headers, body, status, *_ in rows:
@@ -48,6 +54,8 @@ def ask_rows(twins, document, rows):
             body = json.dumps(BY_NAME | json.loads(body))
         if (operation := document.operations.get(name)) and "checking" not in (body or ""):
             twins.ask(name, operation.method, path, body, headers)
+        if (name, status) == ("testWebhook", 202):
+            await_test_event(twins, path.removesuffix("/test"))
 
 
 def read_everything(twins, document, case):
