@@ -6,7 +6,7 @@
 
   <groupId>rollcall</groupId>
   <artifactId>rollcall-mirror</artifactId>
-  <version>0.14.0</version>
+  <version>0.15.0</version>
 
   <name>Rollcall mirror</name>
   <description>Makes an application's memberships follow each customer's directory in Rollcall.</description>

@@ -2,7 +2,7 @@
 
 Gem::Specification.new do |spec|
   spec.name = 'rollcall-mirror'
-  spec.version = '0.14.0'
+  spec.version = '0.15.0'
   spec.summary = "Keeps an application's members in step with its customers' SCIM directories in Rollcall."
   spec.authors = ['The Rollcall maintainers']
   spec.license = 'Apache-2.0'

@@ -22,7 +22,7 @@
     <dependency>
       <groupId>rollcall</groupId>
       <artifactId>rollcall-mirror</artifactId>
-      <version>0.14.0</version>
+      <version>0.15.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

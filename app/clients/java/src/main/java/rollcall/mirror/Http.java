@@ -36,7 +36,7 @@ final class Http {
     }
   }
 
-  private static final String VERSION = "0.14.0";
+  private static final String VERSION = "0.15.0";
 
   private final HttpClient client;
   private final String url;
