@@ -41,7 +41,7 @@ backups_minutes() {
         rm -f "$dir/wal/backed-up"
         before=$(cpu_used_ms "$node")
         ROLLCALL_BACKUP_FULL_S=$3 ROLLCALL_BACKUP_KEEP=$4 \
-            backups_timed sh -c 'deploy/backup --if-due && deploy/backup --copy' || return
+            backups_timed env -C "${tree:-.}" sh -c 'deploy/backup --if-due && deploy/backup --copy' || return
         node_ms=$((node_ms + $(cpu_used_ms "$node") - before))
         bytes=$((bytes + $(stat -c %s "$TMP/near/$(< "$dir/wal/backup-serial")")))
     done
