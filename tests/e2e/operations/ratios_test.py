@@ -5,11 +5,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(__file__).resolve().parents[3]
 PAGE = ROOT / "docs/reference/performance.md"
 RATIO = re.compile(r"([\d.]+)(?: ×)? \(([\d.]+) to ([\d.]+)\)")
-# These two divide rounded rates. Their rounds were not kept, so only a new measurement mends them.
-OUTSIDE_THEIR_RANGE = {"2.5 (2.3 to 2.4)", "0.97 (0.93 to 0.96)"}
 
 
 def _table(page, heading):
@@ -53,10 +53,15 @@ def _awk(script, *files):
 
 
 def test_each_ratio_lies_in_its_range():
-    for path, excepted in (PAGE, OUTSIDE_THEIR_RANGE), (ROOT / "README.md", set()):
-        outside = {found[0] for found in RATIO.finditer(path.read_text())
-                   if not float(found[2]) <= float(found[1]) <= float(found[3])}
-        assert outside <= excepted, path
+    for path in PAGE, ROOT / "README.md":
+        for found in RATIO.finditer(path.read_text()):
+            assert float(found[2]) <= float(found[1]) <= float(found[3]), (path, found[0])
+
+
+def test_the_figures_name_one_release():
+    releases = {release for path in (PAGE, ROOT / "README.md")
+                for release in re.findall(r"\b0\.\d+\.0\b", path.read_text())}
+    assert len(releases) == 1
 
 
 def test_the_ratios_to_other_servers_agree_with_their_rates():
@@ -76,8 +81,9 @@ def test_the_readme_repeats_the_manual():
             assert not shown or ratios[f"{work} / {server}"].endswith(f"({shown})")
 
 
-def test_the_ratios_to_polis_agree_with_their_times():
-    page = PAGE.read_text()
+@pytest.mark.parametrize("section", ["`Members`", "Checking each sign-in"])
+def test_the_ratios_to_polis_agree_with_their_times(section):
+    [page] = [one for one in PAGE.read_text().split("\n### ") if one.startswith(section)]
     for label, *ratios in _table(page, "Rollcall / Polis"):
         kind, work = label.split(" of a ")
         rows = [row[1:] for row in _table(page, "work, ms") if work in row[0]]
