@@ -7,7 +7,9 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from threading import Thread
 
 import pytest
 
@@ -26,19 +28,30 @@ STAFF, LEAVER = 40, "7"
 SILENCE_S = 300
 
 
+def command_for(url):
+    """Returns the manual's command with this URL."""
+    command, = re.findall(r"^.*curl --fail --retry .*", GUIDE.read_text(), re.M)
+    command, found = re.subn(r"https://HOST/directories/acme/source/file", f"'{url}'", command)
+    assert found == 1
+    return command
+
+
 def start_job(c, file, start_signal, query=""):
     """Starts the manual's command, which waits for the end of the descriptor `start_signal`."""
-    command, = re.findall(r"^curl --fail --retry .*", GUIDE.read_text(), re.M)
-    command, found = re.subn(r"https://HOST/directories/acme/source/file$",
-                             f"'http://127.0.0.1:{FRONT}{c.root}/source/file{query}'", command)
-    assert found == 1
+    command = command_for(f"http://127.0.0.1:{FRONT}{c.root}/source/file{query}")
     (folder := STACK / "jobs" / c.name).mkdir(parents=True)
     (folder / "people.csv").write_bytes(file)
     token = c.d.bearer["Authorization"].split()[1]
     with (folder / "output").open("w") as output:
-        return subprocess.Popen(["sh", "-c", f"read -r line; exec {command}"], cwd=folder,
+        return subprocess.Popen(["sh", "-c", f"read -r line; {command}"], cwd=folder,
                                 env={"PATH": os.environ["PATH"], "TOKEN": token},
-                                stdin=start_signal, stdout=output, stderr=output)
+                                stdin=start_signal, stdout=output, stderr=output, process_group=0)
+
+
+def end_job(job):
+    if job.poll() is None:
+        os.killpg(job.pid, signal.SIGKILL)
+    job.wait()
 
 
 def host_that_reads(c):
@@ -68,8 +81,7 @@ def play_night(customers, first_rows, restarts_at_once):
             reading_end, writing_end = os.pipe()
             jobs = [start_job(c, body, reading_end, query) for c, body, query in orders]
             for job in jobs:
-                stack.callback(job.wait)
-                stack.callback(job.kill)
+                stack.callback(end_job, job)
             os.close(reading_end)
             return jobs, lambda: os.close(writing_end)
 
@@ -111,3 +123,34 @@ def test_a_small_night_loses_no_file(own_cluster):
 @pytest.mark.group("file_night/of_200_customers")
 def test_a_full_night_loses_no_file(own_cluster):
     play_night(customers=200, first_rows=100_000, restarts_at_once=False)
+
+
+class ScriptedServer(BaseHTTPRequestHandler):
+    """Answers each file with the next of the server's `statuses`. With None, it only hangs up."""
+
+    protocol_version = "HTTP/1.1"
+
+    def do_PUT(self):
+        self.server.files.append(self.rfile.read(int(self.headers["Content-Length"])))
+        self.close_connection = True
+        if status := next(self.server.statuses, 200):
+            self.send_response(status)
+            self.send_header("Connection", "close")
+            self.end_headers()
+
+
+@pytest.mark.group("file_night/command")
+@pytest.mark.parametrize("statuses, exit_code", [
+    ([200], 0), ([503, 200], 0), ([None, 200], 0), ([None, None, 200], 0), ([None] * 3, 1),
+    ([422], 1), ([None, 401], 1)], ids=str)
+def test_the_command_repeats_a_broken_connection_and_no_refusal(tmp_path, statuses, exit_code):
+    (tmp_path / "people.csv").write_bytes(file := csv_of(staff(3)))
+    with HTTPServer(("127.0.0.1", 0), ScriptedServer) as server:
+        server.statuses, server.files = iter(statuses), []
+        Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        command = command_for(f"http://127.0.0.1:{server.server_port}/source/file")
+        # Many jobs are scripts with `set -e`, which must not end the loop.
+        job = subprocess.run(["sh", "-ec", f"sleep() {{ :; }}; {command}"], cwd=tmp_path,
+                             env={"PATH": os.environ["PATH"], "TOKEN": "token"}, timeout=60)
+        server.shutdown()
+    assert (job.returncode, server.files) == (exit_code, [file] * len(statuses))
