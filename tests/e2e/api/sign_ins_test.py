@@ -206,7 +206,7 @@ def test_only_a_providers_refusals_warn(d):
     d.send(403, "DELETE", f"/Users/{ids[0]}", None, _token("read", d)[1])
     d.send(400, "PATCH", f"/Users/{ids[1]}", bad)
     d.patch(ids[1], ("replace", "active", True))
-    _await_refusals(d, 4)
+    _await_refusals(d, 2)  # The failures of staff are only in the access log.
     same(_warning(d, "refused", "users"), [])
 
     wait_until(lambda: request("GET", "/whoami", headers=expired).status == 401)
@@ -215,7 +215,7 @@ def test_only_a_providers_refusals_warn(d):
     d.send(404, "DELETE", f"http://host{d.root * 4}/scim/v2/Users/{ids[4]}")
     same(request("DELETE", f"/scim/v2/Users/{ids[5]}", headers=d.bearer).status, 404)
     d.send(400, "PATCH", f"/Users/{ids[6]}", bad)
-    _await_refusals(d, 9)
+    _await_refusals(d, 7)
     same(_warning(d, "refused", "users", "groups"), [5, 0])
     d.delete(ids[2])
     d.patch(ids[3], ("replace", "active", True))
