@@ -7,7 +7,9 @@ from groups import Group, matches
 from schedule import git
 
 #: These groups read all files, including the other groups' tests.
-READ_EVERYTHING = ["step:@(linters|check|check-gates|check-docs|mutants)", "ci/*"]
+READ_EVERYTHING = ["step:@(linters|check|check-gates|check-docs|mutant|mutants)", "ci/*"]
+#: Only those groups read a file with this suffix.
+MUTANT = ".mutant"
 #: These files decide whether a group runs and whether its skips count, but not what it finds.
 DECIDE_NO_RESULT = ["tests/schedule", "tests/gate-base", ".ci/skips"]
 #: These groups consist of C, and do not read the files that follow.
@@ -56,5 +58,5 @@ def inputs_of(group: Group, files: list[str]) -> list[str]:
         files = list(filter(_is_read_in_c, files))
     own = tuple(group.files)
     return [file for file in files
-            if file not in DECIDE_NO_RESULT
+            if file not in DECIDE_NO_RESULT and not file.endswith(MUTANT)
             and (readers_of(file) is None or any(one.startswith(own) for one in readers_of(file)))]

@@ -47,6 +47,8 @@ tests/schema/ schema.txt
 """
 #: This stands for pytest, which finds no group.
 PYTEST = "import sys\nopen(sys.argv[-2].partition('=')[2], 'w').write('{}')\n"
+READ_EVERYTHING = {"step:linters", "step:check", "step:check-gates", "step:check-docs",
+                   "step:mutant", "step:mutants"}
 EXPECTED_SKIP = "  SKIP  failover/nothing_at_all: only beside the figures of make failover"
 
 
@@ -323,10 +325,15 @@ def test_a_repaired_test_is_repeated_with_what_reads_its_file(ci):
     ci.write("tests/e2e/scim_test.c", "repaired")
     ci.commit()
     output = ci.run(".ci/release")
-    assert named("OK", output) == {"scim/patches", "mirror/lives", "step:linters", "step:check",
-                                   "step:check-gates", "step:check-docs", "step:mutants"}
+    assert named("OK", output) == {"scim/patches", "mirror/lives", *READ_EVERYTHING}
     assert f"  KEPT  feed/storms: 1 passed at {before}\n" in output
     assert not named("FLAKY", output)
+
+
+def test_a_repaired_mutant_repeats_only_the_steps_that_read_it(ci):
+    ci.run(".ci/release")
+    ci.write("tests/mutants/raft/lost.mutant", "repaired")
+    assert named("OK", ci.run(".ci/release")) == READ_EVERYTHING
 
 
 @pytest.mark.parametrize("file, kept", [("docs/picture.png", {"unit:map/*", "sim/quick"}),
