@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { compileFunction } from 'node:vm';
 import { declareClassPlugin, PluginKind } from '@stryker-mutator/api/plugin';
 import { DryRunStatus, MutantRunStatus, TestStatus } from '@stryker-mutator/api/test-runner';
-import { runCase } from './run-case.js'; // The script `run` copies it from the library's tests.
+import { runCase, runTieCase } from './run-case.js'; // The script `run` copies it from the library's tests.
 
 const require = createRequire(import.meta.url);
 const stryker = (globalThis.__stryker__ ??= {});
@@ -37,7 +37,9 @@ function load(path, modules = new Map()) {
 }
 
 function loadRules() {
-    return load(resolve('src/rules/decide.ts'));
+    const modules = new Map();
+    const { decide } = load(resolve('src/rules/decide.ts'), modules);
+    return { decide, ties: load(resolve('src/rules/ties.ts'), modules) };
 }
 
 /** Compares like `deepStrictEqual`, but spends no time on describing the difference. */
@@ -47,6 +49,12 @@ function quietEqual(actual, expected) {
 
 class CaseRunner {
     file = JSON.parse(readFileSync('cases.json', 'utf8'));
+    cases = [...this.file.cases, ...this.file.ties];
+
+    run(rules, testCase, equal) {
+        if (testCase.steps) runCase(rules.decide, this.file, testCase, equal);
+        else runTieCase(rules.ties, this.file, testCase, equal);
+    }
 
     capabilities() {
         return { reloadEnvironment: true };
@@ -55,11 +63,11 @@ class CaseRunner {
     /** Runs all cases without a mutant, and records which mutants each case reaches. */
     async dryRun() {
         const rules = loadRules();
-        const tests = this.file.cases.map((testCase, index) => {
+        const tests = this.cases.map((testCase, index) => {
             const test = { id: String(index), name: testCase.name, timeSpentMs: 0 };
             stryker.currentTestId = test.id;
             try {
-                runCase(rules.decide, this.file, testCase, deepStrictEqual);
+                this.run(rules, testCase, deepStrictEqual);
                 return { ...test, status: TestStatus.Success };
             } catch (error) {
                 return { ...test, status: TestStatus.Failed, failureMessage: String(error) };
@@ -69,14 +77,14 @@ class CaseRunner {
     }
 
     /** Runs the cases that reach a mutant until one fails. An endless loop throws at `hitLimit`. */
-    async mutantRun({ activeMutant, hitLimit, testFilter = Object.keys(this.file.cases) }) {
+    async mutantRun({ activeMutant, hitLimit, testFilter = Object.keys(this.cases) }) {
         Object.assign(stryker, { activeMutant: activeMutant.id, hitCount: 0, hitLimit });
         let nrOfTests = 0;
         try {
             const rules = loadRules();
             for (const id of testFilter) {
                 nrOfTests++;
-                runCase(rules.decide, this.file, this.file.cases[id], quietEqual);
+                this.run(rules, this.cases[id], quietEqual);
             }
             return { status: MutantRunStatus.Survived, nrOfTests };
         } catch (error) {

@@ -4,6 +4,7 @@ import json
 import sqlite3
 from contextlib import closing
 from copy import deepcopy
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -12,6 +13,7 @@ from rollcall_client import SCHEMA
 from rollcall_client.rules import Account, Customer, decide, messages, steps
 from rollcall_client.rules.messages import Json
 from rollcall_client.rules.records import stored_form
+from rollcall_client.rules.ties import People, Tie, Unmatched, has_left, with_leavers
 from rollcall_client.storage.scope import load_scope
 from rollcall_client.storage.drivers import open_sql
 from rollcall_client.storage.store import Store
@@ -129,3 +131,31 @@ def run_case(case: Json) -> list[Json]:
 @pytest.mark.parametrize("case", FILE["cases"], ids=lambda case: case["name"])
 def test_case(case: Json) -> None:
     assert run_case(case), "The case has no steps."
+
+
+@pytest.mark.parametrize("case", FILE["ties"], ids=lambda case: case["name"])
+def test_tie(case: Json) -> None:
+    customer = Customer(**FILE["customer"] | case.get("customer", {}))
+    member = Unmatched(**FILE["member"] | case.get("member", {}))
+    expected = case["expect"]
+
+    def hash_of(text: str | None) -> str | None:
+        return sha256(f"{customer.name} {text}".encode()).hexdigest() if text else None
+
+    def tie_of(tie: Json) -> Tie:
+        hashes = hash_of(tie.get("key")), hash_of(tie.get("email"))
+        return Tie(member.login, tie.get("user_id"), *hashes)
+
+    people = [*map(messages.parse_answer, case["people"])]
+    leavers = [*map(messages.parse_answer, case.get("leavers", []))]
+    listed = case.get("active", [one for one in case["people"] if one["user"]["active"]])
+    stored = tie_of(case.get("tie", {}))
+    known = People(customer, with_leavers(people, leavers))
+    active = People(customer, map(messages.parse_answer, listed))
+    found = known.follow_or_find_leaver(member, stored)
+    assert known.follow(member, stored) == tie_of(expected["tie"])
+    assert found == tie_of(expected.get("with_leaver", expected["tie"]))
+    assert known.is_deactivated(member, found) == expected.get("deactivated", False)
+    assert has_left(member, stored, known, active) == expected.get("left", False)
+    if "nobody" in expected:
+        assert known.tie_to_nobody(member) == tie_of(expected["nobody"])

@@ -1,4 +1,5 @@
 // Runs one case of cases.json. The README beside that file has the format.
+import { createHash } from 'node:crypto';
 
 /** Freezes a value recursively, so that `decide` throws if it tries to modify its arguments. */
 function freeze(value) {
@@ -55,4 +56,33 @@ export function runCase(decide, defaults, testCase, equal) {
       );
     }
   }
+}
+
+/** Runs one case of the list `ties`. `rules` is the module rules/ties. */
+export function runTieCase(rules, defaults, testCase, equal) {
+  const { people, leavers = [], expect } = freeze(testCase);
+  const customer = { ...defaults.customer, ...testCase.customer };
+  const { has_user: hasUser, ...fields } = { ...defaults.member, ...testCase.member };
+  const member = { ...fields, hasUser };
+  const hash = (text) =>
+    text ? createHash('sha256').update(`${customer.name} ${text}`).digest('hex') : null;
+  const tieOf = ({ user_id = null, key, email }) => ({
+    login: member.login,
+    user_id,
+    key_hash: hash(key),
+    email_hash: hash(email),
+  });
+
+  const stored = testCase.tie ? tieOf(testCase.tie) : rules.blankTie(member.login);
+  const known = new rules.People(customer, rules.withLeavers(people, leavers));
+  const active = new rules.People(
+    customer,
+    testCase.active ?? people.filter(({ user }) => user.active),
+  );
+  const found = known.followOrFindLeaver(member, stored);
+  equal(known.follow(member, stored), tieOf(expect.tie));
+  equal(found, tieOf(expect.with_leaver ?? expect.tie));
+  equal(known.isDeactivated(member, found), expect.deactivated ?? false);
+  equal(rules.hasLeft(member, stored, known, active), expect.left ?? false);
+  if (expect.nobody) equal(known.tieToNobody(member), tieOf(expect.nobody));
 }
