@@ -45,6 +45,8 @@ def test_the_manuals_example_runs(language: str, run: Run) -> None:
 def test_an_applications_tests_pass(language: str, run: Run) -> None:
     tests = ROOT / "app/clients" / language / "tests"
     if language == "python":
+        for module in "shop.py", "login_store.py":
+            shutil.copy(tests / module, ".")
         run("-m", "pytest", "-q", shutil.copy(tests / "test_fake.py", "."))
     else:
         run(shutil.copy(tests / "fake.test.cjs", "."))
