@@ -1,7 +1,8 @@
 """Opens the stored tables of `Members`, and upgrades the library under the last release's guide.
 
 Cy, Dee and Eve each have a second login, whose email is their userName. A comparison has seen Cy's.
-Dee is deactivated and Eve is deleted before any has seen theirs, and then the library changes."""
+Dee is deactivated and Eve is deleted before any has seen theirs, and then the library changes.
+The last release keeps those two logins until its job runs, and this tree's webhook removes them."""
 import pytest
 
 from needs import LAST_RELEASE
@@ -53,7 +54,7 @@ class _Customer:
     def members(self):
         return _by_name(members(self.org))
 
-    def fill(self):
+    def fill(self, library):
         domain = f"{self.org}.example"
         self.invite("owner", "owner")
         for name in "ann", "bob", "forgotten":
@@ -82,7 +83,7 @@ class _Customer:
         self.invite("eve2")
         self.change("dee", "active", False)
         self.scim(204, "DELETE", f"Users/{self.users['eve']}")
-        same(self.members(), UNSETTLED)
+        same(self.members(), UNSETTLED if library == "old" else SETTLED)
 
 
 def _by_name(by_email):
@@ -116,7 +117,7 @@ def _hand_over(guide, org, first, second):
     customer = _Customer(org)
     with serving(guide, first):
         _deliver(True)
-        customer.fill()
+        customer.fill(first)
     with serving(guide, second):
         _settle(guide, org)
         customer.connect()
@@ -147,7 +148,7 @@ def the_released_library_continues_on_the_new_rows(guide):
 def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide):
     customer = _Customer("ash")
     with serving(guide, "new"):
-        customer.fill()
+        customer.fill("new")
         _settle(guide, "ash")
         _deliver(False)
         for name in "ann", "joiner":
@@ -202,7 +203,7 @@ def write_released_tables(own_cluster, framework: str) -> None:
     with deployed(guide, "old"):
         with serving(guide, "old"):
             _deliver(True)
-            _Customer("birch").fill()
+            _Customer("birch").fill("old")
         record_tables(guide.language, LAST_RELEASE)
         rows = "\n".join([*query(APPLICATION_ROWS), ""])
         (RELEASED / LAST_RELEASE / "members.sql").write_text(rows)
