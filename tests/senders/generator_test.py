@@ -20,7 +20,7 @@ GENERATOR = "openapi-generator-cli.jar"
 # The generator selects an inline schema by this name, and calls its class InlineObject.
 CHANGES_IN_VIEW = "inline_object"
 MODELS = f"""
-    Events EventBase EventData EventUser EventGroup DirectoryWarning
+    Events EventBase EventData EventData_cause EventUser EventGroup DirectoryWarning
     Changes UserChanged UserDeleted User ScimChanges ScimChange {CHANGES_IN_VIEW}
 """.split()
 
