@@ -163,7 +163,7 @@ export async function internationalDomain() {
 async function buttonsFor(role, directory) {
   const {token} = await send('POST', '/tokens', {name: role, role, directory}), page = await open({hash: 'directories/acme'});
   await button(page, 'Sign in').click();
-  await dialog(page).getByLabel('Token').fill(token);
+  await dialog(page).getByRole('textbox', {name: 'Token'}).fill(token);
   await button(dialog(page), 'Sign in').click();
   await has(page, `Signed in as ${role} (${role}`);
   await go(page, 'Users');
@@ -210,7 +210,7 @@ export async function staffDomains() {
 
   await page.route('**/holders', route => route.fulfill({status: 500}), {times: 1});
   await button(page, 'Verify acme.test').click();
-  await has(page, 'The other holders cannot be read');
+  await has(page, 'It is not known who else has verified this domain');
   await button(page, 'Verify acme.test').click();
   await has(dialog(page), 'No other directory has verified it');
   await button(page, 'Verify the domain').click();
