@@ -346,10 +346,11 @@ def test_any_other_file_is_an_input(ci, file, kept):
     assert named("KEPT", output) & {"unit:map/*", "sim/quick", "scim/patches"} == kept
 
 
-def test_a_skip_that_is_listed_later_repeats_nothing(ci):
+def test_a_skip_that_is_listed_later_repeats_no_test(ci):
     ci.run(".ci/release server", 1, WHEN="scim/*", THEN="echo '  SKIP  a'")
     ci.write(".ci/skips", "scim/patches: a\n")
-    assert not named("OK", ci.run(".ci/release server"))
+    output = ci.run(".ci/release server")
+    assert "scim/patches" in named("KEPT", output) and named("OK", output) <= READ_EVERYTHING
 
 
 def test_a_result_holds_only_for_its_script_seed_and_commit(ci):
