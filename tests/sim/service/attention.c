@@ -114,6 +114,11 @@ static void check_source(const struct state_view *view, const struct attention_m
     bool has_skipped = source.refused > 0, fails = source.error.len > 0 && !has_skipped;
     bool is_blocked =
         source.type == SOURCE_FILE && directory_connection(view, model->number).block != 0;
+    /* A file's run is lost some time after its renewal. If a clock has jumped back, that can be
+     * earlier than the end of the previous run. */
+    bool is_reading = source.type == SOURCE_FILE && source.running != 0;
+    bool is_behind = is_reading && source.renewed_ms < source.run_ms;
+    uint64_t heard_ms = is_behind ? source.renewed_ms : source.run_ms;
     if (is_owed)
         RULE(world_now,
              WARNING_STANDS(*shown, WARNING_SOURCE,
@@ -122,7 +127,7 @@ static void check_source(const struct state_view *view, const struct attention_m
     else
         RULE(world_now,
              (model->until_ms[WARNING_SOURCE] != 0) == (is_connected || is_awaited) &&
-                 (model->from_ms[WARNING_SOURCE] > source.run_ms) ==
+                 (model->from_ms[WARNING_SOURCE] > heard_ms) ==
                      (is_connected && !fails && !is_blocked && source.held.len == 0),
              "`source` is wrong");
     RULE(world_now, fails || (model->until_ms[WARNING_SKIPPED] != 0) == has_skipped,
