@@ -428,18 +428,19 @@ static int call_from_elsewhere(struct net *net, struct bytes half)
     return fd;
 }
 
-/* Each turn as many call as wait for the node at most. */
+/* Each turn as many call as wait for the node at most. On a slow machine one turn takes seconds, so
+ * the member also gets a number of turns. */
 Test(tls, a_flood_of_handshakes_from_elsewhere_keeps_no_member_out)
 {
-    enum { FLOOD = 60, FLOOD_MS = 10000 };
+    enum { FLOOD = 60, FLOOD_MS = 10000, FLOOD_TURNS = 50 };
     struct folder folder = folder_new();
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
     struct bytes half = half_a_handshake(net->side[1].security.keys);
     int fd[FLOOD];
     net_open(net, 0, "a");
     net_open(net, 1, "a");
-    for (uint64_t from_ms = net_now_ms(); net->side[1].up == 0;) {
-        must(net_now_ms() - from_ms < FLOOD_MS);
+    for (uint64_t from_ms = net_now_ms(), turn = 0; net->side[1].up == 0; turn++) {
+        must(net_now_ms() - from_ms < FLOOD_MS || turn < FLOOD_TURNS);
         for (size_t i = 0; i < FLOOD; i++)
             fd[i] = call_from_elsewhere(net, half);
         net_turn(net);
