@@ -1,5 +1,7 @@
 """The plain stories: two customers of one application connect, go live, and disconnect."""
 from collections import Counter
+from functools import partial
+from itertools import product
 
 from world import World
 
@@ -104,7 +106,17 @@ class ConsultantStory(Story):
         customer.compare()
 
 
-class SecondLoginStory(Story):
+class ScriptedStory(Story):
+    def _hire(self, customer: Customer) -> Employee:
+        name = f"consultant{next(self.numbers)}"
+        employee = Employee(customer.provider.person(name, f"{name}@mail.example"))
+        customer.model.staff.append(employee)
+        customer.provider.join(employee.person)
+        customer.deliver()
+        return employee
+
+
+class SecondLoginStory(ScriptedStory):
     """People leave with two logins, in the rehearsal and live, with and without a comparison."""
 
     def _take_steps(self) -> None:
@@ -143,14 +155,6 @@ class SecondLoginStory(Story):
         customer.add_member(waiting.email, "member")
         customer.compare()
 
-    def _hire(self, customer: Customer) -> Employee:
-        name = f"consultant{next(self.numbers)}"
-        employee = Employee(customer.provider.person(name, f"{name}@mail.example"))
-        customer.model.staff.append(employee)
-        customer.provider.join(employee.person)
-        customer.deliver()
-        return employee
-
     def _hire_with_two_logins(self, customer: Customer) -> Employee:
         employee = self._hire(customer)
         customer.add_member(employee.email, "member")
@@ -158,3 +162,55 @@ class SecondLoginStory(Story):
         customer.deliver()
         customer.add_member(employee.email, "member")
         return employee
+
+
+class HandoverStory(ScriptedStory):
+    """The application moves a person to a former member's login, whose email that person has now.
+
+    It invites the one login and removes the other. A comparison cannot see which came first.
+    """
+
+    def _take_steps(self) -> None:
+        customer = self.customers[0]
+        customer.kind, customer.variants = "entra", []
+        customer.connect()
+        customer.go_live()
+        for has_left, invites_first in product([True, False], repeat=2):
+            email = self._vacate_login(customer, has_left)
+            heir = self._hire_member(customer)
+            self._rename(customer, heir, email)
+            steps = [partial(customer.remove_member, customer.model.member_of(heir)),
+                     partial(customer.add_member, email, "member")]
+            for step in reversed(steps) if invites_first else steps:
+                step()
+            customer.compare()
+            customer.leave(heir)
+
+        # While the person keeps the own login, the other one is still the leaver's.
+        email = self._vacate_login(customer, has_left=True)
+        self._rename(customer, self._hire_member(customer), email)
+        customer.add_member(email, "member")
+        customer.compare()
+
+    def _vacate_login(self, customer: Customer, has_left: bool) -> str:
+        """Returns the email of a login whose person has left, or was renamed and removed."""
+        employee = self._hire_member(customer)
+        email = employee.email
+        if has_left:
+            customer.leave(employee)
+        else:
+            self._rename(customer, employee, f"renamed-{email}")
+            customer.remove_member(customer.model.member_of(employee))
+        customer.compare()
+        return email
+
+    def _hire_member(self, customer: Customer) -> Employee:
+        employee = self._hire(customer)
+        customer.add_member(employee.email, "member")
+        customer.compare()
+        return employee
+
+    def _rename(self, customer: Customer, employee: Employee, email: str) -> None:
+        customer.note("rename", employee, email)
+        customer.provider.rename(employee.person, email)
+        customer.deliver()
