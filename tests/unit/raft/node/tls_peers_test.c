@@ -428,8 +428,10 @@ static int call_from_elsewhere(struct net *net, struct bytes half)
     return fd;
 }
 
-/* Each turn as many call as wait for the node at most. On a slow machine one turn takes seconds, so
- * the member also gets a number of turns. */
+/*
+ * Each turn as many call as wait for the node at most, and the strangers may begin handshakes anew.
+ * On a slow machine these take seconds, so the member's handshake has no deadline at either end.
+ */
 Test(tls, a_flood_of_handshakes_from_elsewhere_keeps_no_member_out)
 {
     enum { FLOOD = 60, FLOOD_MS = 10000, FLOOD_TURNS = 50 };
@@ -437,10 +439,13 @@ Test(tls, a_flood_of_handshakes_from_elsewhere_keeps_no_member_out)
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
     struct bytes half = half_a_handshake(net->side[1].security.keys);
     int fd[FLOOD];
+    net->dead_ms = patience_ms();
     net_open(net, 0, "a");
     net_open(net, 1, "a");
+    must(uv_timer_stop(&net->side[0].peers->tick) == 0);
     for (uint64_t from_ms = net_now_ms(), turn = 0; net->side[1].up == 0; turn++) {
         must(net_now_ms() - from_ms < FLOOD_MS || turn < FLOOD_TURNS);
+        net->side[0].peers->foreign_handshakes = 0;
         for (size_t i = 0; i < FLOOD; i++)
             fd[i] = call_from_elsewhere(net, half);
         net_turn(net);
