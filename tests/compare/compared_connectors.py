@@ -19,6 +19,14 @@ def copy_workspace(twins, google, name, **job):
                    relations=[{"type": "manager", "value": workspace.address("ben")}])
     workspace.group("staff", "ada", "cy")
 
+    def connect(side):
+        answer = side.ask("PUT", source, {"type": "google", "admin": workspace.admin})
+        body = answer["body"]
+        workspace.prove(body["proof"])
+        # The daemon may take the requested run before the worker reads the source for its answer.
+        body["requested"] |= body.pop("running")
+        return answer
+
     def await_run(side):
         def ended():
             found = side.ask("GET", source)["body"]
@@ -29,8 +37,7 @@ def copy_workspace(twins, google, name, **job):
 
     provider = twins.directory(name, name, match="externalId")
     with google.lock:  # The first runs wait for the aliases.
-        for answer in twins.ask(name, "PUT", source, {"type": "google", "admin": workspace.admin}):
-            workspace.prove(answer["body"]["proof"])
+        twins.both(f"{name}: PUT {source}", connect)
     twins.both(f"first run of {name}", await_run)
     write_every_attribute(twins, name, provider)
     workspace.update("cy", suspended=True)
