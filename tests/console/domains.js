@@ -162,6 +162,7 @@ export async function internationalDomain() {
 
 async function buttonsFor(role, directory) {
   const {token} = await send('POST', '/tokens', {name: role, role, directory}), page = await open({hash: 'directories/acme'});
+  await has(page.locator('#domains'), 'acme.test');   // Showing a page closes every dialog.
   await button(page, 'Sign in').click();
   await dialog(page).getByRole('textbox', {name: 'Token'}).fill(token);
   await button(dialog(page), 'Sign in').click();

@@ -22,6 +22,7 @@ async function zeta() {
 // Opens the first page with a new token. From then on, a request that the token may not make fails the story.
 export async function openAs(role, base) {
   const {token} = await send('POST', '/tokens', {name: 'sam', role}), page = await open({base, hash: 'nowhere'});
+  await page.locator('#view h1').waitFor();   // Showing a page closes every dialog.
   // A host that demands a token opens the dialog itself, which then covers the button.
   await page.locator('#token-open').dispatchEvent('click');
   await field(page, 'Token').fill(token);
