@@ -1,27 +1,20 @@
 """The fixtures and marks that all tests in Python share. README.md shows how to use them."""
-import json
 import os
 import re
 import signal
 import subprocess
 import sys
-from contextlib import chdir
-from fnmatch import fnmatch
+from contextlib import chdir, suppress
 from unittest.mock import patch
 
 import pytest
 
 import local_stack
-from needs import NEEDS, is_met, lift_user_limits
+from needs import NEEDS, Unprepared, lift_user_limits, why_missing
 
 pytest.register_assert_rewrite("file_customer", "harness", "scim")
 lift_user_limits()
 local_stack.reserve()  # Modules read the port and the folder when they are imported.
-
-
-def pytest_addoption(parser):
-    parser.addoption("--group", help="run only the tests of this group")
-    parser.addoption("--list-groups", metavar="FILE", help="write each group's files and needs")
 
 
 def pytest_configure():
@@ -31,14 +24,6 @@ def pytest_configure():
 
 def pytest_unconfigure():
     local_stack.release()
-
-
-def group_of(item):
-    mark = item.get_closest_marker("group")
-    if not mark:
-        return f"{item.path.stem.removesuffix('_test')}/all"
-    parameters = item.callspec.params if hasattr(item, "callspec") else {}
-    return mark.args[0].format(**parameters).replace(".", "_")
 
 
 def needs_of(item):
@@ -63,41 +48,29 @@ def wrong_marks(item):
         yield "the mark `cluster` takes only keywords, such as nodes=3."
 
 
-def pytest_collection_modifyitems(config, items):
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(items):
     if faults := [f"{item.nodeid}: {fault}" for item in items for fault in wrong_marks(item)]:
-        raise pytest.UsageError(*faults)
-    if pattern := os.environ.get("CASES"):
-        for item in items:
-            if not fnmatch(item.originalname.removeprefix("test_"), pattern):
-                item.add_marker(pytest.mark.skip("CASES leaves it out"))
-    if config.option.group:
-        items[:] = [item for item in items if group_of(item) == config.option.group]
-    if config.option.list_groups:
-        groups = {}
-        for item in items:
-            group = groups.setdefault(group_of(item), {"files": set(), "needs": set()})
-            group["files"].add(str(item.path.relative_to(local_stack.ROOT)))
-            group["needs"].update(needs_of(item))
-        with open(config.option.list_groups, "w") as file:
-            json.dump(groups, file, default=sorted)
+        pytest.exit("\n".join(faults), pytest.ExitCode.USAGE_ERROR)
 
 
-def pytest_terminal_summary(terminalreporter, config):
-    """Prints the lines that support/runner.py reads."""
-    if group := config.option.group:
-        reports = terminalreporter.getreports
-        for reason in sorted({report.longrepr[2] for report in reports("skipped")}):
-            terminalreporter.write_line(f"  SKIP  {group}: {reason.removeprefix('Skipped: ')}")
-        failed = len(reports("failed") + reports("error"))
-        terminalreporter.write_line(f"{len(reports('passed'))} passed, {failed} failed")
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_finish(session):
+    """Prepares all needs before the first test, because a build replaces files that tests read."""
+    if session.config.option.collectonly or local_stack.IS_INHERITED:
+        return
+    needed = {name for item in session.items for name in needs_of(item)}
+    for name in filter(needed.__contains__, NEEDS):
+        with suppress(Unprepared):  # Each test with this need reports the failure.
+            why_missing(name)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
-    os.environ["ROLLCALL_TEST"] = group_of(item)  # tests/reap.c says who left something behind.
+    os.environ["ROLLCALL_TEST"] = item.location[0]  # tests/reap.c says who left something behind.
     for name in needs_of(item):
-        if not local_stack.IS_INHERITED and not is_met(name):
-            pytest.skip(NEEDS[name].reason)
+        if not local_stack.IS_INHERITED and (reason := why_missing(name)):
+            pytest.skip(f"{item.location[0]}: {reason}")
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -107,7 +80,7 @@ def pytest_pyfunc_call(pyfuncitem):
     if not launcher or local_stack.IS_INHERITED:
         return None
     test = f"{pyfuncitem.config.rootpath}/{pyfuncitem.nodeid}"
-    done = subprocess.run([*launcher, sys.executable, "-B", "-m", "pytest", "-q", test],
+    done = subprocess.run([*launcher, sys.executable, "-m", "pytest", "-q", test],
                           env=os.environ | {local_stack.INHERITED: "yes"}, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     if done.returncode != 0 or not re.search(r"^1 passed", done.stdout, re.M):
@@ -170,7 +143,7 @@ def script():
     """Runs a program that is one long story. It must print `passed`, and exit with 0."""
     def run(path, *arguments):
         # A program in Python gets the packages of the test, whatever its first line names.
-        python = [sys.executable, "-B"] if str(path).endswith(".py") else []
+        python = [sys.executable] if str(path).endswith(".py") else []
         done = subprocess.run([*python, local_stack.ROOT / path, *map(str, arguments)], text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         if done.returncode != 0 or "passed" not in done.stdout:

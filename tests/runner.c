@@ -4,7 +4,6 @@
 #include <criterion/internal/ordered-set.h>
 #include <criterion/stats.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,11 +42,27 @@ int mbedtls_x509_crt_parse_file(void *chain, const char *path)
     return 0;
 }
 
-/* TESTS_SHARE does what --filter does. Criterion needs many seconds for a long pattern. */
-static bool is_in_share(const struct criterion_test *test)
+/* TESTS_IN lists the files and folders whose tests run, with blanks between them. */
+static bool is_in_chosen_files(const struct criterion_test *test)
 {
-    const char *pattern = getenv("TESTS_SHARE");
-    return pattern == NULL || fnmatch(pattern, test->data->identifier_, FNM_EXTMATCH) == 0;
+    const char *paths = getenv("TESTS_IN");
+
+    if (paths == NULL)
+        return true;
+    for (size_t len; *(paths += strspn(paths, " ")) != '\0'; paths += len) {
+        len = strcspn(paths, " ");
+        const char *file = test->data->file_;
+        if (strncmp(file, paths, len) == 0 && (file[len] == '/' || file[len] == '\0'))
+            return true;
+    }
+    return false;
+}
+
+/* Criterion has no marks, so a slow test has `.description = "slow"`. SLOW=no omits those. */
+static bool is_too_slow(const struct criterion_test *test)
+{
+    const char *slow = getenv("SLOW"), *mark = test->data->description;
+    return slow != NULL && strcmp(slow, "no") == 0 && mark != NULL && strcmp(mark, "slow") == 0;
 }
 
 /* An ordinary user's PATH lacks nginx and other servers, and may open only 1,024 files.
@@ -69,27 +84,21 @@ static void lift_user_limits(void)
     }
 }
 
-/* With TESTS_LIST, the program only prints the name and the file of each test, for tests/run. */
 ReportHook(PRE_ALL)(struct criterion_test_set *all)
 {
-    bool lists = getenv("TESTS_LIST") != NULL;
-
     lift_user_limits();
     FOREACH_SET(struct criterion_suite_set * suite, all->suites)
     {
         FOREACH_SET(struct criterion_test * test, suite->tests)
         {
-            if (lists)
-                printf("%s %s\n", test->data->identifier_, test->data->file_);
             if (test->data->timeout < HANGS_AFTER_SECONDS)
                 test->data->timeout = HANGS_AFTER_SECONDS;
-            test->data->disabled |= lists || !is_in_share(test);
+            test->data->disabled |= !is_in_chosen_files(test) || is_too_slow(test);
         }
     }
-    unsetenv("TESTS_SHARE"); /* A test may run a test program. */
 }
 
-/* tests/run reads these lines, because Criterion does not name skipped tests. A test that a filter
+/* tests/part reads these lines, because Criterion does not name skipped tests. A test that a filter
  * leaves out is disabled, and has no line. */
 ReportHook(POST_ALL)(struct criterion_global_stats *all)
 {

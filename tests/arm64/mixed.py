@@ -27,7 +27,6 @@ def story(programs, kind):
     return [line for line in lines if b" simulated hours in " not in line]
 
 
-@pytest.mark.group("mixed/stories")
 @pytest.mark.parametrize("kind", ["--consensus", "--service", "--members", "--diverged",
                                   "--bounds", "--lies"])
 def test_a_seed_tells_the_same_story(kind):
@@ -102,7 +101,6 @@ def is_emulated(node):
     return "qemu" in Path(f"/proc/{pid}/exe").resolve().name
 
 
-@pytest.mark.group("mixed/cluster")
 @pytest.mark.cluster(nodes=3, ROLLCALL_WORKERS=1, ROLLCALL_SNAPSHOT_ENTRIES=20)
 def test_an_arm64_node_joins_native_nodes_and_leads_them(own_cluster):
     directory = Directory("mixed")

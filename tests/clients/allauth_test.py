@@ -11,8 +11,7 @@ import pytest
 from packages import ROOT
 from postgres import postgres
 
-pytestmark = [pytest.mark.group("clients/the_django_guide_ends_old_addresses_in_allauth"),
-              pytest.mark.needs("clients")]
+pytestmark = pytest.mark.needs("clients")
 
 
 def test_the_cases_pass_on_postgresql(tmp_path: Path) -> None:
@@ -33,7 +32,7 @@ def test_the_cases_pass_on_postgresql(tmp_path: Path) -> None:
 
     with postgres():
         variables = os.environ | {"PYTHONPATH": str(ROOT / "app/clients/python")}
-        done = subprocess.run([sys.executable, "-Bm", "django", "test", "--settings=settings",
+        done = subprocess.run([sys.executable, "-m", "django", "test", "--settings=settings",
                                "cases"], cwd=tmp_path, env=variables, text=True,
                               capture_output=True)
     assert done.returncode == 0 and "Ran 16 tests" in done.stderr, done.stderr

@@ -9,11 +9,7 @@ from postgres import pgbouncer, query
 from rig import OKTA, PROVISIONING, Application, calls, claims, failing
 from scim import refs, same
 
-pytestmark = [
-    pytest.mark.group("database/batches_are_cheap_and_exact_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(records=True, **PROVISIONING),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(records=True, **PROVISIONING)]
 
 PEOPLE = 40
 STORY_STEPS = 120

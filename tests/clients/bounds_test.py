@@ -8,7 +8,6 @@ from scim import events, request, same
 from staff import Staff
 
 pytestmark = [
-    pytest.mark.group("database/work_is_bounded_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(records=True, **PROVISIONING),
     pytest.mark.usefixtures("customer"),

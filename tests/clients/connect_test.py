@@ -5,11 +5,7 @@ from postgres import query
 from rig import OKTA, Application, Customer, claims, relay
 from scim import request, same
 
-pytestmark = [
-    pytest.mark.group("database/connect_respects_what_happens_meanwhile_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.usefixtures("customer"),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
 
 
 def _connect(app, meanwhile):

@@ -9,11 +9,7 @@ from rig import OKTA, Customer, claims, sessions
 from scim import request, same
 from web import CLOSE, connections
 
-pytestmark = [
-    pytest.mark.group("database/costs_are_bounded_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.usefixtures("customer"),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
 
 ACCOUNTS = int(os.environ.get("ACCOUNTS", 100))
 

@@ -14,8 +14,6 @@ from vendor import access, ask, bearer, configure
 
 HERE = Path(__file__).resolve().parent
 
-pytestmark = pytest.mark.group("clients/{language}_declares_roles")
-
 URL = f"http://127.0.0.1:{FRONT}"
 EDITOR, VIEWER = {"name": "_p:editor", "display_name": "Editor"}, {"name": "_p:viewer"}
 

@@ -11,8 +11,7 @@ import pytest
 
 from postgres import postgres
 
-pytestmark = [pytest.mark.group("clients/the_django_app_works_as_any_other"),
-              pytest.mark.needs("clients")]
+pytestmark = pytest.mark.needs("clients")
 
 ROOT = Path(__file__).resolve().parents[2]
 MODELS = """

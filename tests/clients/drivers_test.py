@@ -16,10 +16,7 @@ from rollcall_client.testing import FakeServer
 from scim import same
 from small_store import ROLES, SmallStore
 
-pytestmark = [
-    pytest.mark.group("database/python_survives_failures_with_each_driver"),
-    pytest.mark.needs("clients"),
-]
+pytestmark = pytest.mark.needs("clients")
 
 TABLES = """
     CREATE TABLE members (id text PRIMARY KEY);

@@ -17,8 +17,6 @@ import rollcall_client as library
 
 HERE = Path(__file__).resolve().parent
 
-pytestmark = pytest.mark.group("clients/admit_nobody_without_an_answer")
-
 # By the first part of the path: the status, the body, and the error that they must cause.
 FAILURES = {"silent": (0, "", "Unavailable"), "gateway": (502, "<html>", "Unavailable"),
             "portal": (200, "<html>", "Unavailable"), "empty": (200, "{}", "Unavailable"),

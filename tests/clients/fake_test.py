@@ -14,14 +14,13 @@ from scim import Object, request
 
 DECLARED = ["title", "costCenter", "manager", "badge"]
 
-pytestmark = [pytest.mark.group("clients/the_fakes_answer_as_a_node_does"),
-              pytest.mark.needs("npm"),
+pytestmark = [pytest.mark.needs("npm"),
               pytest.mark.cluster(ROLLCALL_ATTRIBUTES=",".join(f"{one}={one}" for one in DECLARED))]
 
 HERE = Path(__file__).resolve().parent
 OPTIONS = {"attributes": DECLARED, "roles": [*ROLES, "member"]}
 SEED = int(os.environ.get("SEED") or 1)
-PLAYERS = [[sys.executable, "-B", HERE / "fake/player.py"], ["node", HERE / "fake/player.mjs"]]
+PLAYERS = [[sys.executable, HERE / "fake/player.py"], ["node", HERE / "fake/player.mjs"]]
 # The members of responses that the libraries read, besides lists and sequence numbers.
 MEMBERS = ["user", "roles", "allowed", "confirmed", "live", "reason", "match", "id", "name",
            "description", "provider", "externalId", "attributes", "email", "active"]

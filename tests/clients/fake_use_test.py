@@ -16,7 +16,6 @@ ROOT = Path(__file__).resolve().parents[2]
 Run = Callable[..., object]
 
 pytestmark = [
-    pytest.mark.group("clients/{language}_tests_an_application_with_the_fake"),
     pytest.mark.needs("clients"),
     pytest.mark.parametrize("language", ["python", "typescript"], scope="module"),
 ]

@@ -13,8 +13,7 @@ from postgres import postgres, query
 from rollcall_client.testing import FakeServer, check_logins_async
 from scim import same
 
-pytestmark = [pytest.mark.group("clients/the_fastapi_guide_serves_a_customer"),
-              pytest.mark.needs("clients")]
+pytestmark = pytest.mark.needs("clients")
 
 ANN = "ann@maple.example"
 

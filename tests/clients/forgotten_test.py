@@ -5,7 +5,6 @@ from rig import OKTA, calls, claims
 from scim import same
 
 pytestmark = [
-    pytest.mark.group("database/forgotten_people_are_reported_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(provision=True, records=True,
                             callbacks=["changed", "end_sessions", "failed", "warning"]),

@@ -6,7 +6,6 @@ from rig import PROVISIONING
 from scim import request
 
 pytestmark = [
-    pytest.mark.group("database/going_live_delays_no_leaver_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(**PROVISIONING),
     pytest.mark.usefixtures("customer"),

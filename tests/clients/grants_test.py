@@ -11,11 +11,7 @@ from grants import *  # noqa: F401, F403
 from grants import PUBLIC_ROLES, Migrate, assert_private, host, run_as
 from postgres import query
 
-pytestmark = [
-    pytest.mark.group("database/tables_are_private_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.usefixtures("server"),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("server")]
 
 ROOT = Path(__file__).resolve().parents[2]
 PYTHON = f"""
@@ -55,7 +51,7 @@ call_command("migrate", %s)"""
 
 def _run(language: str, role: str, code: str) -> str:
     if language == "python":
-        return run_as(role, sys.executable, "-B", "-c", PYTHON + code)
+        return run_as(role, sys.executable, "-c", PYTHON + code)
     return run_as(role, "node", "--input-type=module", "-e", NODE + code)
 
 

@@ -258,24 +258,20 @@ def _follow_a_customer(framework: str, plan: str, release: str | None = None) ->
         without_rollcall_only_a_guest_enters(app)
 
 
-@pytest.mark.group("clients/the_wheel_serves_four_processes_of_django")
 def test_the_wheel_serves_four_processes_of_django() -> None:
     _follow_a_customer("django", "guide")
 
 
-@pytest.mark.group("clients/the_tarball_serves_four_processes_of_express")
 def test_the_tarball_serves_four_processes_of_express() -> None:
     _follow_a_customer("express", "guide")
 
 
-@pytest.mark.group("clients/admit_in_{framework}_runs_the_guide_of_the_last_release")
 @pytest.mark.needs("last_release")
 @in_both_frameworks
 def test_the_guide_of_the_last_release_runs_unchanged(framework: str) -> None:
     _follow_a_customer(framework, "upgraded", LAST_RELEASE)
 
 
-@pytest.mark.group("clients/admit_in_{framework}_shares_the_tables_with_the_last_release")
 @pytest.mark.needs("last_release")
 @in_both_frameworks
 def test_processes_share_the_tables_with_the_last_release(framework: str) -> None:

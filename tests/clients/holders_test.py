@@ -5,8 +5,6 @@ import sys
 from datetime import datetime, timezone
 from pathlib import Path
 
-import pytest
-
 from scim import FRONT, events, same
 from vendor import access, ask, bearer, configure, shown
 from waiting import wait_until
@@ -14,8 +12,6 @@ from waiting import wait_until
 EXAMPLES = Path(__file__).resolve().parents[2] / "deploy/examples"
 sys.path.append(str(EXAMPLES))
 from provider import Entra, Okta  # noqa: E402
-
-pytestmark = pytest.mark.group("examples/send_roles_and_find_their_past_holders")
 
 URL = f"http://127.0.0.1:{FRONT}"
 

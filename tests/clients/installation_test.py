@@ -2,11 +2,8 @@
 import json
 import re
 
-import pytest
-
 from packages import ROOT
 
-pytestmark = pytest.mark.group("clients/the_guides_install_this_version_anywhere")
 GUIDES = {name: ROOT / f"docs/guides/{name}.md"
           for name in ("django", "express", "fastapi", "spring")}
 PAGES = [*GUIDES.values(), *ROOT.glob("deploy/examples/*/README.md")]

@@ -11,7 +11,6 @@ from scim import refs, same
 from staff import Staff
 
 pytestmark = [
-    pytest.mark.group("database/later_callbacks_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(members=True),
     pytest.mark.usefixtures("app"),

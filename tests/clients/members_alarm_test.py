@@ -15,7 +15,6 @@ from waiting import wait_until
 from web import connections
 
 pytestmark = [
-    pytest.mark.group("database/members_alarm_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(members=True),
     pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk,backups_off"),

@@ -15,7 +15,6 @@ GUIDE = (DEPLOY.parent / "docs/guides/attributes.md").read_text()
 BLOCKS = dict(re.findall(r"```(\w+)\n(.*?)\n```", GUIDE, re.S))
 
 pytestmark = [
-    pytest.mark.group("database/members_find_a_manager_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(members=True),
     pytest.mark.cluster(ROLLCALL_ATTRIBUTES=BLOCKS["ini"].removeprefix("ROLLCALL_ATTRIBUTES=")),

@@ -8,11 +8,7 @@ from harness import STACK
 from rig import OKTA, Application
 from scim import Directory, request, same
 
-pytestmark = [
-    pytest.mark.group("database/members_closing_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _close(company: Company) -> None:

@@ -7,11 +7,7 @@ from scim import same
 from staff import Staff
 from vendor import ask
 
-pytestmark = [
-    pytest.mark.group("database/members_domains_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 @pytest.fixture

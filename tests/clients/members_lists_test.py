@@ -8,11 +8,7 @@ from rig import only_in
 from scim import same
 from vendor import ask
 
-pytestmark = [
-    pytest.mark.group("database/members_lists_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 ARRAYS = [{}, None, "", {"items": []}, [None], [{}], [[]]]
 

@@ -9,11 +9,7 @@ from rig import claims, failing, signed
 from scim import ENTERPRISE, events, same
 from vendor import ask
 
-pytestmark = [
-    pytest.mark.group("database/members_profiles_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _under(manager):

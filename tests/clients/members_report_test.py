@@ -9,11 +9,7 @@ from rig import after, claims, failing
 from scim import same
 from vendor import ask
 
-pytestmark = [
-    pytest.mark.group("database/members_report_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _after_list(action: Callable[[], object]) -> Gateway:

@@ -9,11 +9,7 @@ from scim import request, same
 from waiting import wait_until
 from web import CLOSE
 
-pytestmark = [
-    pytest.mark.group("database/members_restore_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 # The key of each "named" person is the email.
 STAYERS = ["ann", "named", "owner"]

@@ -8,11 +8,7 @@ from company import Company, Gateway, sql
 from rig import failing
 from scim import same
 
-pytestmark = [
-    pytest.mark.group("database/members_roll_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _listed(company: Company) -> list[list[str]]:

@@ -15,11 +15,7 @@ from needs import LAST_TREE
 from rig import Application, claims, failing, tokens
 from scim import request, same
 
-pytestmark = [
-    pytest.mark.group("database/members_ties_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 @pytest.fixture(params=["webhooks", "job alone"])

@@ -9,11 +9,7 @@ from scim import same
 from staff import Staff
 from waiting import wait_until
 
-pytestmark = [
-    pytest.mark.group("database/members_timer_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def test_catching_up_compares_in_a_stored_turn(app, company):

@@ -12,8 +12,7 @@ from harness import down, shell, up
 from scim import same
 from vendor import ask
 
-pytestmark = [pytest.mark.group("mirror/the_guide_asks_at_each_request"),
-              pytest.mark.needs("mirror")]
+pytestmark = pytest.mark.needs("mirror")
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs/guides/mirror.md"
 CODE = re.search(r"<\?php // access.php\n(.*?)```", GUIDE.read_text(), re.S)[1]

@@ -9,7 +9,6 @@ import pytest
 CLIENTS = Path(__file__).resolve().parents[2] / "app/clients"
 
 
-@pytest.mark.group("mirror/each_language_passes_the_cases")
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("folder, command, summary", [
     ("go", "go test -v", "{0} of {0} cases agree"),

@@ -31,10 +31,8 @@ from scripted import Scripted, hang_up, reply, reply_and_time_out, trickle, tunn
 
 DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
 
-pytestmark = [pytest.mark.group("clients/python_copes_with_the_network"),
-              pytest.mark.cluster(nodes=0)]
-TYPESCRIPT = [pytest.mark.group("clients/typescript_copes_with_the_network"),
-              pytest.mark.needs("npm")]
+pytestmark = pytest.mark.cluster(nodes=0)
+TYPESCRIPT = [pytest.mark.needs("npm")]
 
 TOKEN = "rc-0123456789abcdef"
 ANSWER = {"path": "/x?q=1"}
@@ -222,7 +220,7 @@ def test_python_threads_share_one_tls_context_and_keep_their_connections(tls):
 def test_python_leaves_the_parent_its_connection_after_a_fork(tls):
     script = Path(__file__).with_name("forking.py")
     with Scripted(tls=tls) as server:
-        subprocess.run([sys.executable, "-B", script, server.url, TOKEN], check=True)
+        subprocess.run([sys.executable, script, server.url, TOKEN], check=True)
     same(len(server.connections), 2)
     first, second = server.connections
     for one in server.requests:

@@ -40,7 +40,6 @@ def _statements_of_a_first_sync(kind: str) -> int:
     return count
 
 
-@pytest.mark.group("clients/the_{framework}_guide_syncs_in_few_statements")
 @pytest.mark.needs("clients")
 @pytest.mark.parametrize("framework", ["django", "express"])
 def test_a_first_sync_stays_within_its_statements(own_cluster: None, framework: str) -> None:

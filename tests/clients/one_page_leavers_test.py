@@ -210,11 +210,9 @@ class _Cases:
         assert f"`rollcallctl directory remove {customer.org}`".encode() in body, body
 
 
-@pytest.mark.group("clients/the_django_guide_locks_former_employees_out")
 class TestDjango(_Cases):
     framework = "django"
 
 
-@pytest.mark.group("clients/the_express_guide_locks_former_employees_out")
 class TestExpress(_Cases):
     framework = "express"

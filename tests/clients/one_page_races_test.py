@@ -122,11 +122,9 @@ class _Cases:
         same(members(customer.org), {customer.ann: "owner"})
 
 
-@pytest.mark.group("clients/the_django_guide_settles_races")
 class TestDjango(_Cases):
     framework = "django"
 
 
-@pytest.mark.group("clients/the_express_guide_settles_races")
 class TestExpress(_Cases):
     framework = "express"

@@ -20,7 +20,6 @@ def _restore() -> None:
     wait_until(lambda: request("GET", "/roles").status == 200)
 
 
-@pytest.mark.group("clients/the_{framework}_guide_checks_invitations_after_a_restore")
 @pytest.mark.parametrize("framework", ["django", "express"])
 def test_a_restore_revives_no_invitation_of_a_former_member(own_cluster: None,
                                                             framework: str) -> None:

@@ -133,7 +133,6 @@ def webhooks_need_no_run_of_the_job(before: dict[str, str]) -> None:
     same(members(), before)
 
 
-@pytest.mark.group("clients/one_page_takes_{framework}_to_a_live_customer")
 def test_the_guide_serves_a_customer_with_the_job_and_then_with_webhooks(
         own_cluster, framework: str) -> None:
     guide = Guide(framework, None, has_webhooks=False)
@@ -148,7 +147,6 @@ def test_the_guide_serves_a_customer_with_the_job_and_then_with_webhooks(
             webhooks_need_no_run_of_the_job(before)
 
 
-@pytest.mark.group("clients/members_in_{framework}_runs_the_guide_of_the_last_release")
 @pytest.mark.needs("last_release")
 def test_the_guide_of_the_last_release_serves_a_customer(own_cluster, framework: str) -> None:
     guide = Guide(framework, LAST_RELEASE)

@@ -20,18 +20,15 @@ def clients(monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
         yield shutil.copytree(CLIENTS, Path(folder, "clients"), ignore=built)
 
 
-@pytest.mark.group("clients/python_passes_the_cases")
 def test_pytest_passes(clients: Path) -> None:
     # With -P, as with the command `pytest`, only the manifest can put the library on the path.
     subprocess.run([sys.executable, "-P", "-m", "pytest", "-q"], cwd=clients / "python", check=True)
 
 
-@pytest.mark.group("clients/python_passes_the_cases")
 def test_an_installation_from_git_has_the_licence() -> None:
     assert (CLIENTS / "python/LICENSE").read_text() == (CLIENTS / "../../LICENSE").read_text()
 
 
-@pytest.mark.group("clients/typescript_passes_its_own_tests")
 @pytest.mark.needs("node")
 def test_npm_test_passes(clients: Path, capfd: pytest.CaptureFixture[str]) -> None:
     # `npm test` builds the library, so the installation need not.

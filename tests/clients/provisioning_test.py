@@ -8,7 +8,6 @@ from rig_sender import Endpoint
 from scim import ENTERPRISE, Directory, events, refs, request, same
 
 pytestmark = [
-    pytest.mark.group("database/accounts_are_provisioned_in_{language}"),
     pytest.mark.needs("clients"),
     pytest.mark.application(records=True, **PROVISIONING),
     pytest.mark.usefixtures("customer"),

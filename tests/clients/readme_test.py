@@ -12,7 +12,6 @@ from postgres import postgres
 from scim import FRONT
 
 
-@pytest.mark.group("clients/the_code_of_the_readme_adds_and_removes_a_member")
 @pytest.mark.needs("clients")
 def test_the_lines_do_what_their_comments_say(cluster: Path, tmp_path: Path) -> None:
     with chdir(tmp_path), postgres():

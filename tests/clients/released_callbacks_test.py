@@ -14,11 +14,7 @@ from packages import ROOT, install, tree_of
 from rig import Application, tokens
 from scim import same
 
-pytestmark = [
-    pytest.mark.group("database/members_in_{language}_changes_from_callbacks_to_a_store"),
-    pytest.mark.needs("clients", "last_release"),
-    pytest.mark.application(members=True),
-]
+pytestmark = [pytest.mark.needs("clients", "last_release"), pytest.mark.application(members=True)]
 
 OLD_TESTS = tree_of(LAST_RELEASE) / "tests/clients"
 
@@ -30,7 +26,7 @@ def old(app, language, tmp_path, monkeypatch) -> Application:
     sql("".join(re.findall(callbacks, (OLD_TESTS / "members.sql").read_text(), re.S)))
     if language == "python":
         library = tree_of(LAST_RELEASE) / "app/clients/python"
-        host = [sys.executable, "-B", OLD_TESTS / "rig_host.py", library]
+        host = [sys.executable, OLD_TESTS / "rig_host.py", library]
     else:
         with chdir(tmp_path):
             install(language, "old", LAST_RELEASE)

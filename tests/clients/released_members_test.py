@@ -163,7 +163,6 @@ def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed
         same(sorted(customer.members()), ["ann", "cy", "cy2", "owner"])
 
 
-@pytest.mark.group("clients/members_in_{framework}_shares_the_tables_with_the_last_release")
 @pytest.mark.needs("last_release")
 def test_both_libraries_share_the_rows(own_cluster, framework: str) -> None:
     guide = Guide(framework, LAST_RELEASE)
@@ -180,7 +179,6 @@ def _restore(release, writer):
         query((RELEASED / release / f"{name}.sql").read_text())
 
 
-@pytest.mark.group("clients/members_in_{framework}_opens_the_tables_of_every_release")
 def test_the_stored_tables_open_without_their_directory(own_cluster, framework: str) -> None:
     guide = Guide(framework, None)
     releases = stored_releases("members.sql")

@@ -17,8 +17,6 @@ from scripted import Scripted
 
 pytestmark = pytest.mark.needs("clients")
 
-opening = pytest.mark.group("clients/{language}_opens_the_tables_of_every_release")
-comparing = pytest.mark.group("clients/{language}_keeps_the_rows_and_exports_of_the_last_release")
 for_each_release = pytest.mark.parametrize("release", stored_releases("python.sql"))
 
 #: The changelog orders a store in place of the three callbacks of `Members` and their types.
@@ -89,7 +87,6 @@ def _for_each(accounts, call):
     return [[call, account["customer"], account["id"]] for account in accounts]
 
 
-@opening
 @for_each_release
 @pytest.mark.parametrize("writer", ["python", "typescript"])
 def test_the_stored_tables_open_whole_before_and_after_a_migration(run, language, release, writer):
@@ -106,14 +103,12 @@ def test_the_stored_tables_open_whole_before_and_after_a_migration(run, language
     same(_tables(release), before)
 
 
-@opening
 def test_the_tables_of_admit_are_stored_for_the_last_release(run, language):
     folder = f"{LAST_RELEASE}-admit"
     assert folder in stored_releases(f"{language}.sql"), "See released/README.md."
     assert any("ticket" in account for account in _restore(folder, language))
 
 
-@comparing
 @pytest.mark.needs("last_release")
 @for_each_release
 def test_both_libraries_rewrite_the_stored_rows_alike(run, language, release):
@@ -129,7 +124,6 @@ def test_both_libraries_rewrite_the_stored_rows_alike(run, language, release):
         same(new, old)
 
 
-@comparing
 @pytest.mark.needs("last_release")
 def test_all_released_exports_exist(run, language):
     [old] = run(language, "old", LAST_RELEASE, ["exports"])

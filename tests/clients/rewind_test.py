@@ -5,10 +5,7 @@ from postgres import query
 from rig import OKTA, claims, signed
 from scim import request, same
 
-pytestmark = [
-    pytest.mark.group("database/connect_notices_an_older_directory_in_{language}"),
-    pytest.mark.needs("clients"),
-]
+pytestmark = pytest.mark.needs("clients")
 
 
 @pytest.mark.parametrize("release", [False, True])

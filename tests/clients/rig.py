@@ -1,6 +1,6 @@
 """Drives either library through its public calls, on PostgreSQL and a real node.
 
-    pytestmark = [pytest.mark.group("database/leavers_in_{language}"), pytest.mark.needs("clients")]
+    pytestmark = pytest.mark.needs("clients")
 
     def test_a_leaver_is_signed_out(app, customer):
         user = customer.assign("ann")
@@ -105,7 +105,7 @@ def host_command():
     copy = os.environ.get("LIBRARIES")
     if language == "python":
         library = Path(copy or DEPLOY.parent / "app/clients", "python")
-        return [sys.executable, "-B", HERE / "rig_host.py", library]
+        return [sys.executable, HERE / "rig_host.py", library]
     compiled = DEPLOY / "examples/app/dist/rollcall-client"
     library = Path(copy, "typescript/dist") if copy else compiled
     return ["node", HERE / "rig_host.mjs", library.resolve() / "index.js"]

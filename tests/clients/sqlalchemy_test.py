@@ -22,10 +22,7 @@ from small_store import ROLES, SmallStore, row_of
 if TYPE_CHECKING:
     from sqlalchemy_app import Application
 
-pytestmark = [
-    pytest.mark.group("database/python_takes_sessions_and_connections_of_sqlalchemy"),
-    pytest.mark.needs("clients"),
-]
+pytestmark = pytest.mark.needs("clients")
 
 ASYNC_KINDS = ["AsyncSession", "async_scoped_session", "AsyncConnection"]
 KINDS = ["Session", "scoped_session", "Connection", *ASYNC_KINDS]

@@ -9,11 +9,7 @@ from rig import (Application, Connection, Customer, calls, claims, creating, is_
 from scim import request, same
 from waiting import wait_until
 
-pytestmark = [
-    pytest.mark.group("database/tickets_and_invitations_in_{language}"),
-    pytest.mark.needs("clients"),
-    pytest.mark.application(tickets=True, records=True),
-]
+pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(tickets=True, records=True)]
 
 ANN = claims("ann")
 

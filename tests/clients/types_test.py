@@ -13,7 +13,6 @@ HERE = Path(__file__).resolve().parent
 TOOLS = ROOT / "deploy/examples/app/node_modules"
 
 
-@pytest.mark.group("clients/typescript_finds_a_wrong_store_or_call")
 @pytest.mark.needs("clients")
 def test_the_compiler_refuses_only_the_marked_lines(tmp_path: Path) -> None:
     options = "--strict --noEmit --skipLibCheck --module nodenext --target es2022 --lib es2022"

@@ -23,7 +23,6 @@ def faults_of(found, entries):
         if not any(re.match(entry["where"], one.where) for one in found)]
 
 
-@pytest.mark.group("compare/with_the_last_release")
 @pytest.mark.needs("last_release")
 @pytest.mark.cluster(nodes=0, second=True, ROLLCALL_ATTRIBUTES=ATTRIBUTES, ROLLCALL_WORKERS=1)
 def test_the_same_inputs_give_the_same_results(own_cluster, dns):
@@ -49,7 +48,6 @@ def test_the_same_inputs_give_the_same_results(own_cluster, dns):
                                         "can list a deliberate difference."]), pytrace=False)
 
 
-@pytest.mark.group("compare/has_a_true_list")
 class TestTheList:
     def test_it_is_for_the_last_release(self):
         assert LIST["release"] == LAST_RELEASE, "empty the list, and name the new release in it"

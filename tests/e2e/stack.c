@@ -300,6 +300,20 @@ struct stack stack_prepare_nodes(int nodes)
     return stack;
 }
 
+void stack_need(struct stack *stack, const char *name)
+{
+    constexpr int exit_skip = 77;
+    char command[128], output[8192];
+
+    snprintf(command, sizeof command, "cd \"$ROOT\" && tests/python tests/support/needs.py %s", name);
+    int status = stack_shell(stack, command, output, sizeof output);
+    if (status == exit_skip) {
+        stack_stop(stack);
+        cr_skip_test("%s", output);
+    }
+    cr_assert_eq(status, 0, "the need %s: %s", name, output);
+}
+
 struct stack stack_start_nodes(int nodes)
 {
     struct stack stack = stack_prepare_nodes(nodes);

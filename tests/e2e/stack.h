@@ -34,6 +34,10 @@ struct stack stack_start_nodes(int nodes);
  */
 void stack_stop(struct stack *stack);
 
+/* Installs or builds a need of tests/support/needs.py. If the machine cannot have it, this stops
+ * the stack and skips the test. */
+void stack_need(struct stack *stack, const char *name);
+
 /* deploy/local: brings back what is missing; takes all down. */
 void stack_up(struct stack *stack);
 void stack_down(struct stack *stack);

@@ -16,7 +16,7 @@ import pytest
 from job import CLIENTS, GO_VARIABLES, ROOT
 from random_facts import draw_facts
 
-pytestmark = [pytest.mark.group("mirror/agree_on_random_inputs"), pytest.mark.needs("mirror")]
+pytestmark = pytest.mark.needs("mirror")
 
 COUNT = 10_000
 #: Each command reads cases.json, names the cases that differ, and prints "N of M cases agree".
@@ -93,7 +93,6 @@ def test_the_plans_equal_those_of_ruby(folder, cases, language):
     assert f"{COUNT} of {COUNT} cases agree" in result.stdout
 
 
-@pytest.mark.group("mirror/java_agrees_on_random_inputs")
 @pytest.mark.needs("java")
 def test_the_plans_of_java_equal_those_of_ruby(folder, cases):
     test_the_plans_equal_those_of_ruby(folder, cases, "java")

@@ -12,7 +12,6 @@ from shop import DATABASES, SERVERS, pairs
 LANGUAGES = [language for language, _ in EACH_LANGUAGE]
 PAIRS = pairs(LANGUAGES, DATABASES) + pairs(["java"], SERVERS)
 pytestmark = [
-    pytest.mark.group("mirror/clocks_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", PAIRS, scope="module"),
 ]

@@ -275,7 +275,6 @@ def mirror() -> Iterator[tuple[Shop, Job]]:
             yield shop, job
 
 
-@pytest.mark.group("mirror/agrees_with_members_in_random_stories")
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_both_engines_tell_the_same_story(mirror: tuple[Shop, Job], seed: int) -> None:

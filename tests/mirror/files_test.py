@@ -9,7 +9,6 @@ from waiting import wait_until
 from web import bearer
 
 pytestmark = [
-    pytest.mark.group("mirror/files_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]

@@ -9,7 +9,6 @@ from scim import same
 from shop import DATABASES, pairs
 
 pytestmark = [
-    pytest.mark.group("mirror/go_migrates_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", pairs(["go"], DATABASES), scope="module"),
 ]

@@ -10,7 +10,6 @@ from scim import same
 from shop import Shop, pairs
 
 pytestmark = [
-    pytest.mark.group("mirror/life_in_gorm_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database",

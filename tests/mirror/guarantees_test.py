@@ -5,8 +5,7 @@ import server
 from scim import Directory, same
 from server import api
 
-pytestmark = [pytest.mark.group("mirror/can_rely_on_the_server"),
-              pytest.mark.usefixtures("cluster")]
+pytestmark = pytest.mark.usefixtures("cluster")
 
 
 def _directory(name):

@@ -11,7 +11,6 @@ from server import url_of
 from shop import on_postgresql
 
 
-@pytest.mark.group("mirror/the_guide_works_as_written")
 @pytest.mark.needs("mirror")
 def test_the_guide_works_as_written(cluster):
     page = (ROOT / "docs/guides/provisioning.md").read_text()

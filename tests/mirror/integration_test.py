@@ -17,7 +17,6 @@ from shop import DATABASES
 
 LANGUAGES = ["go", "php", "ruby", pytest.param("java", marks=pytest.mark.needs("java"))]
 pytestmark = [
-    pytest.mark.group("mirror/integration_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language", LANGUAGES, scope="module"),
 ]

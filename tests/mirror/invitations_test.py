@@ -5,7 +5,6 @@ from customer import EACH_LANGUAGE, JAVA, Customer
 from scim import same
 
 pytestmark = [
-    pytest.mark.group("mirror/invitations_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]

@@ -11,7 +11,6 @@ from server import before, response
 from shop import SERVERS, pairs
 
 pytestmark = [
-    pytest.mark.group("mirror/java_with_jdbc_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", pairs(["java"], SERVERS), scope="module"),
 ]

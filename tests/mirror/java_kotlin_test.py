@@ -7,8 +7,7 @@ import pytest
 
 from needs import ROOT
 
-pytestmark = [pytest.mark.group("mirror/java_tells_kotlin_what_may_be_null"),
-              pytest.mark.needs("java")]
+pytestmark = pytest.mark.needs("java")
 
 JAVA = ROOT / "build/java"
 STORE = ROOT / "tests/mirror/kotlin/Store.kt"

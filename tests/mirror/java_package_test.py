@@ -70,7 +70,6 @@ def tree(tmp_path: Path) -> Path:
     return copy
 
 
-@pytest.mark.group("mirror/java_is_optional_and_has_the_version")
 class TestWithoutJava:
     def test_the_library_and_the_guide_have_the_trees_version(self) -> None:
         assert ElementTree.parse(LIBRARY / "pom.xml").findtext("{*}version") == _version()
@@ -96,7 +95,6 @@ class TestWithoutJava:
             assert "java" not in _run(f"tar -tf build/clients/*-{language}-*", tree)
 
 
-@pytest.mark.group("mirror/java_package_is_built")
 @pytest.mark.needs("java")
 class TestBuild:
     def test_it_has_the_pom_the_sources_and_classes_for_java_25(self) -> None:
@@ -153,7 +151,6 @@ def _maven(command: str, folder: Path, repository: Path = DOWNLOADS, succeeds: b
             shutil.rmtree(repository / "rollcall", ignore_errors=True)
 
 
-@pytest.mark.group("mirror/java_installs_with_maven")
 @pytest.mark.needs("java")
 def test_maven_installs_the_same_jar(tree: Path) -> None:
     _maven("mvn -B -f app/clients/java install -Dtest=CasesTest;"
@@ -162,7 +159,6 @@ def test_maven_installs_the_same_jar(tree: Path) -> None:
     assert (tree / "installed.jar").read_bytes() == packed
 
 
-@pytest.mark.group("mirror/java_installs_with_maven")
 @pytest.mark.needs("java")
 class TestMaven:
     @pytest.fixture(autouse=True)
@@ -207,7 +203,6 @@ class TestMaven:
             assert "Downloaded from rollcall: file:" in compile_with(remedy, succeeds=True)
 
 
-@pytest.mark.group("mirror/java_installs_with_gradle")
 @pytest.mark.needs("java", "gradle", "unshare")
 @pytest.mark.parametrize("script", ["build.gradle.kts", "build.gradle"])
 def test_gradle_builds_an_application_that_runs_without_spring(app: Path, script: str) -> None:

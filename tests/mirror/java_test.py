@@ -6,7 +6,7 @@ import pytest
 
 from job import ROOT
 
-pytestmark = [pytest.mark.group("mirror/java_passes_its_unit_tests"), pytest.mark.needs("java")]
+pytestmark = pytest.mark.needs("java")
 
 
 def test_the_unit_tests_pass(tmp_path):

@@ -18,7 +18,6 @@ from server import new_token, url_of
 from shop import DATABASES, Shop, pairs
 
 pytestmark = [
-    pytest.mark.group("mirror/life_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", pairs(["laravel"], DATABASES), scope="module"),

@@ -15,7 +15,6 @@ from shifted import shift_programs
 from waiting import wait_until
 
 pytestmark = [
-    pytest.mark.group("mirror/last_days_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", [
         pair for pair in EACH_LANGUAGE if pair[0] == "ruby"], scope="module"),

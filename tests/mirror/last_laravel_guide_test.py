@@ -11,7 +11,6 @@ from laravel_test import (  # noqa: F401
 from last_release import with_the_last_guides
 
 pytestmark = [
-    pytest.mark.group("mirror/the_laravel_guide_of_the_last_release_runs_unchanged"),
     pytest.mark.parametrize("language, database", [("laravel", "postgresql")], scope="module"),
     *with_the_last_guides(),
 ]

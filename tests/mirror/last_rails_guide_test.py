@@ -12,7 +12,6 @@ from rails_test import (  # noqa: F401
 )
 
 pytestmark = [
-    pytest.mark.group("mirror/the_rails_guide_of_the_last_release_runs_unchanged"),
     pytest.mark.needs("rails"),
     pytest.mark.parametrize("language, database", [("rails", "postgresql")], scope="module"),
     *with_the_last_guides(),

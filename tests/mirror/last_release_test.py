@@ -6,7 +6,6 @@ from handover import *  # noqa: F401, F403
 from last_release import with_the_last_guides
 
 pytestmark = [
-    pytest.mark.group("mirror/{language}_shares_its_links_with_the_last_release"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
     *with_the_last_guides(),
 ]

@@ -7,7 +7,6 @@ from last_release import with_the_last_guides
 from needs import LAST_PROGRAMS
 
 pytestmark = [
-    pytest.mark.group("mirror/{language}_works_with_a_server_of_the_last_release"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
     *with_the_last_guides(ROLLCALL_BIN=LAST_PROGRAMS),
 ]

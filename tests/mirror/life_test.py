@@ -8,7 +8,6 @@ PAIRS = pairs(["go", "ruby", "php"], DATABASES) + pairs(["pgx"], ["postgresql"])
 PAIRS += pairs(["java"], SERVERS)
 
 pytestmark = [
-    pytest.mark.group("mirror/life_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", PAIRS, scope="module"),

@@ -10,7 +10,6 @@ from shop import SERVERS, pairs
 from web import PATIENCE_S
 
 pytestmark = [
-    pytest.mark.group("mirror/locks_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize(
         "language, database", pairs(["go", "ruby", "php", "java"], SERVERS),

@@ -27,7 +27,6 @@ import sql_stores  # noqa: E402
 
 LANGUAGES = ["go", "php", "ruby", pytest.param("java", marks=pytest.mark.needs("java"))]
 pytestmark = [
-    pytest.mark.group("mirror/logins_cases_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language", LANGUAGES, scope="module"),
 ]

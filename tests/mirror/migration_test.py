@@ -8,7 +8,6 @@ from scim import same
 from server import api, before
 
 pytestmark = [
-    pytest.mark.group("mirror/migration_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", [*EACH_LANGUAGE, *JAVA], scope="module"),
 ]

@@ -13,7 +13,6 @@ from shop import pairs
 
 PAIRS = pairs(["go", "ruby", "php"], ["postgresql"]) + JAVA
 pytestmark = [
-    pytest.mark.group("mirror/network_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", PAIRS, scope="module"),
 ]

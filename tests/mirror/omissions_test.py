@@ -9,7 +9,6 @@ from scim import same
 from server import api, before, response
 
 pytestmark = [
-    pytest.mark.group("mirror/omissions_in_{language}"),
     pytest.mark.needs("mirror"),
     # Only SQLite stores any bytes as text.
     pytest.mark.parametrize(

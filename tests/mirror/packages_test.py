@@ -35,7 +35,6 @@ def _version() -> str:
     return re.search(r"^VERSION *:= (.*)", (ROOT / "Makefile").read_text(), re.M)[1]
 
 
-@pytest.mark.group("mirror/packages_have_version_and_licence")
 class TestContents:
     @pytest.mark.parametrize("file", VERSIONS)
     def test_the_version_is_the_trees(self, file: str) -> None:
@@ -83,7 +82,6 @@ def install() -> Install:
     return by_the_guide("php")
 
 
-@pytest.mark.group("mirror/go_archive_is_a_module")
 @pytest.mark.needs("mirror")
 def test_the_archive_for_go_is_the_module(tmp_path: Path) -> None:
     run(f"""{PACK} go
@@ -177,7 +175,6 @@ def install_and_run(c: Customer, language: str, source: str, parent: Path) -> No
     removes_a_leaver(c, app, language)
 
 
-@pytest.mark.group("mirror/{language}_installs_from_{source}")
 @pytest.mark.needs("mirror", "installers", "rails")
 @pytest.mark.parametrize("language, source", [*product(GUIDES, ["a_clone", "git", "the_package"])])
 def test_the_installed_package_removes_a_leaver(c: Customer, language: str, source: str,

@@ -13,7 +13,6 @@ from web import PATIENCE_S
 
 LANGUAGES = [language for language, _ in EACH_LANGUAGE] + ["java"]
 pytestmark = [
-    pytest.mark.group("mirror/patience_in_{language}_on_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize(
         "language, database", pairs(LANGUAGES, ["postgresql", "mariadb", "mysql"]), scope="module"),

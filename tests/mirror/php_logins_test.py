@@ -7,7 +7,6 @@ from scim import same
 from shop import pairs
 
 pytestmark = [
-    pytest.mark.group("mirror/php_store_fits_{database}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", pairs(["php"], ["postgresql", "sqlite"]),
                             scope="module"),

@@ -10,7 +10,6 @@ from job import Job, Refused, raises
 from relays import relay, removes_ann
 
 pytestmark = [
-    pytest.mark.group("mirror/php_fits_libcurl"),
     pytest.mark.needs("mirror", "unshare"),
     pytest.mark.parametrize("language, database", [("php", "sqlite")], scope="module"),
 ]

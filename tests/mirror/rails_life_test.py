@@ -6,7 +6,6 @@ from rails_test import install  # noqa: F401
 from shop import DATABASES, pairs
 
 pytestmark = [
-    pytest.mark.group("mirror/life_in_rails_on_{database}"),
     pytest.mark.needs("mirror", "rails"),
     pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", pairs(["rails"], DATABASES), scope="module"),

@@ -13,7 +13,6 @@ from server import api, delete
 from shop import DATABASES, pairs
 
 pytestmark = [
-    pytest.mark.group("mirror/fits_rails_on_{database}"),
     pytest.mark.needs("mirror", "rails"),
     pytest.mark.parametrize("language, database", pairs(["rails"], DATABASES), scope="module"),
 ]

@@ -126,7 +126,6 @@ class Rehearsal:
         return self.members() & {self.matches.get(key) for key in keys}
 
 
-@pytest.mark.group("mirror/stories_of_rehearsals_in_{language}")
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module")

@@ -31,7 +31,6 @@ FIND_THE_MIRROR = {
 }
 
 
-@pytest.mark.group("mirror/{language}_installs_as_in_the_last_release")
 @pytest.mark.parametrize("language, source", WAYS)
 def test_the_released_commands_install_the_package(c: Customer, language: str, source: str,
                                                    tmp_path: Path) -> None:
@@ -46,7 +45,6 @@ def _with_the_released_archive(c: Customer, language: str, parent: Path) -> Appl
     return app
 
 
-@pytest.mark.group("mirror/{language}_upgrades_from_the_last_release")
 @pytest.mark.parametrize("source", ["a_clone", "the_package"])
 @pytest.mark.parametrize("language", FIND_THE_MIRROR)
 def test_the_released_commands_replace_the_released_archive(c: Customer, language: str, source: str,
@@ -67,7 +65,6 @@ def test_the_released_commands_replace_the_released_archive(c: Customer, languag
     removes_a_leaver(c, app, language)
 
 
-@pytest.mark.group("mirror/go_upgrades_from_the_last_release")
 def test_todays_commands_replace_the_released_archive_for_go(c: Customer, tmp_path: Path) -> None:
     app = _with_the_released_archive(c, "go", tmp_path)
     with patch.dict(os.environ):

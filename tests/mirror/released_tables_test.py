@@ -20,7 +20,6 @@ from server import api
 from takeovers import Silent
 
 pytestmark = [
-    pytest.mark.group("mirror/{language}_opens_the_tables_of_every_release"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]

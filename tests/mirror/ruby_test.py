@@ -22,7 +22,6 @@ from server import new_token, url_of
 from web import CLOSE, PATIENCE_S
 
 pytestmark = [
-    pytest.mark.group("mirror/ruby_fits_its_libraries"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", [("ruby", "sqlite")], scope="module"),
 ]

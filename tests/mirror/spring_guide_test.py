@@ -29,8 +29,6 @@ FOLDER = STACK / "shop"
 MAVEN = shlex.join(["flock", f"{JAVA}/repository.lock", "bash", "-ec", 'rm -rf "$0"; "$@"',
                     f"{JAVA}/repository/rollcall", f"{ROOT}/app/clients/maven",
                     f"-DargLine={' '.join(QUICK)}"])
-CURRENT = pytest.mark.group("mirror/spring_{boot}_from_an_empty_folder")
-RELEASED = pytest.mark.group("mirror/the_spring_guide_of_the_last_release_runs_unchanged")
 
 
 class Terminal:
@@ -84,9 +82,9 @@ def accept_at_both(c: Customer, instances: list[Instance]) -> None:
 
 @pytest.mark.needs("mirror", "java")
 @pytest.mark.parametrize("boot, tree", [
-    pytest.param(3, ROOT, marks=CURRENT),
-    pytest.param(4, ROOT, marks=CURRENT),
-    pytest.param(4, LAST_TREE, marks=[RELEASED, pytest.mark.needs("last_release")]),
+    (3, ROOT),
+    (4, ROOT),
+    pytest.param(4, LAST_TREE, marks=pytest.mark.needs("last_release")),
 ])
 def test_two_pages_lead_to_a_confirmed_removal(boot: int, tree: Path, cleanup: ExitStack) -> None:
     """The application comes from `tree`, and the library from a clone of the last commit."""
@@ -148,7 +146,6 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, tree: Path, cleanup: E
     assert page.status == 500 and "rollcall_directories" not in page.text, page
 
 
-@pytest.mark.group("mirror/the_spring_guide_quotes_the_example")
 def test_each_quotation_stands_in_the_example() -> None:
     pattern = r"^```(?:java|xml)\n(?://|<!--) (?!In )(\S+).*?\n(.*?)^```"
     quotations = re.findall(pattern, PAGE.read_text(), re.M | re.S)
@@ -159,7 +156,6 @@ def test_each_quotation_stands_in_the_example() -> None:
         assert any(indent(lines, " " * depth) in text for depth in (0, 2, 4)), f"{name}:\n{lines}"
 
 
-@pytest.mark.group("mirror/spring_code_passes_the_linters")
 @pytest.mark.needs("mirror", "java")
 def test_the_guide_is_formatted_and_the_routes_pass_the_analysis(tmp_path) -> None:
     linter = ROOT / "tests/lint/java"

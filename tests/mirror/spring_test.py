@@ -20,7 +20,6 @@ from spring_app import MIGRATIONS, PASSWORD, Instance, compile_quickly, guide_fi
 from waiting import wait_until
 
 pytestmark = [
-    pytest.mark.group("mirror/spring_{boot}_on_{database}"),
     pytest.mark.needs("mirror", "java"),
     pytest.mark.parametrize("boot, database",
                             [(4, "postgresql"), (3, "postgresql"), (4, "mariadb")], scope="module"),

@@ -399,7 +399,6 @@ class ShopInvitees(Invitees):
         return set(logins), set(self.shop.members(self.org))
 
 
-@pytest.mark.group("mirror/stories_in_{language}")
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module")

@@ -10,7 +10,6 @@ from server import api, before, response
 from takeovers import Silent
 
 pytestmark = [
-    pytest.mark.group("mirror/ties_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]

@@ -9,7 +9,6 @@ from scim import request, same
 from server import api, before, response
 
 pytestmark = [
-    pytest.mark.group("mirror/withdraws_in_{language}"),
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]

@@ -3,7 +3,7 @@
  * damage.h lists, one damage at a time.
  *
  *     rot [--stride N] [--nodes 1 | 3] [--verbose]     of single bits every Nth
- *     rot test                                         for `make test-long`: every 607th bit
+ *     rot test                                         for a release: every 607th bit
  *
  * A hundred users are written one by one, so each is acknowledged in a batch of its own; the node
  * loses power; one damage; it starts again. One node must have all hundred or refuse to start (a

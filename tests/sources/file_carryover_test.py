@@ -38,7 +38,6 @@ def waiting(fir):
             for kind in ("users", "returns", "questions", "transfers") if held.get(kind)}
 
 
-@pytest.mark.group("file_carryover/days")
 class TestStoredDays:
     @pytest.fixture
     def rows(self, fir):
@@ -185,7 +184,6 @@ def test_another_person_who_starts_later_is_asked_about_once(_):
     assert listed(fir.send(rows)) == {"join": ["2~2"]} and fir.warnings() == {}
 
 
-@pytest.mark.group("file_carryover/approval")
 class TestApproval:
     @staticmethod
     def approve(fir):

@@ -130,7 +130,6 @@ def _has_failed(c):
             and source["error"].startswith(INTERRUPTED) and c.warnings() == {"source": "failing"})
 
 
-@pytest.mark.group("file_children/refusals")
 class TestRefusals:
     @pytest.fixture(autouse=True)
     def starts_no_child(self, gate):
@@ -191,7 +190,6 @@ class TestRefusals:
         assert c.source()["running"] and c.source()["frozen"] is False
 
 
-@pytest.mark.group("file_children/limits")
 class TestLimits:
     def test_the_default_directory_takes_files_without_a_prefix(self):
         token, file = bearer(None, "write"), csv_of(staff(3))
@@ -277,7 +275,6 @@ class TestLimits:
             assert "its output is too long" in _log()
 
 
-@pytest.mark.group("file_children/lives")
 class TestLives:
     def test_a_child_shows_no_token_and_inherits_nothing(self, gate, later, c):
         rows, _, future, child, worker = _held_run(gate, later, c)
@@ -349,7 +346,6 @@ class TestLives:
         assert c.active() == keys(1, 2, 3, 4) and c.source()["state"] == "ok"
 
 
-@pytest.mark.group("file_children/tokens")
 class TestTokensOfThePage:
     """The set-up page creates a short-lived token for each request."""
 

@@ -19,7 +19,6 @@ def last_rows(fir):
     return sorted(key for key, user in fir.users().items() if int(user.id) in stored)
 
 
-@pytest.mark.group("file_crowds/last_rows")
 class TestLastRows:
     @pytest.fixture
     def rows(self, fir):
@@ -53,7 +52,6 @@ class TestLastRows:
         assert last_rows(fir) == keys(37, 38)
 
 
-@pytest.mark.group("file_crowds/teams")
 class TestTeams:
     def test_a_missing_department_is_held_and_another_leaver_goes(self, fir):
         rows = staff(50, department="Shop").edit(1, 2, 3, department="Warehouse")
@@ -82,7 +80,6 @@ class TestTeams:
         holds(fir, with_departments(rows.without(1, 2, 3)), 1, 2, 3, doubts=["team"])
 
 
-@pytest.mark.group("file_crowds/limit")
 class TestLimit:
     @pytest.mark.parametrize("settings, limit", [({}, 7), ({"every": WEEK}, 8)])
     def test_it_grows_with_the_people_and_the_interval(self, fir, settings, limit):
@@ -93,7 +90,6 @@ class TestLimit:
         assert listed(fir.send(rows.without(*gone[1:]))) == {"leave": keys(*gone[1:])}
 
 
-@pytest.mark.group("file_crowds/without_access")
 class TestWithoutAccess:
     ROWS = staff(6).edit(2, status="Terminated").edit(3, start=day(5)).edit(4, end=day(-2)) \
         .edit(5, status="Terminated", end=day(9))
@@ -136,7 +132,6 @@ class TestWithoutAccess:
         assert refusal["reason"] == "other_plan"
 
 
-@pytest.mark.group("file_crowds/groups")
 class TestLostGroups:
     @staticmethod
     def losses(fir, answer):
@@ -170,7 +165,6 @@ class TestLostGroups:
         assert sum(one["people"] for one in losses) == 1050
 
 
-@pytest.mark.group("file_crowds/reasons")
 class TestReasons:
     def test_a_held_return_names_the_two_dates_that_were_compared(self, fir):
         rows = fir.begin(3)

@@ -13,7 +13,6 @@ def newcomer(number):
     return person(number, name="Nia Quist", email="nia@fir.example")
 
 
-@pytest.mark.group("file_identity/same_person")
 class TestSamePerson:
     @pytest.mark.parametrize("name", ["JÖRG BRANDT", "Jorg Brandt", " Jörg   Brandt "])
     def test_case_accents_and_blanks_make_no_other_name(self, fir, name):
@@ -90,7 +89,6 @@ class TestSamePerson:
         assert listed(answer) == {"questions": ["2"]}
 
 
-@pytest.mark.group("file_identity/questions")
 class TestQuestions:
     def test_a_user_stays_as_it_is_while_others_change(self, fir):
         rows = fir.begin(4, groups="Shop")
@@ -172,7 +170,6 @@ def refuses_ids(customer, file):
         assert customer.ask(409, "file", file, confirm="0" * 32)["reason"] == "other_ids"
 
 
-@pytest.mark.group("file_identity/other_ids")
 class TestOtherIds:
     def test_three_of_five_under_other_ids_refuse_the_file(self, fir):
         rows = fir.begin(5)

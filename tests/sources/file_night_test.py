@@ -115,12 +115,10 @@ def play_night(customers, first_rows, restarts_at_once):
     print(f"{sum(map(is_out, nightly))} of {customers} leavers are out")
 
 
-@pytest.mark.group("file_night/of_20_customers")
 def test_a_small_night_loses_no_file(own_cluster):
     play_night(customers=20, first_rows=2000, restarts_at_once=True)
 
 
-@pytest.mark.group("file_night/of_200_customers")
 def test_a_full_night_loses_no_file(own_cluster):
     play_night(customers=200, first_rows=100_000, restarts_at_once=False)
 
@@ -139,7 +137,6 @@ class ScriptedServer(BaseHTTPRequestHandler):
             self.end_headers()
 
 
-@pytest.mark.group("file_night/command")
 @pytest.mark.parametrize("statuses, exit_code", [
     ([200], 0), ([503, 200], 0), ([None, 200], 0), ([None, None, 200], 0), ([None] * 3, 1),
     ([422], 1), ([None, 401], 1)], ids=str)

@@ -84,7 +84,6 @@ def nightly_customers(count):
     return customers, staff(3).edit(2, status="Terminated")
 
 
-@pytest.mark.group("file_queue/turns")
 class TestTurns:
     def test_files_wait_for_a_slot_but_only_one_of_each_directory(self, gate, pool):
         customers, rows = nightly_customers(6)
@@ -129,7 +128,6 @@ class TestTurns:
         assert waiting.result().status == 503
 
 
-@pytest.mark.group("file_queue/patience")
 def test_files_that_have_waited_30_s_are_told_to_return_at_different_times(gate, pool):
     customers, rows = nightly_customers(6)
     for _ in range(3):
@@ -146,7 +144,6 @@ def test_files_that_have_waited_30_s_are_told_to_return_at_different_times(gate,
     assert customers[0].upload("file", rows).status == 200
 
 
-@pytest.mark.group("file_queue/refusals")
 class TestRefusals:
     @pytest.mark.parametrize("status, header, query", [
         (415, {"Content-Encoding": "gzip"}, {}),
@@ -196,7 +193,6 @@ class TestRefusals:
         assert fir.warnings() == {} and fir.source()["running"]
 
 
-@pytest.mark.group("file_queue/failing_writes")
 def test_202_is_answered_only_while_the_writes_succeed(gate, pool):
     """Both runs fail when the answer is due after 20 s. One recovers, and is then slow."""
     (lost, recovering), rows = nightly_customers(2)
@@ -215,7 +211,6 @@ def test_202_is_answered_only_while_the_writes_succeed(gate, pool):
     wait_until(lambda: lost.active() == recovering.active() == keys(1, 3, 4))
 
 
-@pytest.mark.group("file_queue/silence")
 def test_a_run_that_nobody_can_report_warns_after_five_minutes(gate, pool):
     (c,), rows = nightly_customers(1)
     stop = gate.stop_at(f"PATCH {c.root}/scim")

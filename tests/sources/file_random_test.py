@@ -139,12 +139,10 @@ def run(companies, days):
     return seen
 
 
-@pytest.mark.group("file_random/a_few_companies")
 def test_a_few_companies_agree_with_the_model(own_cluster):
     assert run(companies=10, days=2).keys() >= {"confirmed join", "unattended leave", "last day"}
 
 
-@pytest.mark.group("file_random/many_companies")
 def test_many_companies_agree_with_the_model(own_cluster):
     assert run(companies=40, days=6).keys() >= {
         "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other",

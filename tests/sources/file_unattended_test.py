@@ -23,7 +23,6 @@ def holds(customer, file, *ids, doubts=()):
     assert customer.warnings()["source"] == "held"
 
 
-@pytest.mark.group("file_unattended/inactive_rows")
 class TestInactiveRows:
     def test_a_leaver_loses_the_groups_and_keeps_all_else(self, fir):
         rows = fir.begin(3, groups="Shop", title="Baker")
@@ -63,7 +62,6 @@ class TestInactiveRows:
         assert listed(answer) == {"leave": ["2"]}
 
 
-@pytest.mark.group("file_unattended/many_missing")
 class TestManyMissing:
     @pytest.mark.parametrize("missing, of", [(1, 2), (2, 4), (2, 5), (3, 30), (4, 40)])
     def test_a_few_missing_people_are_deactivated(self, fir, missing, of):
@@ -125,7 +123,6 @@ class TestManyMissing:
         assert listed(fir.confirm(file))["groups_delete"] == ["file:shop"]
 
 
-@pytest.mark.group("file_unattended/missing_users")
 class TestMissingUsers:
     def test_the_newest_user_is_held(self, fir):
         old = fir.begin(20)
@@ -199,7 +196,6 @@ def newest_first(customer, count):
     return customer.begin(count)[::-1]
 
 
-@pytest.mark.group("file_unattended/cut_files")
 class TestCutFiles:
     def test_a_short_last_row_holds_removals(self, fir):
         rows = newest_first(fir, 20)
@@ -265,7 +261,6 @@ class TestCutFiles:
                     assert customer.upload("file", file[:length]).status in (200, 422)
 
 
-@pytest.mark.group("file_unattended/returns")
 class TestReturns:
     """file_dates_test.py has the returns that need days to pass."""
 
@@ -313,7 +308,6 @@ class TestReturns:
                 assert (answer["state"], listed(answer)) == ("done", {})
 
 
-@pytest.mark.group("file_unattended/warnings")
 class TestWarnings:
     WAITING = {"question": lambda rows: rows.edit(2, name="Nia Quist"),
                "removal": lambda rows: rows.without(1, 2, 3),

@@ -4,7 +4,6 @@ import pytest
 import google_test
 
 
-@pytest.mark.group("google/a_proved_workspace_is_copied_over_tls")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")
 def test_a_workspace_is_copied_after_its_proof() -> None:

@@ -10,8 +10,6 @@ import pytest
 from ldap_customer import FAILED, HELD, REFUSED, Customer
 from ldap_servers import SUFFIX, Dirsrv
 
-pytestmark = pytest.mark.group("ldap_389/follows_389_ds")
-
 
 @pytest.fixture(scope="module")
 def server():

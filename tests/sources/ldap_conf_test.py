@@ -9,7 +9,7 @@ from google_mock import Google
 from ldap_customer import CONNECTOR, OK, USAGE
 from world import ROOT
 
-pytestmark = [pytest.mark.group("ldap_conf/is_read_as_the_service_reads_it"), pytest.mark.cluster]
+pytestmark = pytest.mark.cluster
 
 FILTER = "ROLLCALL_LDAP_USER_FILTER"
 TEMPLATE = (ROOT / "deploy/connector/ldap.conf").read_text()

@@ -19,20 +19,18 @@ def run_isolated(name: str) -> None:
     call("ip", "link", "set", "lo", "up")
     call("mount", "-t", "tmpfs", "tmpfs", "/dev/shm")  # 389 Directory Server leaves a semaphore.
     done = subprocess.run(
-        [sys.executable, "-B", "-m", "pytest", "-q", "-rs", Path(__file__).with_name(name)],
+        [sys.executable, "-m", "pytest", "-q", "-rs", Path(__file__).with_name(name)],
         text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     # pytest also exits with 0 if it has skipped every test.
     summary = done.stdout.splitlines()[-1]
     assert done.returncode == 0 and "passed" in summary and "skipped" not in summary, done.stdout
 
 
-@pytest.mark.group("ldap/follows_a_domain_controller")
 @pytest.mark.needs("samba", "npm")
 def test_follows_a_domain_controller() -> None:
     run_isolated("ldap_samba.py")
 
 
-@pytest.mark.group("ldap_389/follows_389_ds")
 @pytest.mark.needs("dirsrv")
 def test_follows_389_ds() -> None:
     run_isolated("ldap_389.py")

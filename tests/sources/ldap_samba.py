@@ -157,5 +157,3 @@ def test_the_employee_id_stands_in_for_the_number(c, s):
 # These come last, because the first test reads the whole domain.
 from ldap_faults_test import *  # noqa: E402, F401, F403
 from managers_test import test_an_ldap_manager_is_followed  # noqa: E402, F401
-
-pytestmark = pytest.mark.group("ldap/follows_a_domain_controller")

@@ -8,14 +8,10 @@ from glob import glob
 from itertools import count
 from select import select
 
-import pytest
-
 from ldap_customer import FAILED, HELD, REFUSED, USAGE
 from ldap_servers import PASSWORD, SUFFIX, call, certify
 from scim import ENTERPRISE
 from waiting import wait_until
-
-pytestmark = pytest.mark.group("ldap/copies_openldap_and_distrusts_it")
 
 
 def test_people_keep_their_ids_through_changes(c, s):
@@ -446,7 +442,6 @@ def test_a_failed_search_for_an_excluded_group_is_reported(c, s):
     c.changes_nothing(REFUSED, "size limit", **scope)
 
 
-@pytest.mark.group("ldap/waits_for_openldap_only_so_long")
 def test_a_silent_server_is_given_up(c, s):
     half, bound = b"\x30\x20\x02", bytes.fromhex("300c02010161070a010004000400")
     stages = [("ldap", half, False), ("ldaps", b"", False), ("ldaps", half, True),
@@ -456,7 +451,6 @@ def test_a_silent_server_is_given_up(c, s):
             c.changes_nothing(FAILED, "within 1 s", url=f"{scheme}://{address}", timeout=1)
 
 
-@pytest.mark.group("ldap/waits_for_openldap_only_so_long")
 def test_a_service_outlives_a_failure_and_reads_on_request(c, s):
     s.user("ann")
     c.run()

@@ -11,8 +11,7 @@ from world import World
 
 DECLARED = {"ROLLCALL_ATTRIBUTES": "Manager,employeeNumber,badge=Badge number"}
 
-pytestmark = [pytest.mark.group("sources/copy_declared_managers"),
-              pytest.mark.cluster(nodes=0, **DECLARED)]
+pytestmark = pytest.mark.cluster(nodes=0, **DECLARED)
 
 
 @pytest.fixture(scope="module")

@@ -9,8 +9,7 @@ from google_test import ENTERPRISE, FOLDER
 from managers_test import profiles
 from waiting import wait_until
 
-pytestmark = [pytest.mark.group("source_profiles/have_no_wrong_manager"),
-              pytest.mark.cluster(nodes=0, ROLLCALL_ATTRIBUTES="manager,employeeNumber,costCenter")]
+pytestmark = pytest.mark.cluster(nodes=0, ROLLCALL_ATTRIBUTES="manager,employeeNumber,costCenter")
 
 google, world = managers_test.google, managers_test.world
 

@@ -1,9 +1,5 @@
 """The rules of docs/guides/sources.md, with a real OpenLDAP and a real cluster."""
-import pytest
-
 from ldap_customer import FAILED, HELD, REFUSED
-
-pytestmark = pytest.mark.group("source_rules/hold_against_a_real_server")
 
 
 def staff(s, count):

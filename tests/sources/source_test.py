@@ -12,8 +12,6 @@ from scim import FRONT, refs, request, same
 from vendor import ask, bearer, configure, fitting, shown
 from webhooks import name_of
 
-pytestmark = pytest.mark.group("source/numbers_and_fences_runs_and_holds_removals")
-
 GOOGLE = {"type": "google", "admin": "it@acme.example"}
 LDAP = {"type": "ldap", "every": 600}
 

@@ -13,8 +13,7 @@ import pytest
 from waiting import wait_until
 from world import ROOT, World, running
 
-pytestmark = [pytest.mark.group("example/withstands_late_and_lost_messages_and_wrong_settings"),
-              pytest.mark.needs("npm")]
+pytestmark = pytest.mark.needs("npm")
 
 
 @pytest.fixture(scope="module")

@@ -38,7 +38,6 @@ READ = f"""
 """
 
 
-@pytest.mark.group("example/opens_its_oldest_tables")
 @pytest.mark.needs("npm")
 def test_sessions_and_bindings_survive_each_start(tmp_path: Path) -> None:
     path = tmp_path / "example.db"

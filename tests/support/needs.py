@@ -1,7 +1,14 @@
-"""What a test may need beyond the packages of `make test`, and how to get it."""
+"""What a test may need beyond the packages of `make test`, and how to get it.
+
+Tests in C run this file with the name of a need. Its exit code is 0 if the need is met, and
+EXIT_SKIP if the test is to be skipped.
+"""
+import fcntl
+import json
 import os
 import resource
 import subprocess
+import sys
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -13,33 +20,27 @@ LAST_TREE = ROOT / "build/upgrade" / LAST_RELEASE
 LAST_PROGRAMS = LAST_TREE / "build/debug"
 NAMESPACES = "unshare --net --pid --fork --mount-proc --kill-child"
 OPEN_FILES = 20000
+EXIT_SKIP = 77
 
 
 class Need(NamedTuple):
     check: str
     #: Why a test is skipped if the check fails.
     reason: str
-    #: The command that installs it. If that fails, the test is skipped.
+    #: The command that installs it. If that fails, the test is skipped, except in CI.
     install: str = ""
-    #: The command that builds the rest from the sources. If that fails, the run fails.
+    #: The command that builds the rest from the sources. If that fails, the test fails.
     build: str = ""
     #: The test runs under this command.
     launcher: str = ""
 
 
-def _for_ci(build: str) -> Need:
-    return Need("true", "", build=build)
+class Unprepared(Exception):
+    """A build has failed, or an installation in CI."""
 
 
-#: The needs are prepared in this order, while the tests run whose needs are met.
+#: The needs are prepared in this order.
 NEEDS = {
-    "root": _for_ci("test $(id -u) = 0 || { echo 'Namespaces need root.'; false; }"),
-    "linters": _for_ci("deploy/packages check lint docs reference && tests/lint/setup && "
-                       "deploy/docs/setup && make example"),
-    # This packs the libraries too, so it must precede the tests that install them.
-    "frameworks": _for_ci("tests/frameworks/setup"),
-    "senders": _for_ci("tests/senders/setup"),
-    "calc": _for_ci("deploy/packages calc browser"),
     "node": Need("deploy/packages --check demo", "Node.js 26 is not installed",
                  "deploy/packages demo"),
     "npm": Need("tests/console/setup --check --no-browser",
@@ -51,8 +52,8 @@ NEEDS = {
                     "tests/clients/setup has not installed PostgreSQL and the npm packages",
                     "tests/clients/setup", "make clients"),
     "mirror": Need("deploy/packages --check mirror && tests/mirror/setup-go --check",
-                   "Go 1.27 is missing, or `make test-long` has not installed Ruby, PHP and the "
-                   "databases",
+                   "Go 1.27 is missing, or `deploy/packages mirror` has not installed Ruby, PHP "
+                   "and the databases",
                    "deploy/packages mirror && tests/mirror/setup-go"),
     "java": Need("deploy/packages --check java && test -e build/java/drivers/of",
                  "JDK 25 or Maven 3.10 is missing, or tests/mirror/setup-java has not run",
@@ -92,10 +93,8 @@ NEEDS = {
 }
 
 
-@cache
 def is_met(name: str) -> bool:
-    check = subprocess.run(["bash", "-c", NEEDS[name].check], cwd=ROOT, capture_output=True)
-    return check.returncode == 0
+    return _run(NEEDS[name].check).returncode == 0
 
 
 def lift_user_limits() -> None:
@@ -109,21 +108,50 @@ def lift_user_limits() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, OPEN_FILES)), hard))
 
 
-def enter_tree() -> None:
-    """Goes to the top of the tree, and lets tests find Valkey under the names of Redis."""
-    os.chdir(ROOT)
-    lift_user_limits()
-    script = '. tests/valkey.sh; printf %s "$PATH"'
-    os.environ["PATH"] = subprocess.check_output(["bash", "-c", script], text=True)
+def why_missing(name: str) -> str:
+    """Installs and builds a need. Returns why its tests must be skipped, or else nothing."""
+    reason, failure = _prepare_once(name)
+    if failure:
+        raise Unprepared(failure)
+    return reason
 
 
-def prepare(name: str) -> str:
-    """Installs and builds what a need names. Returns the output of a build that has failed."""
+@cache
+def _prepare_once(name: str) -> tuple[str, str]:
+    """The first of xdist's workers prepares the need, and the others read its outcome."""
+    run = os.environ.get("PYTEST_XDIST_TESTRUNUID")
+    record = ROOT / "build/needs" / name
+    record.parent.mkdir(parents=True, exist_ok=True)
+    with record.open("a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        outcomes = json.loads(record.read_text() or "{}") if run else {}
+        if run not in outcomes:
+            outcomes = {run: _prepare(name)}
+            if run:
+                record.write_text(json.dumps(outcomes))
+        return outcomes[run]
+
+
+def _prepare(name: str) -> tuple[str, str]:
+    """Returns the reason for a skip, and the output of a failure."""
     need = NEEDS[name]
+    if need.install and not is_met(name):
+        output = _run(need.install).stdout
+        if not is_met(name):
+            return need.reason, f"{output}{need.reason}" if os.environ.get("CI") == "true" else ""
+    if need.build and (built := _run(need.build)).returncode != 0:
+        return "", f"{built.stdout}`{need.build}` ended with {built.returncode}."
+    return "" if is_met(name) else need.reason, ""
+
+
+def _run(command: str) -> subprocess.CompletedProcess[str]:
     variables = {key: value for key, value in os.environ.items() if not key.startswith("MAKE")}
-    subprocess.run(["bash", "-c", need.install], cwd=ROOT, env=variables)
-    if not need.build or (need.install and not is_met(name)):
-        return ""
-    done = subprocess.run(["bash", "-c", need.build], cwd=ROOT, env=variables, text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    return f"{done.stdout}`{need.build}` ended with {done.returncode}." if done.returncode else ""
+    return subprocess.run(["bash", "-c", command], cwd=ROOT, env=variables, text=True,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT)
+
+
+if __name__ == "__main__":
+    if reason := why_missing(sys.argv[1]):
+        print(reason, end="")
+        sys.exit(EXIT_SKIP)

@@ -234,7 +234,7 @@ class Stack:
     def _start_rollcall(self, language: str, batch: int) -> Client:
         self._prepare_rollcall(["editor"], batch)
         commands = {
-            "python": [sys.executable, "-B", HERE / "app.py"],
+            "python": [sys.executable, HERE / "app.py"],
             "typescript": ["node", self.app_folder / "app.mjs", "./with-rollcall.mjs"],
         }
         self._serve("application", [*commands[language], "{port}"], self.app_port)

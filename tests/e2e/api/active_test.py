@@ -1,12 +1,8 @@
 """`active` in the bodies of /users."""
 from typing import Any
 
-import pytest
-
 from scim import Answer, Directory, Object, events, request, same, without_warnings
 from vendor import bearer
-
-pytestmark = pytest.mark.group("users/are_deactivated_and_reactivated_in_one_write")
 
 ANN = {"name": "Ann", "email": "ann@example.org"}
 LEE = {"name": "Ann Lee", "email": "lee@example.org"}

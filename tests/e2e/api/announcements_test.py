@@ -8,8 +8,6 @@ from scim import Directory, Object, events, request, same
 from vendor import ask, configure, fitting
 from webhooks import Endpoint, Receiver
 
-pytestmark = pytest.mark.group("connection/withdraws_announcements")
-
 
 class Application:
     """Announces members of one directory with a `support` token."""

@@ -1,15 +1,11 @@
 """The events of warnings, and the kinds whose causes are tokens and sources."""
 from datetime import datetime, timedelta, timezone
 
-import pytest
-
 from scim import events, same
 from together import side_by_side
 from vendor import ask, bearer, configure, fitting, shown
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, name_of
-
-pytestmark = pytest.mark.group("announcements/tell_the_application_what_needs_attention")
 
 
 def _kinds(d):

@@ -2,11 +2,7 @@
 import os
 import subprocess
 
-import pytest
-
 from scim import request, same
-
-pytestmark = pytest.mark.group("connection/leaves_one_audit_record_for_each_change")
 
 
 def _ask(status, *what):

@@ -3,12 +3,7 @@ import os
 import re
 import subprocess
 
-import pytest
-
 from scim import Directory, request, same
-
-pytestmark = pytest.mark.group(
-    "connection/keeps_roles_and_mappings_and_moves_them_with_a_directory")
 
 CTL = os.environ["ROLLCALL_BIN"] + "/rollcallctl"
 STACK = os.environ["D"]

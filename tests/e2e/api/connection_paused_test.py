@@ -8,8 +8,7 @@ from timeline import hire, on_timeline
 from vendor import ask
 from webhooks import reserve_port
 
-pytestmark = [pytest.mark.group("connection/is_held_up_by_a_paused_endpoint_unless_another_runs"),
-              pytest.mark.cluster(ROLLCALL_WORKERS=1)]
+pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1)
 
 
 def _has(d: Directory, *causes: str) -> None:

@@ -23,8 +23,7 @@ from timeline import await_notes
 from vendor import ask, bearer
 from web import Answer
 
-pytestmark = [pytest.mark.group("connection/tells_the_truth_in_random_stories"),
-              pytest.mark.cluster(ROLLCALL_WORKERS=1)]
+pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1)
 
 SEED = int(os.environ.get("SEED", 1))
 STORIES, ROUNDS = 24, 16

@@ -13,10 +13,7 @@ from vendor import account, ask, bearer, configure, fitting, map_group, shown
 from web import CLOSE
 from webhooks import name_of
 
-pytestmark = [
-    pytest.mark.group("connection/has_a_state_that_only_the_provider_decides"),
-    pytest.mark.cluster(ROLLCALL_WORKERS=1),
-]
+pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1)
 
 LATE = timedelta(minutes=70)
 DAYS_LATER = timedelta(days=3, hours=1)

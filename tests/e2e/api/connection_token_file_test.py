@@ -7,8 +7,7 @@ from vendor import ask
 from waiting import wait_until
 from web import bearer
 
-pytestmark = [pytest.mark.group("connection/follows_a_provider_of_the_token_file"),
-              pytest.mark.cluster(nodes=0), pytest.mark.usefixtures("own_cluster")]
+pytestmark = [pytest.mark.cluster(nodes=0), pytest.mark.usefixtures("own_cluster")]
 CTL = '"$ROLLCALL_BIN"/rollcallctl --socket $N/raft.sock'
 ROOT = "/directories/acme"
 USERS = ROOT + "/scim/v2/Users"

@@ -39,7 +39,6 @@ def _state(d: Directory, host: int) -> str | None:
     return None
 
 
-@pytest.mark.group("connection/is_unknown_and_cannot_be_closed_until_the_format_has_risen")
 @pytest.mark.needs("last_release")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

@@ -29,7 +29,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_console(own_cluster: Path, story: str) -> None:
     """A story may print a number of minutes. It gets a line once the clock is that far ahead."""

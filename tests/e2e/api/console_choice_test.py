@@ -9,6 +9,5 @@ from webhooks import ROOT
 
 @pytest.mark.needs("browser")
 @pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000)
-@pytest.mark.group("console/asks_for_the_provider_after_other")
 def test_a_customer_of_other_reaches_the_steps_of_pocket_id(own_cluster: Path) -> None:
     subprocess.run(["node", Path(ROOT, "tests/console/stories.js"), "unnamedProvider"], check=True)

@@ -19,7 +19,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/attributes_{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_attributes(own_cluster: Path, story: str) -> None:
     subprocess.run(["node", Path(ROOT, "tests/console/stories.js"), STORIES[story]], check=True)

@@ -21,7 +21,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/domains_{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_domains(own_cluster: Path, dns: DnsServer, story: str) -> None:
     """A story prints a name with its records, and waits for a line once they are published."""

@@ -36,14 +36,12 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/files_{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_files(own_cluster: Path, story: str) -> None:
     subprocess.run([*NODE, STORIES[story]], check=True)
 
 
 @pytest.mark.needs("mirror")
-@pytest.mark.group("console/files_need_only_the_main_buttons_{screen}")
 @pytest.mark.parametrize("screen", SCREENS)
 def test_a_leaver_is_out_of_the_mirror(own_cluster: Path, screen: str) -> None:
     """For each line that the story prints, the mirror's job runs. The story gets the members."""

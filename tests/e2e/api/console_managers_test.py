@@ -27,7 +27,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/managers_{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_managers(own_cluster: Path, story: str) -> None:
     name, width = STORIES[story]

@@ -27,7 +27,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_the_console(own_cluster: Path, story: str) -> None:
     file, name = STORIES[story]

@@ -22,7 +22,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_console(own_cluster: Path, story: str) -> None:
     subprocess.run(["node", Path(ROOT, "tests/console/stories.js"), STORIES[story]], check=True)

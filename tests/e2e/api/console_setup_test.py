@@ -35,13 +35,11 @@ def tell(file: str, story: str) -> None:
     subprocess.run(["node", Path(ROOT, "tests/console", file), story], check=True)
 
 
-@pytest.mark.group("console/going_live_{story}")
 @pytest.mark.parametrize("story", GOING_LIVE)
 def test_going_live(own_cluster: Path, story: str) -> None:
     tell("decisions.js", GOING_LIVE[story])
 
 
-@pytest.mark.group("console/steps_{story}")
 @pytest.mark.parametrize("story", STEPS)
 def test_steps(own_cluster: Path, story: str) -> None:
     tell("tokens.js", STEPS[story])

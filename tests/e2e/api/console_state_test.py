@@ -23,7 +23,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/state_{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_state(own_cluster: Path, story: str) -> None:
     subprocess.run(["node", Path(ROOT, "tests/console/state.js"), STORIES[story]], check=True)

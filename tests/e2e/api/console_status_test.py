@@ -10,7 +10,6 @@ from webhooks import ROOT
 pytestmark = [pytest.mark.needs("browser"), pytest.mark.cluster(nodes=0)]
 
 
-@pytest.mark.group("console/shows_a_healthy_single_host_in_green")
 def test_single_host(own_cluster: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ROLLCALL_BACKUP_DIR", str(own_cluster / "backups"))
     monkeypatch.setenv("ROLLCALL_DOCTOR_INTERVAL_MS", "100")

@@ -22,7 +22,6 @@ STORIES = {
 }
 
 
-@pytest.mark.group("console/staff_{story}")
 @pytest.mark.parametrize("story", STORIES)
 def test_staff(own_cluster: Path, story: str) -> None:
     subprocess.run(["node", Path(ROOT, "tests/console/support.js"), STORIES[story]], check=True)

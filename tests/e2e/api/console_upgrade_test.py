@@ -50,7 +50,6 @@ def load_pages() -> None:
             balancer.terminate()
 
 
-@pytest.mark.group("console/loads_during_an_upgrade_from_the_last_release")
 @pytest.mark.needs("browser", "last_release")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

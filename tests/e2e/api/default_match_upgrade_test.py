@@ -12,7 +12,6 @@ OLD_DEPLOY = f"ROLLCALL_BIN={LAST_PROGRAMS} {LAST_TREE}/deploy"
 NEW_HOST, OLD_HOST = FRONT + 1, FRONT + 2
 
 
-@pytest.mark.group("default_match/beside_the_last_release")
 @pytest.mark.needs("last_release")
 @pytest.mark.cluster(nodes=0)
 def test_a_stored_directory_keeps_its_setting_and_a_new_one_has_the_default(own_cluster):

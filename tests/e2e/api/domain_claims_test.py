@@ -9,8 +9,6 @@ import pytest
 from scim import Directory, request, same
 from webhooks import STACK, name_of
 
-pytestmark = pytest.mark.group("connection/keeps_the_domains_of_each_directory")
-
 CHECK, VERIFY = {"checking": True}, {"verified": True}
 
 

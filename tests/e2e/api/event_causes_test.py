@@ -6,7 +6,7 @@ import pytest
 from scim import Directory, Object, events, refs, request, same
 from vendor import account, ask, configure, fitting, map_group, now
 
-pytestmark = [pytest.mark.group("events/name_their_cause"), pytest.mark.usefixtures("cluster")]
+pytestmark = pytest.mark.usefixtures("cluster")
 
 LIVE = {"type": "going_live"}
 

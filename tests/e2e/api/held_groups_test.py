@@ -9,8 +9,6 @@ from scim import Directory, Object, patch_body, refs, same
 from vendor import as_vendor, ask, bearer, configure, entry, fitting, map_group, now, shown, told
 from waiting import wait_until
 
-pytestmark = pytest.mark.group("held_groups/keep_their_external_ids")
-
 NEW_KEY = patch_body(("replace", "externalId", "second"))
 
 
@@ -144,7 +142,6 @@ def test_the_hold_moves_with_its_directory(d: Company) -> None:
     d.patch(d.it, ("add", "members", refs(d.eve)))
 
 
-@pytest.mark.group("held_groups/outlast_a_restore")
 def test_the_hold_outlasts_a_restore_and_a_restart(d: Company) -> None:
     d.is_refused(d.it, NEW_KEY)
     ctl(0, "backup", STACK / "saved")

@@ -6,8 +6,6 @@ import pytest
 from scim import Directory, refs, same
 from vendor import account, ask, bearer, configure, entry, map_group, now, shown, told
 
-pytestmark = pytest.mark.group("leavers_groups/end_without_an_external_id")
-
 LEAVE, RETURN = ("replace", "active", False), ("replace", "active", True)
 
 

@@ -6,10 +6,7 @@ import pytest
 from harness import down, shell
 from scim import FRONT, NODES, Directory, events, person, refs, request, same
 
-pytestmark = [
-    pytest.mark.group("login/finds_people_and_groups_and_logs_no_query"),
-    pytest.mark.cluster(nodes=3),
-]
+pytestmark = pytest.mark.cluster(nodes=3)
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -1,14 +1,10 @@
 """Conditional changes of a mapping, and the number of people to whom it gives its roles."""
 from concurrent.futures import ThreadPoolExecutor
 
-import pytest
-
 from reporting import deactivate
 from scim import Directory, Object, refs, request, same
 from vendor import ask, bearer, fitting, map_group
 from webhooks import name_of
-
-pytestmark = pytest.mark.group("connection/changes_a_mapping_only_as_it_was_read")
 
 NEW = {"If-None-Match": "*"}
 

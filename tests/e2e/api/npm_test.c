@@ -5,10 +5,7 @@
 
 static void run(struct stack stack, const char *expected, const char *command)
 {
-    if (stack_shell(&stack, "\"$ROOT/tests/console/setup\" --check", NULL, 0) != 0) {
-        stack_stop(&stack);
-        cr_skip_test("tests/console/setup has not installed the npm packages");
-    }
+    stack_need(&stack, "browser");
     operator_does(&stack, 0, expected, command);
     stack_stop(&stack);
 }

@@ -675,7 +675,6 @@ def life():
     must(200, "getReadyz", {"verbose": "", "exclude": "disk"})
 
 
-@pytest.mark.group("openapi/describes_what_is_answered_and_nothing_else")
 @pytest.mark.cluster(nodes=0, second=True, ROLLCALL_DOCTOR_INTERVAL_MS=3600000)
 def test_contract_and_outage(own_cluster):
     contract()
@@ -683,13 +682,11 @@ def test_contract_and_outage(own_cluster):
     finish()
 
 
-@pytest.mark.group("openapi/has_the_version_of_the_programs_and_a_page_for_each_problem")
 def test_pages(own_cluster):
     pages()
     finish()
 
 
-@pytest.mark.group("openapi/leads_a_client_through_the_life_of_a_user")
 def test_life(own_cluster):
     life()
     finish()

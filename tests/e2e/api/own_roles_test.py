@@ -3,13 +3,9 @@ import os
 import re
 import subprocess
 
-import pytest
-
 from scim import Directory, events, request, same
 from waiting import wait_until
 from webhooks import STACK, Endpoint, Receiver, name_of
-
-pytestmark = pytest.mark.group("connection/keeps_the_own_roles_of_each_directory")
 
 
 def _ask(status, *what):

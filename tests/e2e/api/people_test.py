@@ -2,13 +2,9 @@
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
-import pytest
-
 from scim import events, patch_body, refs, request, same
 from vendor import (access, account, as_vendor, ask, bearer, configure, entry, map_group, now,
                     record, shown, told, unclaimed)
-
-pytestmark = pytest.mark.group("people/are_matched_by_their_keys")
 
 ANN, BOB, CY = "ann@x.example", "bob@x.example", "cy@x.example"
 LEAVE, RETURN = ("replace", "active", False), ("replace", "active", True)

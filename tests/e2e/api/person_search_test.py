@@ -8,10 +8,7 @@ from scim import Directory, Object, events, request, same
 from vendor import account, ask, bearer, fitting
 from webhooks import name_of
 
-pytestmark = [
-    pytest.mark.group("person/is_found_at_every_customer"),
-    pytest.mark.usefixtures("cluster"),
-]
+pytestmark = pytest.mark.usefixtures("cluster")
 
 
 @pytest.fixture

@@ -43,7 +43,6 @@ def _await_service(d: Directory) -> None:
     wait_until(serves)
 
 
-@pytest.mark.group("person/is_found_if_the_last_release_has_deleted_it")
 @pytest.mark.needs("last_release")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

@@ -9,10 +9,7 @@ from vendor import (access, account, as_vendor, ask, bearer, configure, entry, f
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, name_of
 
-pytestmark = [
-    pytest.mark.group("people/get_their_roles_when_a_rehearsal_ends"),
-    pytest.mark.cluster(nodes=3),
-]
+pytestmark = pytest.mark.cluster(nodes=3)
 
 ANN, BOB = "ann@x.example", "bob@x.example"
 

@@ -1,15 +1,11 @@
 """Providers' lists, POST …/release-keys, marked groups, second providers and waiting mappings."""
 import http.client
 
-import pytest
-
 from scim import FRONT, Directory, patch_body, refs, request, same
 from vendor import (account, as_vendor, ask, bearer, configure, entry, fitting, map_group, now,
                     record, shown, told, unclaimed)
 from web import PATIENCE_S
 from webhooks import name_of
-
-pytestmark = pytest.mark.group("people/start_again_with_released_keys")
 
 ANN = "ann@x.example"
 CONNECTOR = {"User-Agent": "rollcall-connector/0.6.0"}

@@ -2,11 +2,7 @@
 import os
 import uuid
 
-import pytest
-
 from scim import Directory, request, same
-
-pytestmark = pytest.mark.group("edge/repeats_each_kind_of_write")
 
 
 def twice(status, method, path, body=None):

@@ -10,8 +10,6 @@ from scim import Directory, Object, events, same
 from vendor import as_vendor, ask, bearer, configure, fitting, map_group, shown
 from waiting import wait_until
 
-pytestmark = pytest.mark.group("warnings/name_a_replaced_group")
-
 
 @pytest.fixture(params=["externalId", "userName"])
 def d(cluster: object, request: pytest.FixtureRequest) -> Directory:

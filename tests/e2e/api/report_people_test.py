@@ -2,14 +2,10 @@
 import json
 from pathlib import Path
 
-import pytest
-
 from harness import shell
 from reporting import confirm, connected, has_no_report, stored
 from scim import Directory, Object, same
 from vendor import account, ask, bearer
-
-pytestmark = pytest.mark.group("connection/names_the_people_for_whom_the_application_waits")
 
 
 def _sent(user: object, reason: object = "seat") -> Object:

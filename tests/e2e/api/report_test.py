@@ -9,8 +9,6 @@ from scim import Directory, events, patch_body, same
 from vendor import access, account, ask, bearer, configure
 from webhooks import name_of
 
-pytestmark = pytest.mark.group("connection/keeps_the_report_of_each_directory")
-
 DISCONNECTED = {"connected": False}
 CTL = '"$ROLLCALL_BIN"/rollcallctl --socket $N/raft.sock'
 

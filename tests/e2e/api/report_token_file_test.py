@@ -8,7 +8,6 @@ from vendor import ask
 
 
 @pytest.mark.usefixtures("own_cluster")
-@pytest.mark.group("connection/keeps_the_reported_people_from_a_reader_of_the_token_file")
 def test_the_people_outlast_a_restart_and_only_staff_of_the_token_file_see_them() -> None:
     d = Directory("acme")
     confirm(d, people=[{"user": d.user("ann"), "reason": "seat"}])

@@ -4,12 +4,8 @@ import os
 from collections import Counter
 from pathlib import Path
 
-import pytest
-
 from harness import shell
 from scim import request, same
-
-pytestmark = pytest.mark.group("review/pages_have_all_active_users_and_their_values")
 
 
 def _pages(d, path, member="users"):

@@ -8,8 +8,6 @@ import pytest
 from scim import Directory, request, same
 from vendor import access, ask, bearer, configure, fitting, now, record, shown, told
 
-pytestmark = pytest.mark.group("connection/gives_roles_by_rules")
-
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 
 

@@ -5,14 +5,10 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from urllib.request import Request, urlopen
 
-import pytest
-
 from harness import STACK, down, up
 from scim import FRONT, events, request, same
 from shifted import shift_programs
 from web import PATIENCE_S
-
-pytestmark = pytest.mark.group("seats/are_counted_and_their_mass_removal_is_marked_for_a_week")
 
 
 def _open(path, accept):

@@ -8,8 +8,6 @@ from harness import down, shell
 from scim import patch_body, request, same
 from waiting import wait_until
 
-pytestmark = pytest.mark.group("sign_ins/are_evidence_and_refused_writes_warn")
-
 WORKERS = 2
 CTL = "$ROLLCALL_BIN/rollcallctl --socket $D/node-1/raft.sock"
 

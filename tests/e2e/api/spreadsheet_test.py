@@ -14,10 +14,7 @@ from vendor import as_vendor, ask
 from webhooks import ROOT
 
 WITH_CALC = os.environ.get("SPREADSHEET_CALC") == "yes"
-pytestmark = [
-    pytest.mark.group("review/its_file_misleads_no_auditor"),
-    pytest.mark.needs("browser" if WITH_CALC else "npm"),
-]
+pytestmark = pytest.mark.needs("browser" if WITH_CALC else "npm")
 
 ACME = "/directories/acme"
 FILES = {"commas.csv": ",", "semicolons.csv": ";"}

@@ -12,10 +12,7 @@ from waiting import wait_until
 from web import send
 from webhooks import Receiver, head
 
-pytestmark = [
-    pytest.mark.group("connection/is_made_by_support_with_either_kind_of_token"),
-    pytest.mark.cluster(nodes=0),
-]
+pytestmark = pytest.mark.cluster(nodes=0)
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -25,7 +25,6 @@ def restart_as_a_host(options: str = "") -> str:
     return shell(f"{NODE_UP} {options} 2>&1")
 
 
-@pytest.mark.group("trial/serves_only_direct_requests")
 class TestATrial:
     @pytest.mark.parametrize("header", ["X-Forwarded-For", "Forwarded", "X-Real-IP", "Via"])
     def test_a_proxy_needs_a_token(self, header: str) -> None:
@@ -50,7 +49,6 @@ class TestATrial:
         assert ask("POST", "/users", headers, {"name": "Ann"}).status == 201
 
 
-@pytest.mark.group("trial/is_not_what_a_host_starts_as")
 def test_a_host_without_a_token_file_refuses_and_still_removes_leavers(own_cluster: Path) -> None:
     acme = Directory("acme")
     leaver = f"{acme.root}/scim/v2/Users/{acme.user()}"
@@ -74,7 +72,6 @@ def test_a_host_without_a_token_file_refuses_and_still_removes_leavers(own_clust
     assert ask("GET", "/users", {}).status == 200
 
 
-@pytest.mark.group("trial/ends_and_begins_at_the_next_up")
 def test_running_workers_follow_the_options_of_up() -> None:
     restart_as_a_host("--trial")
     for command, status in [(NODE_UP, 401), (f"ROLLCALL_OPEN_ACCESS=yes {NODE_UP}", 200),

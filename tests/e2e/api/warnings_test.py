@@ -14,8 +14,6 @@ from vendor import account, ask, bearer, configure, entry, fitting, map_group, s
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, name_of
 
-pytestmark = pytest.mark.group("warnings/begin_and_end_with_their_causes")
-
 
 @pytest.fixture(scope="module", autouse=True)
 def catalogue(cluster):

@@ -18,7 +18,6 @@ SICKNESSES = [f"{role}-{fault}" for fault in sick_host.FAULTS for role in ("lead
 Runs = dict[str, subprocess.Popen[str]]
 
 pytestmark = [
-    pytest.mark.group("sick/one_host_of_three_stops_nothing_and_an_alert_names_it"),
     pytest.mark.needs("unshare"),
     pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1, ROLLCALL_NGINX_WORKERS=1),
 ]

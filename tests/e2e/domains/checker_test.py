@@ -101,7 +101,6 @@ def test_a_trial_of_a_restore_asks_nothing(dns):
 
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.needs("namespaces")
-@pytest.mark.group("checker/follows_resolv_conf")
 def test_the_current_resolv_conf_counts_without_its_search_domains():
     (STACK / "resolv.conf").write_text("nameserver 127.0.0.2\n")
     shell("ip link set lo up && mount --bind resolv.conf /etc/resolv.conf")

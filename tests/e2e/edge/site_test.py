@@ -219,7 +219,6 @@ def test_the_files_have_the_lines_that_a_recent_nginx_needs():
 
 
 @pytest.mark.needs("nginx")
-@pytest.mark.group("site/with_a_recent_nginx")
 class TestRecentNginx:
     @pytest.fixture(autouse=True)
     def recent(self, folder):

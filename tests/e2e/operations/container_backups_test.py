@@ -12,7 +12,6 @@ HOST = {"ROLLCALL_ADMIN_TOKEN": TOKEN}
 REMOTE = HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/far", "RCLONE_CONFIG_VAULT_TYPE": "local"}
 
 pytestmark = [
-    pytest.mark.group("container_backups/all"),
     pytest.mark.needs("namespaces"),
     pytest.mark.cluster(nodes=0),
     pytest.mark.usefixtures("own_cluster"),

@@ -15,8 +15,6 @@ ANN, BOB = "ann@x.example", "bob@x.example"
 SETTINGS = "match", "leavers_lose_groups", "live"
 CTL = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", "--socket", os.environ["N"] + "/raft.sock"]
 
-pytestmark = pytest.mark.group("people/are_imported_moved_and_released_by_rollcallctl")
-
 
 @pytest.fixture(autouse=True)
 def in_cluster(cluster: Path) -> None:

@@ -217,7 +217,6 @@ def stop_hosts(own_cluster: Path) -> Iterator[None]:
     shell('[ ! -d trial ] || "$ROOT"/deploy/local down --dir trial')
 
 
-@pytest.mark.group("diverged/the_guide_keeps_every_write_if_{state}")
 @pytest.mark.parametrize("state", WAYS)
 def test_the_guide_keeps_every_write(state: str) -> None:
     found()

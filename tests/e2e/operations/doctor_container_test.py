@@ -31,7 +31,6 @@ def advice(kind: str, pattern: str) -> str:
     return re.findall(pattern, remedy)[0]
 
 
-@pytest.mark.group("doctor/has_remedies_that_work_in_a_container")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

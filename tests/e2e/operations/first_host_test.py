@@ -101,7 +101,6 @@ def gets_no_file_that_founds_a_cluster_on_its_empty_disk():
                 rollcallctl setup host 1 10.0.0.1 && rollcallctl setup --join rollcall-host-1""")
 
 
-@pytest.mark.group("first_host/gets_tokens_grows_and_renews_by_the_guides")
 @pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
 @pytest.mark.usefixtures("own_cluster")
 def test_gets_tokens_grows_and_renews_by_the_guides() -> None:

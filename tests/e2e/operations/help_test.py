@@ -5,16 +5,12 @@ import shlex
 import subprocess
 from pathlib import Path
 
-import pytest
-
 ROOT = Path(os.environ["ROOT"])
 PROGRAMS = os.environ["ROLLCALL_BIN"]
 ABSENT = os.environ["D"] + "/absent"
 ENV = os.environ | {"PATH": f"{PROGRAMS}:{os.environ['PATH']}", "ROLLCALL_SOCKET": ABSENT}
 OPTIONS = dict(re.findall(r'\] =\s+{"([a-z-]+)", (?:NULL|"(.*?)")',
                           (ROOT / "app/ctl/arguments.c").read_text()))
-
-pytestmark = pytest.mark.group("help/describes_every_command_and_option")
 
 
 def run(*words: str, code: int = 0, text: str = "") -> str:

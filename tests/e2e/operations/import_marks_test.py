@@ -12,10 +12,7 @@ ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 FORMULAS = ["=1+1", "+1", "a;=1+1;b", "a,=1+1,b", "a\t=1+1\tb", "a\n=1+1", "a\r@A1", "a; -1",
             'a";"=1+1";b', 'a","=1+1",b', "a;'=1", "a;'=1,=2", "=1;=2", ";=1", "a;＝1", '"=1']
 
-pytestmark = [
-    pytest.mark.group("import/marks_of_spreadsheets_are_read_and_written"),
-    pytest.mark.usefixtures("cluster"),
-]
+pytestmark = pytest.mark.usefixtures("cluster")
 
 
 def refuse(text: str, *options: str) -> str:

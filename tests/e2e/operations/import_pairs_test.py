@@ -9,10 +9,7 @@ ANN = {"email": "ann@x.org", "email_verified": "false", "given_name": "Ann", "fa
        "custom:job": "Baker", "phone_number_verified": "false"}
 BOB = {"name": "Bob Ray", "sub": "7", "email": "bob@x.org"}
 
-pytestmark = [
-    pytest.mark.group("import/lists_of_names_and_values_are_columns"),
-    pytest.mark.usefixtures("cluster"),
-]
+pytestmark = pytest.mark.usefixtures("cluster")
 
 
 def _pairs(values: dict[str, str]) -> list[dict[str, str]]:

@@ -18,10 +18,7 @@ CTL = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", "--socket", os.environ["N"] 
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 NUMBERS = itertools.count()
 
-pytestmark = [
-    pytest.mark.group("import/admits_no_leaver_and_reads_other_servers"),
-    pytest.mark.usefixtures("cluster"),
-]
+pytestmark = pytest.mark.usefixtures("cluster")
 
 
 def _import(d, text, code=0, options=()):

@@ -7,10 +7,6 @@ from bisect import bisect_left
 from fractions import Fraction
 from pathlib import Path
 
-import pytest
-
-pytestmark = pytest.mark.group("manual_limits/are_those_of_the_code")
-
 ROOT = Path(__file__).resolve().parents[3]
 #: Sizes are compared in bytes, and times in milliseconds.
 UNITS = {"": 1, "kB": 1000, "MB": 1000**2, "KiB": 1 << 10, "MiB": 1 << 20, "ms": 1, "s": 1000,

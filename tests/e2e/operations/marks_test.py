@@ -7,10 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from groups import PYTEST
 from needs import ROOT
-
-pytestmark = pytest.mark.group("pytest/refuses_a_mark_without_effect")
 
 TESTS = """
 import pytest
@@ -46,9 +43,9 @@ def test_each_wrong_mark_is_named(tmp_path: Path) -> None:
     for name in "support", "e2e":
         (tmp_path / name).symlink_to(ROOT / "tests" / name)
     (tmp_path / "some_test.py").write_text(TESTS)
-    command = [sys.executable, *PYTEST, "--collect-only", "some_test.py"]
+    command = [sys.executable, "-m", "pytest", "--collect-only", "some_test.py"]
     done = subprocess.run(command, cwd=tmp_path, text=True,
                           capture_output=True, env=os.environ | {"PYTEST_ADDOPTS": ""})
     assert done.returncode == pytest.ExitCode.USAGE_ERROR, done.stdout
-    assert done.stderr.count("test_bad_") == TESTS.count("test_bad_"), done.stderr
-    assert "test_good_" not in done.stderr
+    assert done.stdout.count("test_bad_") == TESTS.count("test_bad_"), done.stdout
+    assert "test_good_" not in done.stdout

@@ -184,7 +184,6 @@ def bring_back():
     assert int(d.group(name="next")[1:]) > int(later[1][1:])
 
 
-@pytest.mark.group("moving/brings_back_a_deleted_directory")
 def test_expiries():
     Directory("expiring")
     client = request("POST", "/tokens", {"name": "dated", "role": "write", "directory": "expiring",
@@ -240,14 +239,12 @@ def refusals():
     same(contents("refused"), before)
 
 
-@pytest.mark.group("moving/brings_back_a_deleted_directory")
 def test_brings_back_a_deleted_directory() -> None:
     bring_back()
     old_release()
     refusals()
 
 
-@pytest.mark.group("moving/brings_back_a_deleted_directory")
 def test_frozen():
     d, other = Directory("frozen"), Directory("warm")
     admin = bearer(request("POST", "/tokens", {"name": "admin", "role": "admin"}).json["token"])
@@ -315,7 +312,6 @@ def load_until_halfway(name, node, interrupt):
     return loader.returncode
 
 
-@pytest.mark.group("moving/survives_a_killed_leader_and_repeats_a_killed_load")
 @pytest.mark.cluster(nodes=3)
 def test_interruptions():
     d = filled("acme", 5000)
@@ -367,7 +363,6 @@ class Provider:
             self.done[name] = user
 
 
-@pytest.mark.group("moving/loses_no_write_of_a_provider_between_two_clusters")
 @pytest.mark.cluster(nodes=3, second=True)
 def test_move():
     second = int(os.environ["SECOND_PORT"])
@@ -442,7 +437,6 @@ def postdate(file):
     file.write_bytes(blocks)
 
 
-@pytest.mark.group("moving/brings_back_a_deleted_directory")
 def test_slow_clock():
     Directory("early")
     shell("rollcallctl backup early --directory early && rollcallctl directory remove early")
@@ -498,7 +492,6 @@ class Cluster:
         same(self.ask("GET", self.endpoint)["paused_by"], "restore")
 
 
-@pytest.mark.group("moving/keeps_a_receiver_equal_through_reclaims_and_restores")
 @pytest.mark.cluster(second=True)
 def test_order():
     def expect(names):
@@ -552,7 +545,6 @@ def test_order():
             expect(names)
 
 
-@pytest.mark.group("moving/a_bound_endpoint_drops_no_other_directory")
 @pytest.mark.cluster(second=True)
 def test_bound_endpoint():
     """After a restore, its sync.directories drops no other customer of the same receiver."""

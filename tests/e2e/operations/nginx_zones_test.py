@@ -1,12 +1,8 @@
 """An upgrade reloads nginx, which keeps its old configuration if a zone has got another key."""
 import re
 
-import pytest
-
 from needs import LAST_COMMIT, ROOT
 from schedule import git
-
-pytestmark = pytest.mark.group("nginx_zones/keep_their_keys_in_an_upgrade")
 
 ZONE = re.compile(r"^\s*(limit_(?:req|conn)_zone) (\S+) zone=(\w+):", re.M)
 

@@ -5,7 +5,6 @@ from pathlib import Path
 import pytest
 
 
-@pytest.mark.group("own_nginx/the_page_serves_users_and_loses_no_write")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")
@@ -13,7 +12,6 @@ def test_the_page_serves_users_and_loses_no_write() -> None:
     subprocess.run(["bash", Path(__file__).with_suffix(".sh"), "check"], check=True)
 
 
-@pytest.mark.group("own_nginx/the_page_can_be_pasted_without_pauses")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

@@ -16,11 +16,7 @@ REDIS_URLS = ["redis://:hush@localhost:1", "rediss://ann:" + "hush" * 40 + "@loc
               "redis://localhost:1", "unix:///none?password=hush", ":hush/hush@localhost:1",
               "localhost:1,password=hush/hush=,ssl=True", "hush@localhost:1"]
 
-pytestmark = [
-    pytest.mark.group("passwords/reach_no_message"),
-    pytest.mark.cluster(nodes=0),
-    pytest.mark.usefixtures("cluster"),
-]
+pytestmark = [pytest.mark.cluster(nodes=0), pytest.mark.usefixtures("cluster")]
 
 
 def _fails(*command: str | Path, text: str = "", **variables: str) -> str:

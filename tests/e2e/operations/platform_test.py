@@ -23,7 +23,6 @@ def google_key() -> str:
     }, indent=2)
 
 
-@pytest.mark.group("platform/the_entry_takes_a_platforms_variables_and_volumes")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

@@ -47,7 +47,6 @@ def require_lines(log: Path, requests: Requests) -> None:
     assert found == sorted((method, status) for method, _, status in requests), lines
 
 
-@pytest.mark.group("read_log/polls_stay_out_of_the_output_of_a_container")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

@@ -20,7 +20,6 @@ cp "$1" /far
 """
 
 
-@pytest.mark.group("read_only/the_entry_of_the_container_copies_and_restores_a_backup")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

@@ -58,10 +58,8 @@ Test(guides, a_customer_with_ldap_is_connected, .timeout = 300)
 Test(guides, an_existing_customer_is_connected_to_the_example_application, .timeout = 300)
 {
     struct stack stack = stack_prepare();
-    int missing = stack_shell(&stack, "\"$ROOT/tests/console/setup\" --check", NULL, 0);
 
+    stack_need(&stack, "browser");
     stack_stop(&stack);
-    if (missing != 0)
-        cr_skip_test("tests/console/setup has not installed the npm packages");
     type(1, "Ann Novak", "follow_the_example");
 }

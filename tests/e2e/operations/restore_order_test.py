@@ -5,8 +5,6 @@ import subprocess
 import time
 from pathlib import Path
 
-import pytest
-
 from waiting import wait_until
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -17,7 +15,6 @@ def now() -> str:
     return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time()))
 
 
-@pytest.mark.group("restore_order/dates_the_replacement_after_the_old_cluster_stops")
 def test_only_a_backup_after_the_switch_puts_the_new_cluster_in_doubt(tmp_path: Path) -> None:
     def run(script: str) -> str:
         return subprocess.check_output(["bash", "-ec", script], cwd=tmp_path, text=True).strip()

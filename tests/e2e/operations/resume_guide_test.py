@@ -17,7 +17,6 @@ def restore() -> None:
 
 
 @pytest.mark.usefixtures("own_cluster")
-@pytest.mark.group("resume_guide/resumes_a_source_and_an_endpoint")
 def test_the_printed_requests_resume_a_source_and_an_endpoint() -> None:
     request("POST", "/directories", {"name": "acme", "match": "externalId", "live": False}, 201)
     request("POST", SOURCE + "/runs", {"type": "ldap"}, 201)

@@ -21,7 +21,6 @@ def forget_pids(own_cluster: Path) -> Iterator[None]:
     shell("find . -name '*.pid' -delete")
 
 
-@pytest.mark.group("second_signal/does_not_make_run_fail")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
 @pytest.mark.usefixtures("own_cluster")

@@ -95,7 +95,6 @@ def take_over():
     print(f"{len(kept)} of {len(acknowledged)} writes had reached the standby")
 
 
-@pytest.mark.group("standby/takes_over_by_its_guide_when_all_voters_are_lost")
 @pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
 @pytest.mark.usefixtures("own_cluster")
 def test_takes_over_by_its_guide_when_all_voters_are_lost() -> None:

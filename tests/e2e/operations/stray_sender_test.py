@@ -14,10 +14,7 @@ from waiting import wait_until
 NODE = STACK / "node-1"
 UP = 'exec "$ROOT"/deploy/node up --id 1 --dir $N --http 127.0.0.1:$((P + 1))'
 
-pytestmark = [
-    pytest.mark.group("stray_sender/none_outlives_the_stop_of_its_host"),
-    pytest.mark.usefixtures("own_cluster"),
-]
+pytestmark = pytest.mark.usefixtures("own_cluster")
 
 
 def _stop_leaves_no_sender() -> None:

@@ -5,10 +5,7 @@ import pytest
 
 from needs import ROOT
 
-pytestmark = [
-    pytest.mark.group("ci/a_clone_on_windows_has_the_same_bytes"),
-    pytest.mark.skipif(not (ROOT / ".git").exists(), reason="the tree is not a clone"),
-]
+pytestmark = pytest.mark.skipif(not (ROOT / ".git").exists(), reason="the tree is not a clone")
 
 LINK_MODE = "120000"
 

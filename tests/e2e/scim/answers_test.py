@@ -15,10 +15,7 @@ import costly
 from scim import FRONT, Directory, patch_body, person, request, same
 from web import PATIENCE_S
 
-pytestmark = [
-    pytest.mark.group("scim/shows_a_write_whole_or_visibly_cut"),
-    pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000),
-]
+pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000)
 
 STACK = Path(os.environ["D"])
 SHARE_WAIT_S = 2

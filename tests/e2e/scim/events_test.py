@@ -15,10 +15,7 @@ from scim import FRONT, NODES, Directory, events, refs, request, same
 from waiting import wait_until
 from web import PATIENCE_S
 
-pytestmark = [
-    pytest.mark.group("scim/tells_what_happened_as_events"),
-    pytest.mark.cluster(nodes=3),
-]
+pytestmark = pytest.mark.cluster(nodes=3)
 
 ALL = "/directories/-"
 

@@ -20,10 +20,7 @@ from scim import Directory, path_of, person, request, same
 from vendor import as_vendor
 from waiting import wait_until
 
-pytestmark = [
-    pytest.mark.group("fairness/holds_back_only_the_directory_that_delays_others"),
-    pytest.mark.cluster(ROLLCALL_WORKERS=1, ROLLCALL_WEBHOOK_NETWORKS="127.0.0.1"),
-]
+pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1, ROLLCALL_WEBHOOK_NETWORKS="127.0.0.1")
 
 STACK = Path(os.environ["D"])
 CLIENTS = 32

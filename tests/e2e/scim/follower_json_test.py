@@ -11,10 +11,7 @@ import pytest
 
 from scim import same
 
-pytestmark = [
-    pytest.mark.group("scim/is_copied_by_the_example_follower_whatever_json_is_stored"),
-    pytest.mark.cluster(nodes=0),
-]
+pytestmark = pytest.mark.cluster(nodes=0)
 
 DATABASE = Path(os.environ["D"], "copy.db")
 FOLLOWER = [Path(os.environ["ROOT"], "deploy/examples/follower.py"), DATABASE]

@@ -12,10 +12,7 @@ import pytest
 from scim import FRONT, Directory, refs, request, same
 from waiting import wait_until
 
-pytestmark = [
-    pytest.mark.group("scim/is_copied_by_the_example_follower_while_it_and_the_leader_are_killed"),
-    pytest.mark.cluster(nodes=3),
-]
+pytestmark = pytest.mark.cluster(nodes=3)
 
 EXAMPLES = Path(os.environ["ROOT"], "deploy/examples")
 DATABASE = Path(os.environ["D"], "copy.db")

@@ -24,8 +24,6 @@ from waiting import wait_until
 from web import PATIENCE_S, connections
 
 pytestmark = [
-    pytest.mark.group("scim/lets_no_directory_hurt_the_cluster_or_its_neighbour"),
-    # No busy machine is silent for two seconds, but these requests would stall a node for longer.
     pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000),
 ]
 

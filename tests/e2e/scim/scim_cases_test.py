@@ -11,10 +11,7 @@ import pytest
 from scim import (ENTERPRISE, GROUP, MESSAGES, USER, Directory, patch_body, path_of, person, refs,
                   request, same)
 
-pytestmark = [
-    pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
-    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100),
-]
+pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100)
 
 NAME = {"givenName": "Noor", "familyName": "Haddad"}
 WORK = {"type": "work", "value": "noor@mill.example"}

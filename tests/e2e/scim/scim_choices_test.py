@@ -15,10 +15,7 @@ from harness import down, shell
 from scim import ENTERPRISE, USER, Directory, patch_body, path_of, person, refs, request, same
 from waiting import wait_until
 
-pytestmark = [
-    pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
-    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100),
-]
+pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100)
 
 PASSWORD = "caraway-and-fennel"
 STACK = Path(os.environ["D"])

@@ -5,12 +5,8 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import pytest
-
 from scim import FRONT, USER, Directory, Object, patch_body, path_of, refs, request, same
 from waiting import wait_until
-
-pytestmark = pytest.mark.group("scim/fills_large_groups_and_takes_back_large_users")
 
 STACK = Path(os.environ["D"])
 

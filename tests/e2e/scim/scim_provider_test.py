@@ -14,10 +14,7 @@ from scim import FRONT, NODES, Directory, Object, path_of, refs, request, same
 from waiting import wait_until
 from web import PATIENCE_S
 
-pytestmark = [
-    pytest.mark.group("scim/loses_no_request_or_member_of_a_provider_when_leaders_die"),
-    pytest.mark.cluster(nodes=3),
-]
+pytestmark = pytest.mark.cluster(nodes=3)
 
 USERS, GROUPS = 1000, 50
 

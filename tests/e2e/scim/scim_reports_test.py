@@ -9,10 +9,7 @@ import pytest
 
 from scim import ENTERPRISE, USER, Directory, patch_body, path_of, person, refs, request, same
 
-pytestmark = [
-    pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
-    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100),
-]
+pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100)
 
 ACME = "urn:ietf:params:scim:schemas:extension:acme:2.0:User"
 WORK = {"type": "work", "value": "ines@example.org"}

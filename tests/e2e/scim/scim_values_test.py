@@ -8,10 +8,7 @@ import pytest
 from scim import ENTERPRISE, Directory, events, patch_body, path_of, refs, request, same
 from waiting import wait_until
 
-pytestmark = [
-    pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
-    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100),
-]
+pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100)
 
 HR = "urn:acme:hr"
 URNS = [HR, "urn:scim:schemas:extension:acme:1.0", "urn:x:2.0:user", "urn:y:2.0:User", "corp:it",

@@ -71,7 +71,6 @@ def recipients() -> str:
     return "ROLLCALL_BACKUP_RECIPIENTS=" + shell("age-keygen | age-keygen -y").strip()
 
 
-@pytest.mark.group("backup_defaults/a_host_keeps_a_week_of_backups")
 def test_the_units_take_backups_unless_the_folder_is_empty() -> None:
     start_node()
     same(script("--if-due", "ROLLCALL_BACKUP_DIR="), "")
@@ -97,7 +96,6 @@ def test_the_units_take_backups_unless_the_folder_is_empty() -> None:
     wait_until(lambda: "takes no" in problems().get("backups_off", ""))
 
 
-@pytest.mark.group("backup_defaults/a_host_keeps_a_week_of_backups")
 def test_a_short_interval_pushes_no_day_out() -> None:
     start_node()
     settings = f"ROLLCALL_BACKUP_DIR={DEFAULT} ROLLCALL_BACKUP_INTERVAL_S=300"
@@ -112,7 +110,6 @@ def test_a_short_interval_pushes_no_day_out() -> None:
     same(len(names(DEFAULT)), 2)
 
 
-@pytest.mark.group("backup_defaults/a_host_keeps_a_week_of_backups")
 def test_the_default_folder_expires_after_another_is_set() -> None:
     start_node()
     for _ in range(2):
@@ -122,7 +119,6 @@ def test_the_default_folder_expires_after_another_is_set() -> None:
     same([names(DEFAULT), len(names(OWN))], [[kept], 1])
 
 
-@pytest.mark.group("backup_defaults/only_encrypted_backups_are_copied")
 def test_plaintext_stays_on_the_host() -> None:
     plain = f"ROLLCALL_BACKUP_DIR={OWN} ROLLCALL_BACKUP_FULL_S=3600 {REMOTE}"
     start_node(f"{plain} ROLLCALL_DOCTOR_INTERVAL_MS=3600000")
@@ -144,7 +140,6 @@ def test_plaintext_stays_on_the_host() -> None:
     assert not (STACK / "node-1/wal/copy-findings").exists()
 
 
-@pytest.mark.group("backup_defaults/only_encrypted_backups_are_copied")
 def test_a_host_that_has_copied_plaintext_reports_the_end_of_its_copies() -> None:
     plain = f"ROLLCALL_BACKUP_DIR={OWN} {REMOTE}"
     start_node(f"ROLLCALL_BACKUP_DIR={OWN}")
@@ -156,7 +151,6 @@ def test_a_host_that_has_copied_plaintext_reports_the_end_of_its_copies() -> Non
     wait_until(lambda: not problems())
 
 
-@pytest.mark.group("backup_defaults/only_encrypted_backups_are_copied")
 def test_only_the_strict_check_fails() -> None:
     def setup(option: str, *lines: str, code: int = 0) -> str:
         (STACK / "rollcall.conf").write_text("\n".join([REMOTE, *lines, ""]))

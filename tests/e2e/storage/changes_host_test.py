@@ -109,7 +109,6 @@ def digest_of_old_log(index: int) -> str:
     return field("digest", replayed)
 
 
-@pytest.mark.group("backup_changes/restore_a_host_that_was_killed_under_load")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

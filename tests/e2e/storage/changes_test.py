@@ -99,7 +99,6 @@ def damage(path: Path) -> None:
     os.utime(path, (times.st_atime, times.st_mtime))
 
 
-@pytest.mark.group("backup_changes/restore_what_a_full_backup_would")
 @pytest.mark.parametrize("variables", ["", PLAIN])
 def test_changes_and_their_base_equal_a_full_backup(acme: Directory, variables: str) -> None:
     changed, deleted = add_people(acme, 2)
@@ -127,7 +126,6 @@ def test_changes_and_their_base_equal_a_full_backup(acme: Directory, variables: 
     acme.send(404, "GET", f"/Users/{deleted}")
 
 
-@pytest.mark.group("backup_changes/restore_what_a_full_backup_would")
 def test_a_merge_of_wrong_or_damaged_files_is_no_backup(acme: Directory) -> None:
     shell(f"{CTL} backup other")
     add_people(acme, 1)
@@ -154,7 +152,6 @@ def test_a_merge_of_wrong_or_damaged_files_is_no_backup(acme: Directory) -> None
     assert "omit --directory" in shell(f"{CTL} backup - --since 0 --directory default 2>&1", 2)
 
 
-@pytest.mark.group("backup_changes/give_way_to_a_full_backup_when_it_is_due")
 def test_only_scheduled_backups_with_the_setting_hold_changes() -> None:
     os.environ["ROLLCALL_BACKUP_KEEP"] = "9"
     for _ in range(2):
@@ -169,7 +166,6 @@ def test_only_scheduled_backups_with_the_setting_hold_changes() -> None:
         assert "ROLLCALL_BACKUP_FULL_S" in run("", f"ROLLCALL_BACKUP_FULL_S={value}", 1)
 
 
-@pytest.mark.group("backup_changes/give_way_to_a_full_backup_when_it_is_due")
 def test_each_cause_of_a_full_backup(acme: Directory) -> None:
     def outgrow(base: Path) -> None:
         add_people(acme, base.stat().st_size // 100)
@@ -199,7 +195,6 @@ def test_each_cause_of_a_full_backup(acme: Directory) -> None:
         assert ".backup" in base, number
 
 
-@pytest.mark.group("backup_changes/give_way_to_a_full_backup_when_it_is_due")
 def test_a_lost_base_is_replaced_before_the_interval_ends() -> None:
     base = scheduled()
     scheduled()
@@ -208,14 +203,12 @@ def test_a_lost_base_is_replaced_before_the_interval_ends() -> None:
     same(kinds(), "cF")
 
 
-@pytest.mark.group("backup_changes/reach_the_other_site_with_their_base")
 def test_a_base_is_copied_first() -> None:
     taken = [scheduled() for _ in range(3)]
     copied = shell(f"ROLLCALL_BACKUP_REMOTE= ROLLCALL_BACKUP_COPY=echo {SCRIPT} --copy").split()
     same([Path(path).name for path in copied], [taken[0], taken[2], taken[1]])
 
 
-@pytest.mark.group("backup_changes/reach_the_other_site_with_their_base")
 def test_either_place_supplies_a_file_that_the_other_has_lost(acme: Directory) -> None:
     base = scheduled()
     add_people(acme, 1)
@@ -252,7 +245,6 @@ def test_either_place_supplies_a_file_that_the_other_has_lost(acme: Directory) -
     assert "SECRET" not in refusal(KEY.split()[-1])
 
 
-@pytest.mark.group("backup_changes/reach_the_other_site_with_their_base")
 def test_verify_merges_what_came_back() -> None:
     said = run("--verify <key")
     assert said.count("fetching") == 2 and re.search(r"verified \S+since_", said), said
@@ -262,7 +254,6 @@ def test_verify_merges_what_came_back() -> None:
     assert re.search(r"verified only the local file \S+since_", run("--verify <key", copier))
 
 
-@pytest.mark.group("backup_changes/outlast_days_of_thinning")
 def test_thinning() -> None:
     os.environ |= {"ROLLCALL_BACKUP_KEEP_DAYS": "3", "ROLLCALL_BACKUP_INTERVAL_S": "60",
                    "ROLLCALL_BACKUP_KEEP": "2", "ROLLCALL_BACKUP_FULL_S": "86400"}
@@ -293,7 +284,6 @@ KILLER = """for program in mv rm sync touch truncate timeout; do
 done"""
 
 
-@pytest.mark.group("backup_changes/outlast_a_kill_at_any_step")
 @pytest.mark.parametrize("is_full", [False, True])
 def test_kills(acme: Directory, is_full: bool) -> None:
     os.environ |= {"ROLLCALL_BACKUP_KEEP": "1", "ROLLCALL_BACKUP_RECIPIENTS": ""}
@@ -319,7 +309,6 @@ def leader_among(*nodes: int) -> int | None:
                  if "role=leader" in shell(f"{CTL} status --socket node-{node}/raft.sock")), None)
 
 
-@pytest.mark.group("backup_changes/outlast_a_change_of_leader")
 def test_each_host_has_its_own_base(acme: Directory) -> None:
     hosts = [f"ROLLCALL_SOCKET=node-{n}/raft.sock ROLLCALL_DIR=node-{n}/wal" for n in (1, 2, 3)]
     bases = []
@@ -346,7 +335,6 @@ RACE = """env() {
 }"""
 
 
-@pytest.mark.group("backup_changes/keep_their_base_on_a_full_disk")
 def test_making_room_spares_a_base_whose_first_changes_arrive_meanwhile() -> None:
     base, changes = scheduled(), scheduled()
     (STACK / "race").write_text(FULL_DISK + RACE)
@@ -360,7 +348,6 @@ def test_making_room_spares_a_base_whose_first_changes_arrive_meanwhile() -> Non
         same(names(), [base, changes])
 
 
-@pytest.mark.group("backup_changes/keep_their_base_on_a_full_disk")
 def test_print_leaves_the_space_that_writes_need() -> None:
     base, changes = scheduled(), scheduled()
     run("--copy")
@@ -372,7 +359,6 @@ def test_print_leaves_the_space_that_writes_need() -> None:
     printed(changes, f"TMPDIR={STACK}")
 
 
-@pytest.mark.group("backup_changes/reach_the_other_site_with_their_base")
 def test_print_says_where_it_looked_for_a_base() -> None:
     base, changes = scheduled(), scheduled()
     shell(f"mkdir -p far fetched && cp near/{changes} fetched")

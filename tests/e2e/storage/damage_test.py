@@ -74,7 +74,6 @@ def refuses(reason: str) -> None:
     assert reason in refusal and "is damaged at offset" in refusal, refusal
 
 
-@pytest.mark.group("damage/one_node_keeps_all_users_if_its_snapshot_covers_it")
 @pytest.mark.cluster(**DOCTOR)
 def test_covered() -> None:
     users = create_around_snapshot()
@@ -85,7 +84,6 @@ def test_covered() -> None:
     heals(users)
 
 
-@pytest.mark.group("damage/one_node_keeps_a_last_write_that_its_snapshot_has")
 def test_last_write() -> None:
     create(1, 20)
     save_snapshot(1)
@@ -99,7 +97,6 @@ def test_last_write() -> None:
     assert [user["name"] for user in get("/users").json] == [f"Sound {n:03}" for n in range(1, 22)]
 
 
-@pytest.mark.group("damage/one_node_refuses_an_old_copy_with_a_damaged_end")
 def test_old_copy() -> None:
     create(1, 20)
     shell("cp -a $N/wal kept")
@@ -112,7 +109,6 @@ def test_old_copy() -> None:
     assert "is an old copy" in log_of(NODE)
 
 
-@pytest.mark.group("damage/one_node_refuses_it_after_the_snapshot")
 def test_uncovered() -> None:
     create_around_snapshot()
     kill("raft", "KILL")
@@ -121,7 +117,6 @@ def test_uncovered() -> None:
     refuses("holds only entries up to")
 
 
-@pytest.mark.group("damage/one_node_needs_redis_with_its_data")
 @pytest.mark.cluster(**DOCTOR)
 def test_without_redis() -> None:
     users = create_around_snapshot()
@@ -146,7 +141,6 @@ def test_without_redis() -> None:
     heals(users)
 
 
-@pytest.mark.group("damage/a_member_drops_what_its_peers_have_dropped")
 @pytest.mark.cluster(nodes=3, **DOCTOR)
 def test_member() -> None:
     for first in 1, 21:

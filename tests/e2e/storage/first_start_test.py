@@ -67,7 +67,6 @@ def restores_ann(variables: Variables) -> bool:
         return has("Ann")
 
 
-@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
 def test_no_listing() -> None:
     prepare_host()
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/far/typo"}, "no such bucket or folder")
@@ -75,7 +74,6 @@ def test_no_listing() -> None:
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "/far"}, "ROLLCALL_BACKUP_REMOTE", "colon")
 
 
-@pytest.mark.group("first_start/a_silent_remote_ends_the_start")
 def test_silent() -> None:
     prepare_host()
     with socket.create_server(("127.0.0.1", 0)) as server:
@@ -89,7 +87,6 @@ def test_silent() -> None:
     assert "hidden" not in log
 
 
-@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
 def test_wrong_settings() -> None:
     older, newer = prepare_host()
     advice = newer.name, "ROLLCALL_RESTORE=rollcall\n    ROLLCALL_CLUSTER=rollcall-2"
@@ -102,7 +99,6 @@ def test_wrong_settings() -> None:
     refused(RESTORE | {"ROLLCALL_BACKUP_REMOTE": ""}, "needs ROLLCALL_BACKUP_REMOTE")
 
 
-@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
 def test_wrong_key() -> None:
     prepare_host()
     refused(RESTORE | {"ROLLCALL_RESTORE_KEY": ""}, "is encrypted")
@@ -110,7 +106,6 @@ def test_wrong_key() -> None:
         assert key not in refused(RESTORE | {"ROLLCALL_RESTORE_KEY": key}, "does not decrypt")
 
 
-@pytest.mark.group("first_start/pasted_values_found_no_empty_cluster")
 def test_cluster_folder() -> None:
     older, newer = prepare_host()
     for variables in HOST, RESTORE:
@@ -121,7 +116,6 @@ def test_cluster_folder() -> None:
     refused(HOST, "ROLLCALL_RESTORE=rollcall\n")
 
 
-@pytest.mark.group("first_start/pasted_values_found_no_empty_cluster")
 def test_line_ends() -> None:
     prepare_host()
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/far\r"}, "carriage returns")
@@ -131,13 +125,11 @@ def test_line_ends() -> None:
         assert has("Ann") and list(STACK.glob("far/rollcall-2/*.age"))
 
 
-@pytest.mark.group("first_start/pasted_values_found_no_empty_cluster")
 def test_placeholder() -> None:
     prepare_host()
     refused(RESTORE | {"ROLLCALL_RESTORE_KEY": "AGE-SECRET-KEY-1…"}, "is encrypted")
 
 
-@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
 def test_interrupted() -> None:
     prepare_host()
     entry = start(RESTORE | {"RCLONE_BWLIMIT": "1B"})
@@ -149,7 +141,6 @@ def test_interrupted() -> None:
     assert restores_ann(RESTORE)
 
 
-@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
 def test_trial() -> None:
     older, _ = prepare_host()
     variables = RESTORE | {"ROLLCALL_RESTORE": f"rollcall/{older.name}",
@@ -163,7 +154,6 @@ def test_trial() -> None:
     assert "rollcall had been replaced by trial" in LOG.read_text()
 
 
-@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
 def test_left_set() -> None:
     prepare_host()
     with serving(RESTORE, until="backup: copied"):
@@ -177,14 +167,12 @@ def test_left_set() -> None:
     refused(RESTORE, "ROLLCALL_RESTORE=rollcall-2\n    ROLLCALL_CLUSTER=rollcall-3")
 
 
-@pytest.mark.group("first_start/a_lost_host_comes_back_by_settings")
 def test_member() -> None:
     prepare_host()
     assert not restores_ann(RESTORE | {"ROLLCALL_MEMBERS": f"1=127.0.0.1:{PORT + 1}"})
     assert "ROLLCALL_RESTORE is ignored" in LOG.read_text()
 
 
-@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
 def test_damaged() -> None:
     older, newer = prepare_host()
     whole = newer.read_bytes()
@@ -200,7 +188,6 @@ def rename(file: Path, field: int, value: str) -> Path:
     return file.rename(file.with_name("-".join(fields)))
 
 
-@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
 def test_misleading_names() -> None:
     """A clock was ahead, a clock was behind, and the serial numbers began again."""
     older, newer = prepare_host()
@@ -210,14 +197,12 @@ def test_misleading_names() -> None:
         assert restores_ann(RESTORE), value
 
 
-@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
 def test_shared_name() -> None:
     older, newer = prepare_host()
     other = rename(newer, 1, "0" * 12)
     refused(RESTORE, "several clusters", older.name, other.name)
 
 
-@pytest.mark.group("first_start/only_the_newest_or_the_named_backup_is_restored")
 def test_clock_behind() -> None:
     prepare_host()
     [library] = Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")

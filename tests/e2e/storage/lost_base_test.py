@@ -12,8 +12,6 @@ from scim import same
 NEAR, FAR, WAL = STACK / "near", STACK / "far/rollcall", STACK / "node-1/wal"
 SCRIPT = '"$ROOT/deploy/backup"'
 
-pytestmark = pytest.mark.group("lost_base/is_copied_again_before_further_changes")
-
 
 @pytest.fixture(scope="module")
 def taken(cluster: Path) -> list[str]:

@@ -57,13 +57,11 @@ def fail_over(error: str) -> None:
     wait_until(lambda: saved_users("new") == "2")
 
 
-@pytest.mark.group("redis_failover/the_node_leaves_a_read_only_replica")
 @pytest.mark.cluster(nodes=0)
 def test_the_node_leaves_a_read_only_replica() -> None:
     fail_over("READONLY")
 
 
-@pytest.mark.group("redis_failover/the_node_leaves_a_replica_without_a_primary")
 @pytest.mark.cluster(nodes=0)
 def test_the_node_leaves_a_replica_without_a_primary() -> None:
     fail_over("MASTERDOWN")

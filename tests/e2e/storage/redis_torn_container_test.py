@@ -7,7 +7,6 @@ from harness import shell
 OPEN = {"ROLLCALL_OPEN_ACCESS": "yes"}
 
 
-@pytest.mark.group("redis_torn/the_container_starts_and_logs_the_cut")
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

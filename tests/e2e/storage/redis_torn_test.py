@@ -104,7 +104,6 @@ def a_snapshot_that_the_log_cannot_replace_is_missed() -> None:
     shell("! curl -sf localhost:$P/users")
 
 
-@pytest.mark.group("redis_torn/a_single_host_starts_and_serves_no_wrong_data")
 @pytest.mark.cluster(ROLLCALL_ERASE_S=2)
 @pytest.mark.usefixtures("own_cluster")
 def test_a_single_host_starts_and_serves_no_wrong_data() -> None:

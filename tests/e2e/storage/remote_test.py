@@ -63,7 +63,6 @@ def plant(serial: int, days_ago: int) -> Path:
     return path
 
 
-@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
 def test_own_series() -> None:
     back_up()
     old = plant(90, 9).name
@@ -80,7 +79,6 @@ def test_own_series() -> None:
     shell("diff -x '.*' -x saved near far/rollcall")
 
 
-@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
 def test_by_days() -> None:
     back_up()
     for days in 3, 4, 9:
@@ -89,7 +87,6 @@ def test_by_days() -> None:
     same(serials(), [1, 2, 93, 94])
 
 
-@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
 def test_lost_folder() -> None:
     back_up()
     plant(90, 2)  # from before the node lost its whole disk
@@ -100,7 +97,6 @@ def test_lost_folder() -> None:
     same(serials(), [1, 2])
 
 
-@pytest.mark.group("remote/thinning_never_removes_the_newest_backup")
 def test_wrong_clock() -> None:
     year_s = 365 * 86400
     for offset_s in 0, year_s, 0, -year_s, -1800, 0, 0:
@@ -111,7 +107,6 @@ def test_wrong_clock() -> None:
     same(serials(), [6, 7])
 
 
-@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
 def test_settings() -> None:
     assert "colon" in back_up("ROLLCALL_BACKUP_REMOTE=far", code=1)
     assert "only one" in back_up("ROLLCALL_BACKUP_COPY=true", code=1)
@@ -123,7 +118,6 @@ def test_settings() -> None:
     same(serials(STACK / "rollcall"), [2, 3])
 
 
-@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
 def test_interrupted() -> None:
     back_up()
     variables = {"ROLLCALL_BACKUP_KEEP": "1", "RCLONE_BWLIMIT": "1B"}
@@ -136,14 +130,12 @@ def test_interrupted() -> None:
     assert serials() == [2] and len(os.listdir(FAR)) == 1
 
 
-@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
 def test_failed_deletion() -> None:
     back_up()
     assert "were not removed" in back_up("ROLLCALL_BACKUP_KEEP=1 RCLONE_MAX_DELETE=0")
     assert serials() == [1, 2] and not (WAL / "uncopied").exists()
 
 
-@pytest.mark.group("remote/a_failed_copy_removes_and_hides_nothing")
 def test_another_cluster() -> None:
     for folder in NEAR, FAR:
         folder.mkdir(parents=True)
@@ -160,7 +152,6 @@ def deleting_ends(kind: str) -> None:
     same(findings(), {})
 
 
-@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
 def test_first_copy() -> None:
     broken = "ROLLCALL_BACKUP_KEEP=1 RCLONE_CONFIG_VAULT_TYPE=broken"
     back_up(broken, code=1)
@@ -180,13 +171,11 @@ def plant_successor() -> None:
         shell(f"mkdir far/{name} && echo {path} 20200101T000000Z {predecessor} end >far/{path}")
 
 
-@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
 def test_successor() -> None:
     plant_successor()
     deleting_ends("cluster_replaced")
 
 
-@pytest.mark.group("remote/an_outage_ends_no_finding")
 def test_outage() -> None:
     plant_successor()
     (FAR / FOREIGN).touch()
@@ -198,7 +187,6 @@ def test_outage() -> None:
     same(findings(), {})
 
 
-@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
 def test_record() -> None:
     (WAL / "restored").write_text(f"time=20200101T000000Z\npredecessor={'a' * 32}\n")
     for _ in range(2):
@@ -208,7 +196,6 @@ def test_record() -> None:
         path.unlink()
 
 
-@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
 def test_verify() -> None:
     shell("age-keygen -o other && age-keygen -o key && sed 's/$/\r/' key | iconv -t UTF-16 >saved")
     keyed = "ROLLCALL_BACKUP_RECIPIENTS=" + shell("age-keygen -y key").strip()
@@ -220,7 +207,6 @@ def test_verify() -> None:
     assert not list(NEAR.glob(".*.fetched"))
 
 
-@pytest.mark.group("remote/a_failed_verify_removes_nothing")
 def test_failed_verify() -> None:
     for _ in range(2):
         back_up(option="")
@@ -249,7 +235,6 @@ def over_slow_link() -> str:
         """)
 
 
-@pytest.mark.group("remote/a_slow_copy_still_thins")
 def test_slow_link() -> None:
     back_up(option="")
     for copied in [1], [1, 2], [2, 3]:
@@ -258,7 +243,6 @@ def test_slow_link() -> None:
     assert (WAL / "uncopied").exists()
 
 
-@pytest.mark.group("remote/a_slow_copy_still_thins")
 def test_overtaken_verify() -> None:
     """A scheduled backup is also taken while `verify` waits for the lock of copies."""
     (STACK / "late").write_text(f"""flock() {{
@@ -269,7 +253,6 @@ def test_overtaken_verify() -> None:
     same([serials(NEAR), serials()], [[1, 2, 3], [1]])
 
 
-@pytest.mark.group("remote/keys_are_those_that_age_can_use")
 def test_plugin_key() -> None:
     keyed = f"ROLLCALL_BACKUP_RECIPIENTS={PLUGIN_PUBLIC}"
     shell(f"echo {keyed} >plugin.conf")
@@ -280,7 +263,6 @@ def test_plugin_key() -> None:
     assert "came back from" in back_up(f"{installed} {keyed}", f"--verify <<<{PLUGIN_SECRET}")
 
 
-@pytest.mark.group("remote/keys_are_those_that_age_can_use")
 def test_unusable_keys() -> None:
     shell("age-keygen -o classic")
     shell(f"echo {PLUGIN_SECRET} AGE-SECRET-KEY-PQ-1QQQQ | cat - classic >all")
@@ -288,7 +270,6 @@ def test_unusable_keys() -> None:
     assert "came back from" in said and "post-quantum key is left out" in said, said
 
 
-@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
 def test_lost_without_remote() -> None:
     shell("mkdir far")
     moving = "ROLLCALL_BACKUP_REMOTE= ROLLCALL_BACKUP_COPY='mv -t far'"
@@ -301,7 +282,6 @@ def test_lost_without_remote() -> None:
     assert not (WAL / "uncopied").exists() and not back_up(moving, "--if-due")
 
 
-@pytest.mark.group("remote/a_job_that_moves_backups_causes_few_more")
 def test_moved_away() -> None:
     def is_taken_again() -> bool:
         shell("rm -f near/*")
@@ -348,7 +328,6 @@ def bucket_port() -> Iterator[int]:
         server.shutdown()
 
 
-@pytest.mark.group("remote/copies_are_verified_and_leave_their_findings")
 def test_refused_acl(bucket_port: int) -> None:
     config = STACK / "rclone.conf"
     config.write_text("[aws]\ntype = s3\nprovider = Other\nno_head = true\n"

@@ -105,7 +105,6 @@ def wrap(programs: str, lines: str) -> None:
         path.chmod(0o755)
 
 
-@pytest.mark.group("restore/a_leaver_stays_out_after_the_old_host_returns")
 def test_lost_host() -> None:
     _, newer = prepare_host()
     first_id = own_id()
@@ -143,7 +142,6 @@ def test_lost_host() -> None:
         same(names(), ["Dee"])
 
 
-@pytest.mark.group("restore/a_leaver_stays_out_after_the_old_host_returns")
 def test_package() -> None:
     """Root types `deploy/backup --verify`, without any variable of Rollcall."""
     prepare_host()
@@ -160,7 +158,6 @@ def test_package() -> None:
     same(shell(f"find data far -mindepth 1 ! -uid {USER}"), "")
 
 
-@pytest.mark.group("restore/one_host_is_taken_back_again_and_again")
 def test_same_host() -> None:
     older, newer = prepare_host()
     first_id = own_id()
@@ -186,7 +183,6 @@ def test_same_host() -> None:
     assert "restored named/" in restore()
 
 
-@pytest.mark.group("restore/one_host_is_taken_back_again_and_again")
 def test_trial() -> None:
     _, newer = prepare_host()
     first_id = own_id()
@@ -216,7 +212,6 @@ def plant(name: str, digit: str, year: int, record: str = "") -> None:
         (FAR / f"{series}.restored").chmod(0o644)
 
 
-@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
 def test_succession() -> None:
     prepare_host()
     first_id = own_id()
@@ -239,7 +234,6 @@ def test_succession() -> None:
     assert "had been replaced by next" in restore("rollcall-2")
 
 
-@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
 def test_damaged() -> None:
     older, newer = prepare_host()
     shell(f"truncate -s -1 data/node/backups/{Path(newer).name}")
@@ -248,7 +242,6 @@ def test_damaged() -> None:
     assert older in declines(f"{newer} is damaged", "rollcall-2")
 
 
-@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
 def test_local_backups() -> None:
     older, newer = prepare_host()
     shell(f"rm far/{newer} && truncate -s 100 data/node/wal/hardstate")
@@ -260,7 +253,6 @@ def test_local_backups() -> None:
     restore(older, variables=WRAPPED)
 
 
-@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
 def test_mistyped_prefix() -> None:
     _, newer = prepare_host()
     first_id = own_id()
@@ -273,7 +265,6 @@ def test_mistyped_prefix() -> None:
     assert predecessors() == {first_id, empty_id}
 
 
-@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
 def test_refusals() -> None:
     _, newer = prepare_host()
     declines("larger cluster", newer, variables=HOST | {"ROLLCALL_JOIN": f"127.0.0.1:{PORT}"})
@@ -304,7 +295,6 @@ def peer_settings(name: str) -> Variables:
             "ROLLCALL_PEER_KEY": f"{folder}/node-1/node.key"}
 
 
-@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
 def test_unusable_settings() -> None:
     _, newer = prepare_host()
     shell(f"age -d -i key far/{newer} >backups/plain")
@@ -337,7 +327,6 @@ def test_unusable_settings() -> None:
         same(names(), ["Ann"])
 
 
-@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
 def test_other_redis() -> None:
     _, newer = prepare_host()
     shell(f"age -d -i key far/{newer} >backups/plain && install -m 644 /dev/null backups/password")
@@ -367,7 +356,6 @@ def test_other_redis() -> None:
     redis.wait()
 
 
-@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
 def test_a_refusal_reads_its_input() -> None:
     """An engine that cannot write the whole file shows its own error instead of the refusal."""
     make_root()
@@ -377,7 +365,6 @@ def test_a_refusal_reads_its_input() -> None:
         assert b"ROLLCALL_JOIN" in entry.communicate()[1] and entry.returncode == 1
 
 
-@pytest.mark.group("restore/settings_that_could_not_start_move_nothing")
 def test_grown() -> None:
     """The volume's log names a second node, which is lost."""
     _, newer = prepare_host()
@@ -406,7 +393,6 @@ def test_grown() -> None:
         same(names(), ["Ann", "Dee"])
 
 
-@pytest.mark.group("restore/scripts_of_earlier_releases_work")
 def test_through_a_pipe() -> None:
     """In Kubernetes, the decrypted and still compressed backup is the input of `restore -`."""
     _, newer = prepare_host()
@@ -420,7 +406,6 @@ def test_through_a_pipe() -> None:
     assert re.search(b"event=restore_ready .* users=1", done.stdout), done
 
 
-@pytest.mark.group("restore/scripts_of_earlier_releases_work")
 def test_released_scripts() -> None:
     """They read the events of a restore, and may start the entry through a command of their own."""
     _, newer = prepare_host()
@@ -441,7 +426,6 @@ def read_until(screen: int, text: str) -> str:
     return shown.decode(errors="replace")
 
 
-@pytest.mark.group("restore/a_terminal_keeps_no_key")
 def test_pasted_keys() -> None:
     """Whatever the command leaves unread goes to the operator's shell, and into its history."""
     _, newer = prepare_host()
@@ -463,7 +447,6 @@ def test_pasted_keys() -> None:
         same(typed.returncode, code)
 
 
-@pytest.mark.group("restore/nothing_is_chosen_on_a_guess")
 def test_secrecy() -> None:
     _, newer = prepare_host()
     shell("install -m 666 /dev/null backups/seen")
@@ -495,7 +478,6 @@ def test_secrecy() -> None:
     assert SECRET[20:40] not in said
 
 
-@pytest.mark.group("restore/a_kill_leaves_all_the_old_data_or_all_the_new")
 def test_kills() -> None:
     """Root restores, and is killed before each change in turn. The volume's owner comes next."""
     older, newer = prepare_host()

@@ -45,7 +45,6 @@ def add_source() -> None:
     request("POST", ACME + "/source/runs", {"type": "ldap"}, 201)
 
 
-@pytest.mark.group("restoring/records_and_reports")
 def test_records() -> None:
     def now() -> str:
         return time.strftime("time=%Y%m%dT%H%M%SZ", time.gmtime(time.time()))
@@ -108,7 +107,6 @@ def interruption() -> None:
     assert "was interrupted" in shell(f"{NODE} --dir cut 2>&1", 3)
 
 
-@pytest.mark.group("restoring/a_trial_stays_alone")
 def test_trial_members() -> None:
     own, other = "127.0.0.1:$((P + 101))", "127.0.0.1:$((P + 102))"
     replace_cluster("--trial")
@@ -128,7 +126,6 @@ def test_trial_members() -> None:
     shell(re.findall(r"(mkdir .*), or delete", said)[0] + " && test -e misplaced/node-1/wal/trial")
 
 
-@pytest.mark.group("restoring/a_trial_delivers_and_runs_nothing")
 @pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk")
 def test_trial_effects() -> None:
     receiver = Receiver()
@@ -168,7 +165,6 @@ def test_trial_effects() -> None:
     request("POST", ACME + "/source/runs", {"type": "ldap"}, 201)
 
 
-@pytest.mark.group("restoring/records_and_reports")
 def test_report_progress_and_interruption() -> None:
     report()
     progress()

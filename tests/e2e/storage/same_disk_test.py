@@ -11,7 +11,6 @@ def shares_disk(folder: str, log: str, stubs: str = "") -> bool:
     return shell(f"{stubs}\n{script} && echo yes || echo no") == "yes\n"
 
 
-@pytest.mark.group("same_disk/subvolumes_of_one_btrfs_share_it")
 @pytest.mark.needs("namespaces", "btrfs")
 def test_subvolumes_of_one_btrfs_share_it() -> None:
     for name in "one", "other":
@@ -26,7 +25,6 @@ def test_subvolumes_of_one_btrfs_share_it() -> None:
     assert not shares_disk("one", "one/absent")
 
 
-@pytest.mark.group("same_disk/datasets_of_one_zfs_pool_share_it")
 def test_datasets_of_one_zfs_pool_share_it() -> None:
     shell("mkdir -p tank/log tank/backups spare/backups")
     stubs = """stat() { [[ $1 == -f* ]] && echo zfs || cksum <<<"${*: -1}"; }

@@ -130,7 +130,6 @@ def the_base_of_the_newest_changes_stays() -> None:
         same(serials(), [base, newest])
 
 
-@pytest.mark.group("space/backups_give_way_to_writes_on_a_small_volume")
 @pytest.mark.needs("mounts")
 @pytest.mark.cluster(nodes=0)
 @pytest.mark.usefixtures("own_cluster")

@@ -54,18 +54,15 @@ def saves():
     assert logged("snapshot_done", "kind") == ["full"], "a stop without new writes saves nothing"
 
 
-@pytest.mark.group("stop/saves_what_the_next_start_would_replay")
 def test_saves_what_the_next_start_would_replay() -> None:
     saves()
 
 
-@pytest.mark.group("stop/saves_at_each_node_of_three")
 @pytest.mark.cluster(nodes=3)
 def test_saves_at_each_node_of_three() -> None:
     saves()
 
 
-@pytest.mark.group("stop/after_a_restart_of_redis_saves_only_a_difference")
 def test_restarted():
     saves()
     up()
@@ -78,7 +75,6 @@ def test_restarted():
     assert logged("snapshot_loaded", "users")[-1] == str(3 * PEOPLE)
 
 
-@pytest.mark.group("stop/ends_although_redis_is_down_or_hangs")
 def test_without_redis():
     add_people("ann")
     shell("kill -STOP $(cat $N/redis.pid)")
@@ -93,7 +89,6 @@ def test_without_redis():
     assert finds("ann") and finds("bob")
 
 
-@pytest.mark.group("stop/and_each_kind_of_load_keep_all_users")
 @pytest.mark.cluster(nodes=3)
 def test_loads():
     for count, stem in enumerate(("ann", "bob"), 1):

@@ -3,14 +3,10 @@ import re
 import time
 import urllib.request
 
-import pytest
-
 from scim import FRONT, same
 from together import side_by_side
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, head, request
-
-pytestmark = pytest.mark.group("webhooks/are_delivered_as_asked_and_to_the_example")
 
 
 def _metric(name):

@@ -6,8 +6,6 @@ from vendor import ask, bearer
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, head, name_of
 
-pytestmark = pytest.mark.group("delivery/ignores_a_paused_endpoint_only_if_a_running_one_serves")
-
 NOTHING = {"oldest_waiting": None, "failing": False}
 
 

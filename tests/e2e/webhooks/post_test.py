@@ -19,8 +19,6 @@ from scim import Directory, await_ends_of_warnings, same
 from waiting import wait_until
 from webhooks import STACK, Endpoint, Receiver, head
 
-pytestmark = pytest.mark.group("post/copes_with_dead_connections_redirects_proxies_and_authorities")
-
 SENDER = [os.environ["ROLLCALL_BIN"] + "/rollcall-sender",
           "--node", STACK / "node-1/raft.sock", "--networks", "127.0.0.1"]
 

@@ -8,10 +8,7 @@ import pytest
 from scim import same
 from webhooks import ROOT, Endpoint
 
-pytestmark = [
-    pytest.mark.group("webhooks/in_batches_of_1000_reach_express_at_its_default_limit"),
-    pytest.mark.needs("npm"),
-]
+pytestmark = pytest.mark.needs("npm")
 
 
 def test_a_first_sync_arrives_whole(d):

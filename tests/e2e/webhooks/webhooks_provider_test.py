@@ -13,11 +13,7 @@ from scim import FRONT, NODES, Directory, await_ends_of_warnings, events, refs, 
 from waiting import wait_until
 from webhooks import ROOT, STACK, Endpoint, name_of, request, reserve_port
 
-pytestmark = [
-    pytest.mark.group("webhooks/arrive_in_order_while_leader_sender_and_receiver_are_killed"),
-    pytest.mark.needs("npm"),
-    pytest.mark.cluster(nodes=3),
-]
+pytestmark = [pytest.mark.needs("npm"), pytest.mark.cluster(nodes=3)]
 
 
 def _live(d, stop):

@@ -5,14 +5,10 @@ import os
 import sqlite3
 import subprocess
 
-import pytest
-
 from scim import events, same
 from together import side_by_side
 from waiting import wait_until
 from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port
-
-pytestmark = pytest.mark.group("webhooks/are_delivered_as_asked_and_to_the_example")
 
 
 @side_by_side

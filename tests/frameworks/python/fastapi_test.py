@@ -32,12 +32,12 @@ class FastApi(Adapter):
         for who in older:
             query("INSERT INTO members (customer, email) VALUES (%s, %s)", CUSTOMER, who.email)
         assert self.manage("connect", "okta").startswith("http")
-        self.stage.serve(sys.executable, "-Bm", "uvicorn", "main:app",
+        self.stage.serve(sys.executable, "-m", "uvicorn", "main:app",
                          f"--port={self.stage.port}", "--log-level=warning")
         vars(connections).clear()  # nginx may have closed an idle one.
 
     def manage(self, *words: str) -> str:
-        return self.stage.run(sys.executable, "-Bm", "manage", *words)
+        return self.stage.run(sys.executable, "-m", "manage", *words)
 
     def sign_in(self, who: Person) -> Browser | None:
         browser = Browser(self.stage.url)
