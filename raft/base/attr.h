@@ -32,8 +32,9 @@
 #define ARRAY_LEN(array) (sizeof(array) / sizeof((array)[0]))
 
 /* The struct of `type` whose member `name` is at `pointer`. */
-#define CONTAINER_OF(pointer, type, name) ((type *)(void *)((char *)(pointer)-offsetof(type, name)))
+#define CONTAINER_OF(pointer, type, name) \
+    ((type *)(void *)((char *)(pointer) - offsetof(type, name)))
 
-#define PRINTF_LIKE(text, first)          __attribute__((format(printf, text, first)))
+#define PRINTF_LIKE(text, first) __attribute__((format(printf, text, first)))
 
 #endif

@@ -232,7 +232,7 @@ void put_hex(struct writer *out, uint64_t value, uint32_t digits)
     uint8_t text[16];
     assert(digits <= sizeof(text));
     for (uint32_t i = digits; i-- > 0; value >>= 4)
-        text[i] = (uint8_t) "0123456789abcdef"[value & 15];
+        text[i] = (uint8_t)"0123456789abcdef"[value & 15];
     put_raw(out, bytes_of(text, digits));
 }
 
@@ -240,7 +240,7 @@ void put_hex_bytes(struct writer *out, struct bytes value)
 {
     uint8_t *at = writer_reserve(out, 2 * value.len);
     for (size_t i = 0; at != NULL && i < value.len; i++) {
-        at[2 * i] = (uint8_t) "0123456789abcdef"[value.at[i] >> 4];
-        at[2 * i + 1] = (uint8_t) "0123456789abcdef"[value.at[i] & 15];
+        at[2 * i] = (uint8_t)"0123456789abcdef"[value.at[i] >> 4];
+        at[2 * i + 1] = (uint8_t)"0123456789abcdef"[value.at[i] & 15];
     }
 }

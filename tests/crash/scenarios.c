@@ -3,7 +3,7 @@
 #include "tests/unit/raft/wal/fake_disk.h"
 
 /* Bytes of payload with which an entry fills so many sectors, if a batch begins with it. */
-#define SECTORS(count) ((count)*512u - 64u)
+#define SECTORS(count) ((count) * 512u - 64u)
 
 /* --- the first start -------------------------------------------------------------------------- */
 

@@ -7,19 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ENROLLED(from, to, number)                                                            \
-    {                                                                                         \
-        .kind = OPERATION_ENROL, .outcome = OUTCOME_DONE, .begin_ns = (from), .end_ns = (to), \
-        .id = (number)                                                                        \
-    }
-#define REFUSED(from, to)                                                                       \
-    {                                                                                           \
-        .kind = OPERATION_ENROL, .outcome = OUTCOME_REFUSED, .begin_ns = (from), .end_ns = (to) \
-    }
-#define UNKNOWN(from)                                                           \
-    {                                                                           \
-        .kind = OPERATION_ENROL, .outcome = OUTCOME_UNKNOWN, .begin_ns = (from) \
-    }
+#define ENROLLED(from, to, number) \
+    {.kind = OPERATION_ENROL,      \
+     .outcome = OUTCOME_DONE,      \
+     .begin_ns = (from),           \
+     .end_ns = (to),               \
+     .id = (number)}
+#define REFUSED(from, to) \
+    {.kind = OPERATION_ENROL, .outcome = OUTCOME_REFUSED, .begin_ns = (from), .end_ns = (to)}
+#define UNKNOWN(from) {.kind = OPERATION_ENROL, .outcome = OUTCOME_UNKNOWN, .begin_ns = (from)}
 /* The users of a list: {id, enrolment}, … */
 #define LIST(from, to, ...)                                                                  \
     {                                                                                        \
@@ -29,10 +25,8 @@
             sizeof((struct listed[]){__VA_ARGS__}) / sizeof(struct listed)                   \
         }                                                                                    \
     }
-#define EMPTY_LIST(from, to)                                                                \
-    {                                                                                       \
-        .kind = OPERATION_LIST, .outcome = OUTCOME_DONE, .begin_ns = (from), .end_ns = (to) \
-    }
+#define EMPTY_LIST(from, to) \
+    {.kind = OPERATION_LIST, .outcome = OUTCOME_DONE, .begin_ns = (from), .end_ns = (to)}
 
 #define EXPECT_SOUND(...)                                                                    \
     do {                                                                                     \

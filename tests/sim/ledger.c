@@ -312,14 +312,14 @@ void ledger_record(struct world *world, const struct users_command *command,
                (struct ledger_directory){from(index), ledger_name_of(command->add_directory.name)});
 }
 
-#define REWIND(array, count, index)                                    \
-    do {                                                               \
-        while ((count) > 0 && (array)[(count)-1].span.since > (index)) \
-            (count)--;                                                 \
-        for (uint32_t i = 0; i < (count); i++) {                       \
-            if ((array)[i].span.until > (index))                       \
-                (array)[i].span.until = UINT64_MAX;                    \
-        }                                                              \
+#define REWIND(array, count, index)                                      \
+    do {                                                                 \
+        while ((count) > 0 && (array)[(count) - 1].span.since > (index)) \
+            (count)--;                                                   \
+        for (uint32_t i = 0; i < (count); i++) {                         \
+            if ((array)[i].span.until > (index))                         \
+                (array)[i].span.until = UINT64_MAX;                      \
+        }                                                                \
     } while (0)
 
 void ledger_rewind(struct ledger *ledger, uint64_t index)

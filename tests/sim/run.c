@@ -119,7 +119,7 @@ struct world *faults_world(uint64_t seed, uint32_t nodes)
 
 /* --- liveness --------------------------------------------------------------------------------- */
 
-#define CORE_HAS(core, id) (((core) >> (id)&1) != 0)
+#define CORE_HAS(core, id) (((core) >> (id) & 1) != 0)
 
 /* A majority of undamaged nodes, or else all members, as bits by id. */
 static uint32_t choose_core(struct world *world)

@@ -72,6 +72,6 @@ bool scenario_roles_are(struct scenario *scenario, struct words *words, enum mem
 void scenario_expect(struct scenario *scenario, struct words *words);
 bool scenario_settled(const struct scenario *scenario);
 
-#define HAS_NODE(nodes, id) (((nodes) >> (id)&1) != 0)
+#define HAS_NODE(nodes, id) (((nodes) >> (id) & 1) != 0)
 
 #endif

@@ -67,9 +67,9 @@ const struct dialect dialect_active_directory = {
 
 const struct dialect dialect_openldap = {
     .server = DIALECT_OPENLDAP,
-    .name = {COMMON_NAMES,
-             POSIX_NAMES, [DIALECT_KEY] = "entryUUID", [DIALECT_STATUS] = "pwdAccountLockedTime",
-             [DIALECT_END_TIME] = "pwdEndTime", [DIALECT_FAILURES] = "pwdFailureTime"},
+    .name = {COMMON_NAMES, POSIX_NAMES, [DIALECT_KEY] = "entryUUID",
+             [DIALECT_STATUS] = "pwdAccountLockedTime", [DIALECT_END_TIME] = "pwdEndTime",
+             [DIALECT_FAILURES] = "pwdFailureTime"},
     .classes = {"(|" POSIX_USERS ")", POSIX_GROUPS},
     .standard = {"(|(objectClass=inetOrgPerson)(objectClass=posixAccount))", ""},
     .disabled = "(|(pwdAccountLockedTime=*)(pwdEndTime=*)(shadowExpire=*)(nsAccountLock=*))",

@@ -64,7 +64,7 @@ static int read_pair(struct bytes certificates, struct bytes key, struct made *m
     BIO *text = BIO_new_mem_buf(key.at, (int)key.len);
     made->certificate = read_certificate(certificates, 0);
     if (text != NULL)
-        made->key = PEM_read_bio_PrivateKey(text, NULL, NULL, (char *)(uintptr_t) "");
+        made->key = PEM_read_bio_PrivateKey(text, NULL, NULL, (char *)(uintptr_t)"");
     BIO_free(text);
     if (made->certificate == NULL || made->key == NULL)
         return -EBADMSG;

@@ -17,7 +17,7 @@
     " leftdate lefton leaverdate dateoftermination dateterminated terminatedon dateofexit"        \
     " endofemployment lastdayofemployment lastworkingdate lastworkday"                            \
     " austrittsdatum austritt austrittam ausgetretenam ausgeschiedenam vertragsende"              \
-    " beschäftigungsende endedesarbeitsverhältnisses letzterarbeitstag datedesortie"            \
+    " beschäftigungsende endedesarbeitsverhältnisses letzterarbeitstag datedesortie"              \
     " datededépart fechadebaja datumuitdienst "
 /* These may also be about something else, so a preview only asks for them. */
 #define WORDS_POSSIBLE_END_COLUMNS                                                              \

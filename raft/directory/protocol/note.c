@@ -111,8 +111,8 @@ enum miss_reason sign_in_reason(const struct sign_in *sign_in)
 
 const char *miss_reason_text(enum miss_reason reason)
 {
-    static const char *const texts[] = {
-        [MISS_OTHER_ISSUER] = "other_issuer", [MISS_NO_CLAIM] = "no_claim"};
+    static const char *const texts[] = {[MISS_OTHER_ISSUER] = "other_issuer",
+                                        [MISS_NO_CLAIM] = "no_claim"};
     _Static_assert(ARRAY_LEN(texts) == MISS_REASONS, "every report has a name");
     assert(reason > MISS_OF_KEY && reason < MISS_REASONS);
     return texts[reason];

@@ -109,7 +109,7 @@ enum view_index {
     /* length of a directory's name, the name, sequence. Every audit record is also indexed under
      * the empty name. */
     INDEX_AUDIT,
-    INDEX_BUDGETS, /* two kinds of keys: budget → bytes of its audit records; budget, sequence */
+    INDEX_BUDGETS,   /* two kinds of keys: budget → bytes of its audit records; budget, sequence */
     INDEX_UNCLAIMED, /* directory, id: of active users without an externalId */
     /* directory, item type, id: of inactive users without an externalId, and of groups with a
      * `mark` (scim/takeover.h) */

@@ -43,7 +43,7 @@ struct truth {
         uint64_t sequence;
         struct facts facts;
         bool is_live;
-    } * at;
+    } *at;
 };
 
 void truth_done(struct truth *truth);

@@ -9,10 +9,7 @@
 #include <criterion/new/assert.h>
 
 /* With its NULs: C strings end at the first. */
-#define TEXT(literal)                \
-    {                                \
-        literal, sizeof(literal) - 1 \
-    }
+#define TEXT(literal) {literal, sizeof(literal) - 1}
 
 struct text {
     const char *at;
@@ -65,10 +62,7 @@ struct bad {
     unsigned line, column;
 };
 
-#define BAD(literal, what, line, column)                 \
-    {                                                    \
-        literal, sizeof(literal) - 1, what, line, column \
-    }
+#define BAD(literal, what, line, column) {literal, sizeof(literal) - 1, what, line, column}
 
 static const struct bad bad_texts[] = {
     BAD("", "a value is missing or incomplete", 1, 1),

@@ -50,10 +50,7 @@ static void expect_all(const struct example *examples, size_t count)
     static const struct example examples[] = {__VA_ARGS__}; \
     expect_all(examples, ARRAY_LEN(examples))
 
-#define ROW(text, expected)  \
-    {                        \
-        text, expected, NULL \
-    }
+#define ROW(text, expected) {text, expected, NULL}
 
 Test(lines, of_csv_are_taken_by_their_columns)
 {

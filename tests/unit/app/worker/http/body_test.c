@@ -16,14 +16,8 @@ struct row {
     size_t text_len;
 };
 
-#define USER(body, name)                                  \
-    {                                                     \
-        body, sizeof(body) - 1, 0, name, sizeof(name) - 1 \
-    }
-#define FAULT(body, status, says)                              \
-    {                                                          \
-        body, sizeof(body) - 1, status, says, sizeof(says) - 1 \
-    }
+#define USER(body, name)          {body, sizeof(body) - 1, 0, name, sizeof(name) - 1}
+#define FAULT(body, status, says) {body, sizeof(body) - 1, status, says, sizeof(says) - 1}
 
 static void check(const struct row *row)
 {
