@@ -4,7 +4,7 @@
 
 #define DIGITS 16u
 
-_Static_assert((1 + MEMO_HIDDEN_MAX) * DIGITS == MEMO_BYTES_MAX, "the hashes fill the memo");
+static_assert((1 + MEMO_HIDDEN_MAX) * DIGITS == MEMO_BYTES_MAX, "the hashes fill the memo");
 
 static uint64_t hash_text(uint64_t seed, const char *text)
 {

@@ -2,8 +2,6 @@
 #ifndef ROLLCALL_CTL_HELP_H
 #define ROLLCALL_CTL_HELP_H
 
-#include <stdbool.h>
-
 /* Describes the command or group that `words` name. Without words it lists the commands, and with
  * the word "all" it describes each. Returns false, and prints nothing, if the name is unknown. */
 bool ctl_help(int count, char **words);

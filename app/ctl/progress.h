@@ -2,7 +2,6 @@
 #ifndef ROLLCALL_CTL_PROGRESS_H
 #define ROLLCALL_CTL_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct progress {

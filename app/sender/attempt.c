@@ -272,7 +272,7 @@ static bool is_sync_next(struct reader in)
 static bool add_events(struct attempt *a, const struct call_changes *changes)
 {
     static uint8_t text[1 + EVENT_JSON_BYTES_MAX];
-    _Static_assert(sizeof(text) < ATTEMPT_BODY_BYTES_MAX / 2, "any event fits an empty body");
+    static_assert(sizeof(text) < ATTEMPT_BODY_BYTES_MAX / 2, "any event fits an empty body");
     if (changes->step.second != 0 &&
         changes->step.second != webhook_lane_mark(bytes_of_text(a->lane->name)))
         return false;

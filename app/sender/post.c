@@ -17,7 +17,7 @@
 #define SYSTEM_BUNDLE      SYSTEM_AUTHORITIES "/ca-certificates.crt"
 #define IDLE_MAX_S         118u /* libcurl's default */
 
-_Static_assert(WEBHOOK_ANSWER_BYTES_MAX >= CURL_ERROR_SIZE, "libcurl's message fits");
+static_assert(WEBHOOK_ANSWER_BYTES_MAX >= CURL_ERROR_SIZE, "libcurl's message fits");
 
 static struct {
     uv_loop_t *loop;

@@ -4,7 +4,6 @@
 #ifndef ROLLCALL_SHARED_AUTHORITIES_H
 #define ROLLCALL_SHARED_AUTHORITIES_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 struct authorities {

@@ -13,7 +13,6 @@
 #endif
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,8 @@
 /* Requests are counted over the present period and the one before it. */
 #define PERIOD_MS 500u
 
-_Static_assert(2 * PERIOD_MS <= FAIR_HOLD_MS, "an account outlasts the count of its requests");
-_Static_assert(FAIR_HOLD_MS < FAIR_WAIT_MS, "rule 4");
+static_assert(2 * PERIOD_MS <= FAIR_HOLD_MS, "an account outlasts the count of its requests");
+static_assert(FAIR_HOLD_MS < FAIR_WAIT_MS, "rule 4");
 
 static uint64_t least(uint64_t a, uint64_t b)
 {

@@ -11,7 +11,7 @@ static const char *const type_texts[] = {
     [METRIC_GAUGE] = "gauge",
     [METRIC_HISTOGRAM] = "histogram",
 };
-_Static_assert(ARRAY_LEN(type_texts) == METRIC_HISTOGRAM + 1, "each type has its name");
+static_assert(ARRAY_LEN(type_texts) == METRIC_HISTOGRAM + 1, "each type has its name");
 
 void metric_family(struct writer *out, const char *name, enum metric_type type, const char *help)
 {

@@ -6,7 +6,7 @@ static const char *const role_texts[] = {
     [TOKEN_NONE] = "none",   [TOKEN_READ] = "read",   [TOKEN_WRITE] = "write",
     [TOKEN_ADMIN] = "admin", [TOKEN_SETUP] = "setup", [TOKEN_SUPPORT] = "support",
 };
-_Static_assert(ARRAY_LEN(role_texts) == TOKEN_SUPPORT + 1, "each role has its name");
+static_assert(ARRAY_LEN(role_texts) == TOKEN_SUPPORT + 1, "each role has its name");
 
 const char *token_role_text(enum token_role role)
 {

@@ -1,3 +1,3 @@
 #include "raft/base/work.h"
 
-_Thread_local uint64_t work_meter;
+thread_local uint64_t work_meter;

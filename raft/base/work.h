@@ -14,6 +14,6 @@
 #define WORK_US UINT64_C(1000)
 #define WORK_MS UINT64_C(1000000)
 
-extern _Thread_local uint64_t work_meter;
+extern thread_local uint64_t work_meter;
 
 #endif

@@ -175,10 +175,10 @@ enum raft_entry_kind { RAFT_NOOP = 1, RAFT_COMMAND = 2, RAFT_CONFIGURATION = 3 }
 #define RAFT_SIZES_MAX          16384u
 #define RAFT_SIZE_UNKNOWN_BYTES 1024u
 
-_Static_assert(RAFT_UNCOMMITTED_BYTES_MAX >= 16 * RAFT_ENTRY_BYTES_MAX, "room to work");
-_Static_assert(RAFT_APPEND_BYTES_MAX >= RAFT_ENTRY_BYTES_MAX, "any entry fits an append");
-_Static_assert(RAFT_WINDOW_ENTRIES_MAX < RAFT_SIZES_MAX, "what is in a window has a size");
-_Static_assert((RAFT_SIZES_MAX & (RAFT_SIZES_MAX - 1)) == 0, "a ring by index");
+static_assert(RAFT_UNCOMMITTED_BYTES_MAX >= 16 * RAFT_ENTRY_BYTES_MAX, "room to work");
+static_assert(RAFT_APPEND_BYTES_MAX >= RAFT_ENTRY_BYTES_MAX, "any entry fits an append");
+static_assert(RAFT_WINDOW_ENTRIES_MAX < RAFT_SIZES_MAX, "what is in a window has a size");
+static_assert((RAFT_SIZES_MAX & (RAFT_SIZES_MAX - 1)) == 0, "a ring by index");
 
 /*
  * Who votes (thesis §4). It takes effect when it is appended; snapshots contain it. It is joint

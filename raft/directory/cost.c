@@ -54,7 +54,7 @@ static uint64_t document_work(const struct users_command *command, uint64_t stor
     return BYTE_WORK * (stored + change) + (pairs < PATCH_WORK_MAX ? pairs : PATCH_WORK_MAX);
 }
 
-_Static_assert(DIRECTORY_NAME_BYTES_MAX <= FSM_ACCOUNT_BYTES_MAX, "a directory names an account");
+static_assert(DIRECTORY_NAME_BYTES_MAX <= FSM_ACCOUNT_BYTES_MAX, "a directory names an account");
 
 /* Returns the fair queue's account for a command that concerns no existing directory. The sender's
  * token decides: the account is the directory to which the token is bound, FAIR_ADMIN for an

@@ -7,7 +7,7 @@
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/state.h"
 
-_Static_assert(USERS_ANSWER_BYTES_MAX <= FSM_ANSWER_BYTES_MAX, "the driver has room for an answer");
+static_assert(USERS_ANSWER_BYTES_MAX <= FSM_ANSWER_BYTES_MAX, "the driver has room for an answer");
 
 struct state *state_of(struct fsm *fsm)
 {
@@ -47,8 +47,8 @@ static struct map_row counters_of(const struct state_view *view, struct counters
  * times between two entries. */
 static uint64_t hash_counters(const struct state_view *view)
 {
-    static _Thread_local struct counters_row hashed;
-    static _Thread_local uint64_t hash;
+    static thread_local struct counters_row hashed;
+    static thread_local uint64_t hash;
     if (hash == 0 || memcmp(&hashed, &view->counters, sizeof(hashed)) != 0) {
         /* The work meter must not depend on whether the hash was cached. */
         uint64_t work = work_meter;

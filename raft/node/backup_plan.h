@@ -8,8 +8,6 @@
 #ifndef ROLLCALL_NODE_BACKUP_PLAN_H
 #define ROLLCALL_NODE_BACKUP_PLAN_H
 
-#include <stdbool.h>
-
 struct backup_plan {
     bool is_on;
     bool stays_with_data;  /* The folder is the default one, and no copy is configured. */

@@ -107,7 +107,7 @@ const char *replica_leader_change_text(enum leader_change reason)
         [LEADER_DISK_FULL] = "disk_full",
         [LEADER_DISK_STALLED] = "disk_stalled",
     };
-    _Static_assert(ARRAY_LEN(texts) == LEADER_CHANGES, "each reason has its text");
+    static_assert(ARRAY_LEN(texts) == LEADER_CHANGES, "each reason has its text");
     return texts[reason];
 }
 

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/un.h>
 
-_Static_assert(SETTINGS_SOCKET_BYTES_MAX == sizeof(((struct sockaddr_un *)0)->sun_path) - 1,
-               "with its NUL");
+static_assert(SETTINGS_SOCKET_BYTES_MAX == sizeof(((struct sockaddr_un *)0)->sun_path) - 1,
+              "with its NUL");
 
 static bool is_number(const struct setting *s)
 {

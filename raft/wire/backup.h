@@ -41,7 +41,7 @@
 #define BACKUP_CHANGES       7u
 #define BACKUP_VERSIONS_READ "2, 4, 6 and 7"
 #define BACKUP_REMOVED       0x80u
-_Static_assert(FSM_TABLES_MAX <= BACKUP_REMOVED, "no table's number has this bit");
+static_assert(FSM_TABLES_MAX <= BACKUP_REMOVED, "no table's number has this bit");
 /* What claims a longer payload is no block. */
 #define BACKUP_PAYLOAD_BYTES_MAX (1u << 20)
 #define BACKUP_CLUSTER_BYTES_MAX 63u

@@ -27,8 +27,8 @@ enum {
     MARK_FLAG = 0xfe,
     MARK_STEP = 0xff
 };
-_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_ANNOUNCED,
-               "a scope begins with the length of a name");
+static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_ANNOUNCED,
+              "a scope begins with the length of a name");
 
 static bool get_mark(struct reader *in, uint8_t mark)
 {

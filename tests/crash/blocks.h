@@ -6,7 +6,6 @@
 #ifndef ROLLCALL_TESTS_CRASH_BLOCKS_H
 #define ROLLCALL_TESTS_CRASH_BLOCKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Tries every `stride`th moment. Returns true if all of them recovered. */

@@ -52,7 +52,7 @@ void answer_done(struct answer *answer)
 
 const char *answer_header(const struct answer *answer, const char *name)
 {
-    static _Thread_local char value[512];
+    static thread_local char value[512];
     size_t len = strlen(name);
 
     value[0] = '\0';

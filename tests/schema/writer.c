@@ -5,7 +5,7 @@
 #include "raft/directory/state.h"
 #include "raft/directory/store/store_private.h"
 
-__typeof__(state_apply_slice) __real_state_apply_slice, __wrap_state_apply_slice;
+typeof(state_apply_slice) __real_state_apply_slice, __wrap_state_apply_slice;
 
 bool __wrap_state_apply_slice(struct state *state, uint64_t index,
                               const struct users_request *request, uint64_t budget,

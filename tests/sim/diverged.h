@@ -18,8 +18,6 @@
 #ifndef ROLLCALL_TESTS_SIM_DIVERGED_H
 #define ROLLCALL_TESTS_SIM_DIVERGED_H
 
-#include <stdbool.h>
-
 /* One plain seed in so many has this run too. */
 #define DIVERGED_EVERY 4u
 

@@ -3,8 +3,6 @@
 #ifndef ROLLCALL_CTL_SETUP_ATTRIBUTES_H
 #define ROLLCALL_CTL_SETUP_ATTRIBUTES_H
 
-#include <stdbool.h>
-
 /* Reports each label that clearly contains a further entry, because a comma is missing. Returns
  * false if there is one, unless `only_warns` is set. */
 bool setup_attributes_check_labels(const char *setting, bool only_warns);

@@ -40,8 +40,8 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
-_Static_assert(OPTIONS_WORKERS_MAX + 2 < WORKERS_MAX,
-               "a node has room for sender, connector and rollcallctl");
+static_assert(OPTIONS_WORKERS_MAX + 2 < WORKERS_MAX,
+              "a node has room for sender, connector and rollcallctl");
 
 #define AT(member)      offsetof(struct edge, member)
 #define WORDS_BYTES_MAX 4000

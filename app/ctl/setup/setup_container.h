@@ -4,8 +4,6 @@
 #ifndef ROLLCALL_CTL_SETUP_CONTAINER_H
 #define ROLLCALL_CTL_SETUP_CONTAINER_H
 
-#include <stdbool.h>
-
 /* Returns true if this process runs in Rollcall's image. */
 bool setup_in_container(void);
 

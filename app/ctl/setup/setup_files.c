@@ -22,7 +22,7 @@ static const struct {
     [SETUP_AUTHORITIES] = {"tls/ca.crt", {"ROLLCALL_PEER_CA"}, NULL, 0644},
     [SETUP_HTTPS] = {"tls/certificate.pem", {NULL}, "rollcall-edge", 0640},
 };
-_Static_assert(ARRAY_LEN(parts) == SETUP_FILES, "each file has a row");
+static_assert(ARRAY_LEN(parts) == SETUP_FILES, "each file has a row");
 
 bool setup_beside(const char *conf, const char *name, char ret_path[SETUP_PATH_BYTES])
 {

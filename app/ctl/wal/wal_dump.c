@@ -40,7 +40,7 @@ static const char *const type_names[] = {
     [RECORD_RESET] = "reset",
     [RECORD_HEADER_MIRROR] = "header-mirror",
 };
-_Static_assert(ARRAY_LEN(type_names) == RECORD_HEADER_MIRROR + 1, "each type has its name");
+static_assert(ARRAY_LEN(type_names) == RECORD_HEADER_MIRROR + 1, "each type has its name");
 
 static void print_owner(struct bytes payload)
 {
@@ -199,7 +199,7 @@ static const char *const damage_texts[] = {
     [RECORD_BROKEN] = "not a valid record: a checksum differs",
     [RECORD_FOREIGN] = "a record of a format that this version does not know",
 };
-_Static_assert(ARRAY_LEN(damage_texts) == RECORD_FOREIGN + 1, "each kind of damage has its text");
+static_assert(ARRAY_LEN(damage_texts) == RECORD_FOREIGN + 1, "each kind of damage has its text");
 
 /* Ends the line about something of another format. */
 static void print_foreign(struct dump *dump, uint32_t found, uint32_t known)

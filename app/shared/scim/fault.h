@@ -4,8 +4,6 @@
 
 #include "raft/base/attr.h"
 
-#include <stdbool.h>
-
 /* In an error message, this marker precedes quoted input. The input may hold personal data, so the
  * directory's log of refusals omits it. */
 #define SCIM_FAULT_QUOTE ", but found `"

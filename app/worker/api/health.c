@@ -25,7 +25,7 @@ static const char *const check_names[] = {
     [CHECK_NODE] = "node", [CHECK_LEADER] = "leader",       [CHECK_CAUGHT_UP] = "caught-up",
     [CHECK_DISK] = "disk", [CHECK_SNAPSHOTS] = "snapshots",
 };
-_Static_assert(ARRAY_LEN(check_names) == CHECKS, "each check has its name");
+static_assert(ARRAY_LEN(check_names) == CHECKS, "each check has its name");
 
 /* What is wrong with each; NULL where nothing is. */
 struct checks {

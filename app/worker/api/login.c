@@ -24,7 +24,7 @@ static const char *const key_names[] = {[LOGIN_USER_NAME] = "userName",
                                         [LOGIN_ID] = "id",
                                         [LOGIN_EXTERNAL_ID] = "externalId",
                                         [LOGIN_EMAIL] = "email"};
-_Static_assert(ARRAY_LEN(key_names) == LOGIN_KEYS, "every key has a name");
+static_assert(ARRAY_LEN(key_names) == LOGIN_KEYS, "every key has a name");
 
 static void add_state(struct writer *out, const struct call_users *chunk)
 {
@@ -171,7 +171,7 @@ static struct bytes encoding_sample(struct bytes query)
  * overlong hint is ignored. */
 static struct bytes read_hint(struct exchange *x)
 {
-    _Static_assert(USER_EMAIL_BYTES_MAX <= sizeof(x->text), "an address fits");
+    static_assert(USER_EMAIL_BYTES_MAX <= sizeof(x->text), "an address fits");
     struct writer out = writer_of(x->text, USER_EMAIL_BYTES_MAX);
     struct reader in = reader_of(x->request.query);
     if (request_parameter_next(&in, "hint", &out) <= 0)

@@ -13,7 +13,7 @@
 /* Memory of which only what is written is ever touched. */
 #define PAGE_BYTES_MAX ((LINES_MAX + 32u) * LINE_BYTES_MAX + CALL_METRICS_BYTES_MAX)
 
-_Static_assert(METHOD_OTHER < COUNTS_METHODS, "each method is counted");
+static_assert(METHOD_OTHER < COUNTS_METHODS, "each method is counted");
 
 /* --- the workers' part ------------------------------------------------------------------------ */
 

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-_Static_assert(PERSON_SEARCH_JSON_BYTES_MAX < LISTING_ITEM_BYTES_MAX, "a user fits");
+static_assert(PERSON_SEARCH_JSON_BYTES_MAX < LISTING_ITEM_BYTES_MAX, "a user fits");
 
 const char *person_search_read(struct exchange *x, struct bytes *ret_text)
 {
@@ -31,7 +31,7 @@ void person_search_put(struct writer *out, const struct exchange *x, struct read
                                           [FOUND_FORMER] = "former",
                                           [FOUND_DELETED] = "deleted",
                                           [FOUND_WITHDRAWN] = "withdrawn"};
-    _Static_assert(ARRAY_LEN(matches) == FOUND_MATCHES, "every match has a name");
+    static_assert(ARRAY_LEN(matches) == FOUND_MATCHES, "every match has a name");
     struct found_user user = get_found_user(in);
     (void)x;
     in->bad |= user.match >= FOUND_MATCHES;

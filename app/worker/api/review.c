@@ -112,7 +112,7 @@ static const char *read_manager_by(struct exchange *x)
 
 static const char *read_profiles_query(struct exchange *x)
 {
-    _Static_assert(DECLARED_MAX * (DECLARED_NAME_BYTES_MAX + 1) <= sizeof(x->text), "names fit");
+    static_assert(DECLARED_MAX * (DECLARED_NAME_BYTES_MAX + 1) <= sizeof(x->text), "names fit");
     struct call_list *ask = &x->call.ask.list;
     struct writer names = writer_of(x->text, sizeof(x->text));
     const struct declared *declared = declarations_all();
@@ -134,7 +134,7 @@ static const char *read_profiles_query(struct exchange *x)
 
 static const char *read_text(struct exchange *x, enum call_by by)
 {
-    _Static_assert(RULE_ATTRIBUTE_BYTES_MAX <= sizeof(x->text), "an attribute fits");
+    static_assert(RULE_ATTRIBUTE_BYTES_MAX <= sizeof(x->text), "an attribute fits");
     struct call_list *ask = &x->call.ask.list;
     struct writer text = writer_of(x->text, RULE_ATTRIBUTE_BYTES_MAX);
     int found = request_parameter(&x->request, by == CALL_BY_ACCESS ? "role" : "attribute", &text);

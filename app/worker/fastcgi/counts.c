@@ -13,7 +13,7 @@ struct times {
 };
 
 struct counts_slot {
-    _Alignas(64) counter starts; /* no two slots in one line of a cache */
+    alignas(64) counter starts; /* no two slots in one line of a cache */
     counter running, watchers;
     counter beats;
     counter requests[COUNTS_ROUTES][COUNTS_METHODS][COUNTS_STATUSES];
@@ -28,7 +28,7 @@ struct counts {
     struct counts_slot slot[];
 };
 
-_Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "counters are shared between processes");
+static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "counters are shared between processes");
 
 struct status {
     unsigned number;
@@ -44,7 +44,7 @@ static const struct status statuses[] = {
     {507, "507"},        {1, "other"},
 };
 #define OTHER_STATUS (ARRAY_LEN(statuses) - 1)
-_Static_assert(ARRAY_LEN(statuses) <= COUNTS_STATUSES, "each is counted");
+static_assert(ARRAY_LEN(statuses) <= COUNTS_STATUSES, "each is counted");
 
 static unsigned index_of_status(unsigned status)
 {

@@ -27,8 +27,8 @@
 /* A shorter request may stay in its socket: libfcgi takes all of it, padding too, in one read. */
 #define PEEK_BYTES 8192u
 
-_Static_assert(4 * FASTCGI_WRITE_BYTES_MAX <= 192u << 10,
-               "a write fits thrice into the part of the send buffer that POLLOUT promises");
+static_assert(4 * FASTCGI_WRITE_BYTES_MAX <= 192u << 10,
+              "a write fits thrice into the part of the send buffer that POLLOUT promises");
 
 enum connection_state {
     CONNECTION_IDLE,

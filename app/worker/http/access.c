@@ -147,7 +147,7 @@ const char *access_describe(const struct request *request)
 static const struct token *find_token(const struct access *access,
                                       const uint8_t hash[static DIGEST_BYTES])
 {
-    _Static_assert(DIGEST_BYTES == TOKEN_HASH_BYTES, "a token is known by its SHA-256");
+    static_assert(DIGEST_BYTES == TOKEN_HASH_BYTES, "a token is known by its SHA-256");
     const struct token *found = NULL;
     for (size_t i = 0; i < access->count; i++)
         if (digest_equal(access->tokens[i].hash, hash))

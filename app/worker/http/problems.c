@@ -4,8 +4,8 @@
 
 /* Most bytes of a page; the longest is the index. */
 #define HTML_BYTES_MAX ((8u << 10) + PROBLEMS_COUNT * OPTIONS_URL_BYTES_MAX)
-_Static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MAX,
-               "an answer of one piece");
+static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MAX,
+              "an answer of one piece");
 
 #define NOTHING "No. Nothing was changed, and no id was used."
 /* The replicated state gives these answers, so it also remembers them. */
@@ -141,7 +141,7 @@ _Static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MA
       "directory." KEPT)
 /* clang-format on */
 
-_Static_assert(0 PROBLEM_WORDS(PROBLEM_ONE) == PROBLEMS_COUNT, "there are words on each");
+static_assert(0 PROBLEM_WORDS(PROBLEM_ONE) == PROBLEMS_COUNT, "there are words on each");
 
 /* Two of one name do not compile, so that those are all different. */
 #define WORDS_OF(name, executed, meaning, remedy) [name] = {executed, meaning, remedy},

@@ -18,7 +18,7 @@
 #define PEOPLE_BYTES_MAX (OVERVIEW_PEOPLE_MAX * FOUND_USER_BYTES_MAX)
 #define ITEM_BYTES_MAX   (ADMIN_BYTES_MAX + 16 + PEOPLE_BYTES_MAX)
 
-_Static_assert(OVERVIEW_SEARCH_BYTES_MAX == FOUND_TEXT_BYTES_MAX, "both searches share a field");
+static_assert(OVERVIEW_SEARCH_BYTES_MAX == FOUND_TEXT_BYTES_MAX, "both searches share a field");
 
 /* --- searching -------------------------------------------------------------------------------- */
 

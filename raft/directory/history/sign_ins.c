@@ -93,7 +93,7 @@ static void redate_profile(const struct applying *entry, struct profile_row *pro
 static void redate_misses(struct applying *entry, const struct profile_row *before,
                           uint64_t note_ms)
 {
-    _Static_assert(NOTE_MISSES_MAX < 1000, "each miss gets a microsecond of one millisecond");
+    static_assert(NOTE_MISSES_MAX < 1000, "each miss gets a microsecond of one millisecond");
     struct state_view *view = entry->view;
     struct map_cursor cursor;
     /* Each turn takes the newest row. */

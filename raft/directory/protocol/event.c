@@ -72,7 +72,7 @@ const char *event_cause_name(uint64_t cause)
         [CAUSE_DEFAULT_ROLE] = "default_role", [CAUSE_RULES] = "rules",
         [CAUSE_ROLE_DELETED] = "role_deleted", [CAUSE_GROUP] = "group",
         [CAUSE_LAST_DAY] = "last_day",         [CAUSE_APPROVAL] = "approval"};
-    _Static_assert(ARRAY_LEN(names) == EVENT_CAUSES, "every cause has a name");
+    static_assert(ARRAY_LEN(names) == EVENT_CAUSES, "every cause has a name");
     return cause < ARRAY_LEN(names) ? names[cause] : NULL;
 }
 

@@ -15,8 +15,8 @@
 #define SUMMARY_OPEN        (UINT64_C(1) << 61)
 #define SUMMARY_CLUE_SHIFT  62u
 #define SUMMARY_CAUSES      64u
-_Static_assert(REFUSAL_CAUSES <= SUMMARY_CAUSES, "a summary holds every cause");
-_Static_assert(2 * USER_ID_MAX + 1 < UINT64_C(1) << SUMMARY_CAUSE_SHIFT, "a reference is lower");
+static_assert(REFUSAL_CAUSES <= SUMMARY_CAUSES, "a summary holds every cause");
+static_assert(2 * USER_ID_MAX + 1 < UINT64_C(1) << SUMMARY_CAUSE_SHIFT, "a reference is lower");
 
 SCHEMA_FIELD_CODEC(refusal, REFUSAL_FIELDS)
 SCHEMA_FIELD_CODEC(note, NOTE_FIELDS)
@@ -113,7 +113,7 @@ const char *miss_reason_text(enum miss_reason reason)
 {
     static const char *const texts[] = {[MISS_OTHER_ISSUER] = "other_issuer",
                                         [MISS_NO_CLAIM] = "no_claim"};
-    _Static_assert(ARRAY_LEN(texts) == MISS_REASONS, "every report has a name");
+    static_assert(ARRAY_LEN(texts) == MISS_REASONS, "every report has a name");
     assert(reason > MISS_OF_KEY && reason < MISS_REASONS);
     return texts[reason];
 }

@@ -4,7 +4,7 @@
 
 #include "raft/base/json.h"
 
-_Static_assert((ROLE_NAME_BYTES_MAX + 1) * ROLES_MAX <= ROLE_LIST_BYTES_MAX, "all roles fit");
+static_assert((ROLE_NAME_BYTES_MAX + 1) * ROLES_MAX <= ROLE_LIST_BYTES_MAX, "all roles fit");
 
 static bool precedes(struct bytes a, struct bytes b)
 {

@@ -61,7 +61,7 @@ void print_texts(struct writer *out, const char *name, struct user_texts texts)
 
 #define KIND_SHIFT 56 /* The top byte of an id tells a user from a tombstone. */
 #define TOMBSTONE  0xffu
-_Static_assert(USER_ID_MAX < UINT64_C(1) << KIND_SHIFT, "an id leaves room beside it");
+static_assert(USER_ID_MAX < UINT64_C(1) << KIND_SHIFT, "an id leaves room beside it");
 
 size_t user_packed_bytes(const struct user *user)
 {

@@ -31,7 +31,7 @@ enum warning_kind {
     WARNING_GROUP_REPLACED, /* from FORMAT_GROUP_KEYS on */
     WARNING_KINDS
 };
-_Static_assert(WARNING_KINDS <= WARNING_STATES_MAX, "each kind has a state");
+static_assert(WARNING_KINDS <= WARNING_STATES_MAX, "each kind has a state");
 
 /* The `cause` of WARNING_KEYS. */
 enum warning_keys_cause { KEYS_MISSED = 1, KEYS_ARE_NAMES };

@@ -41,7 +41,7 @@ struct warning_values {
         uint64_t has_file_source;  /* source, as it is stored: 1 if the source is a file */
     };
 };
-_Static_assert(sizeof(struct warning_values) == 2 * sizeof(uint64_t), "the layout is stored");
+static_assert(sizeof(struct warning_values) == 2 * sizeof(uint64_t), "the layout is stored");
 
 struct warning_state {
     uint64_t since_ms; /* when the warning begins, or 0 if it has no cause */

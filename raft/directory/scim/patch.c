@@ -413,7 +413,7 @@ static void merge_array(struct patching *p, uint8_t *array)
 {
     static uint8_t copy[sizeof(p->text)];
     static uint8_t *kept[ELEMENTS_MAX]; /* the elements that have an identity */
-    _Static_assert(sizeof(copy) / sizeof("{'value':1}") < ELEMENTS_MAX, "all elements fit");
+    static_assert(sizeof(copy) / sizeof("{'value':1}") < ELEMENTS_MAX, "all elements fit");
     size_t count = 0;
     elements_begin(value_at(p, array).len, &p->work);
     for (uint8_t *at = array + 1; is_going(p) && *at != ']'; at = leave(p, at)) {

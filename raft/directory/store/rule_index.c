@@ -3,8 +3,8 @@
 #include "raft/directory/protocol/fold.h"
 #include "raft/directory/protocol/key.h"
 
-_Static_assert(32 + FOLD_GROWTH * RULE_VALUE_BYTES_MAX < MAP_KEY_MAX, "no rule has a cut key");
-_Static_assert(RULES_MAX <= 256, "a position is one byte");
+static_assert(32 + FOLD_GROWTH * RULE_VALUE_BYTES_MAX < MAP_KEY_MAX, "no rule has a cut key");
+static_assert(RULES_MAX <= 256, "a position is one byte");
 
 static struct writer directory_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory)
 {

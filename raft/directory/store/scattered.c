@@ -1,6 +1,6 @@
 #include "raft/directory/store/scattered.h"
 
-static _Thread_local struct map_builder *collecting;
+static thread_local struct map_builder *collecting;
 
 void scattered_collect(struct map_builder *builder)
 {

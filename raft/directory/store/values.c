@@ -29,7 +29,7 @@ static uint64_t next_active_id(const struct state_view *view, struct writer key,
  */
 static struct writer plain_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, struct bytes email)
 {
-    _Static_assert(FOLD_GROWTH * USER_EMAIL_BYTES_MAX < KEY_TEXT_BYTES_MAX, "no email is cut");
+    static_assert(FOLD_GROWTH * USER_EMAIL_BYTES_MAX < KEY_TEXT_BYTES_MAX, "no email is cut");
     struct writer key = view_index_key(buffer, INDEX_EMAILS, directory);
     key_put_text(&key, email);
     return key;

@@ -9,7 +9,7 @@
 
 #define FEED_FACTOR  UINT64_C(0x9e3779b97f4a7c15)
 #define FEED_INVERSE UINT64_C(0xf1de83e19937733d)
-_Static_assert(FEED_FACTOR *FEED_INVERSE == 1, "the product wraps around");
+static_assert(FEED_FACTOR * FEED_INVERSE == 1, "the product wraps around");
 
 /*
  * Returns the number by which cursors name this feed, or 0 while the cluster's id is unknown. It is

@@ -7,7 +7,7 @@
 #include "raft/directory/protocol/senders.h"
 #include "raft/directory/store/links.h"
 
-_Static_assert(SELECT_ITEM_BYTES_MAX <= CALL_CHUNK_BYTES_MAX, "a chunk holds any resource");
+static_assert(SELECT_ITEM_BYTES_MAX <= CALL_CHUNK_BYTES_MAX, "a chunk holds any resource");
 
 static void begin(struct open_call *open, const struct directory_row *directory)
 {

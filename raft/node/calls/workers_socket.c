@@ -18,9 +18,9 @@
 
 /* The largest valid call. An incomplete frame of this size is a protocol error. */
 #define CALL_BYTES_MAX CALL_FRAME_BYTES_MAX(2 * USERS_ENTRY_BYTES_MAX)
-_Static_assert(USERS_ENTRY_BYTES_MAX == RAFT_ENTRY_BYTES_MAX, "a write fits");
-_Static_assert(FILTER_BYTES_MAX + SCOPE_BYTES_MAX < USERS_ENTRY_BYTES_MAX, "two filters fit");
-_Static_assert(CALL_BYTES_MAX < WORKERS_IN_BYTES, "a call fits the buffer");
+static_assert(USERS_ENTRY_BYTES_MAX == RAFT_ENTRY_BYTES_MAX, "a write fits");
+static_assert(FILTER_BYTES_MAX + SCOPE_BYTES_MAX < USERS_ENTRY_BYTES_MAX, "two filters fit");
+static_assert(CALL_BYTES_MAX < WORKERS_IN_BYTES, "a call fits the buffer");
 /* Reading from a connection pauses while it has more unsent bytes than this. */
 #define OUT_BYTES_PAUSE (4u << 20)
 #define BACKLOG         128

@@ -7,8 +7,8 @@
 
 #define BODY_BYTES_MAX \
     (CONNECTION_PEOPLE_MAX * (JSON_STRING_BYTES_MAX(NOTE_SUBJECT_BYTES_MAX) + 64) + 1024)
-_Static_assert(BODY_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX <= FASTCGI_WRITE_BYTES_MAX,
-               "an answer of one piece");
+static_assert(BODY_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX <= FASTCGI_WRITE_BYTES_MAX,
+              "an answer of one piece");
 
 static void add_time(struct writer *out, const char *label, uint64_t time_ms)
 {

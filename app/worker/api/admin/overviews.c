@@ -9,7 +9,7 @@
 #define DEFAULT_LIMIT    100u
 #define PEOPLE_BYTES_MAX (OVERVIEW_PEOPLE_MAX * PERSON_SEARCH_JSON_BYTES_MAX)
 
-_Static_assert(PEOPLE_BYTES_MAX <= LISTING_EXTRA_BYTES_MAX, "a directory fits with its people");
+static_assert(PEOPLE_BYTES_MAX <= LISTING_EXTRA_BYTES_MAX, "a directory fits with its people");
 
 static struct overview_query query_of(const struct exchange *x)
 {

@@ -4,7 +4,7 @@
 #include "app/worker/api/reading.h"
 #include "app/shared/timestamp.h"
 
-_Static_assert(JSON_STRING_BYTES_MAX(NOTE_BYTES_MAX) < LISTING_ITEM_BYTES_MAX, "a refusal fits");
+static_assert(JSON_STRING_BYTES_MAX(NOTE_BYTES_MAX) < LISTING_ITEM_BYTES_MAX, "a refusal fits");
 
 static void put_item(struct writer *out, const struct exchange *x, struct reader *in)
 {

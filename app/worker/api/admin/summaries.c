@@ -5,10 +5,10 @@
 #include "raft/directory/protocol/login.h"
 #include "raft/directory/protocol/role.h"
 
-_Static_assert(JSON_STRING_BYTES_MAX(GROUP_NAME_BYTES_SHOWN + GROUP_KEY_BYTES_SHOWN) +
-                       ROLE_LIST_BYTES_MAX + (size_t)2 * ROLES_MAX + 256 <
-                   LISTING_ITEM_BYTES_MAX,
-               "a summary fits");
+static_assert(JSON_STRING_BYTES_MAX(GROUP_NAME_BYTES_SHOWN + GROUP_KEY_BYTES_SHOWN) +
+                      ROLE_LIST_BYTES_MAX + (size_t)2 * ROLES_MAX + 256 <
+                  LISTING_ITEM_BYTES_MAX,
+              "a summary fits");
 
 static void put_item(struct writer *out, const struct exchange *x, struct reader *in)
 {

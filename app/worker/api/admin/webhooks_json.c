@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define ITEM_BYTES_MAX JSON_STRING_BYTES_MAX(WEBHOOK_ITEM_BYTES_MAX + 512u)
-_Static_assert(WEBHOOK_SECRET_BYTES == DIGEST_BYTES, "digest_put_base64 takes a secret");
+static_assert(WEBHOOK_SECRET_BYTES == DIGEST_BYTES, "digest_put_base64 takes a secret");
 
 static void release(struct exchange *x)
 {

@@ -114,7 +114,7 @@ static struct iovec part_of(struct bytes bytes)
  * request. Returns false if not all was taken. */
 static bool send_texts(const struct watcher *w, const struct bytes *texts, size_t count, bool last)
 {
-    _Static_assert(BATCH_BYTES + CHANGE_EVENT_BYTES_MAX <= 4 * UINT16_MAX, "a batch fits");
+    static_assert(BATCH_BYTES + CHANGE_EVENT_BYTES_MAX <= 4 * UINT16_MAX, "a batch fits");
     uint8_t heads[6][FCGI_HEADER_LEN], end[3 * FCGI_HEADER_LEN] = {0};
     struct iovec part[2 * ARRAY_LEN(heads) + 1];
     size_t parts = 0, total = 0;

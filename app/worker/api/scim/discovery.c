@@ -12,7 +12,7 @@
  * uses this value to split its PATCH requests. It is below the real limit of a PATCH, because other
  * directories wait while a large PATCH is applied. */
 #define OPERATIONS_ANNOUNCED 1000u
-_Static_assert(OPERATIONS_ANNOUNCED <= RESOURCE_OPERATIONS_MAX, "what is announced is accepted");
+static_assert(OPERATIONS_ANNOUNCED <= RESOURCE_OPERATIONS_MAX, "what is announced is accepted");
 
 static void add_text(struct writer *out, const char *name, const char *text)
 {

@@ -402,7 +402,7 @@ static void compile_on_thread(uv_work_t *work)
  * number of skipped ids. They are reported in /refusals after the write. */
 static void keep_ignored(struct scim_reply *r, enum item_type type, const struct compiled *compiled)
 {
-    _Static_assert(9 * COMPILE_GROUPS_MAX < 2 * FILTER_BYTES_MAX, "they fit in place of filters");
+    static_assert(9 * COMPILE_GROUPS_MAX < 2 * FILTER_BYTES_MAX, "they fit in place of filters");
     const uint8_t *start = r->store.at;
     if (compiled->groups.len > 0)
         put_raw(&r->store, bytes_from(compiled->groups, 1));

@@ -443,7 +443,7 @@ struct reply *http_ask(const struct stage *stage, const char *method, const char
                        method, uri, body != NULL ? strlen(body) : 0, body != NULL ? body : "");
     fcgi_send_bytes(fd, bytes_of(request, (size_t)len));
     struct reply *reply = calloc(1, sizeof(*reply));
-    static _Thread_local uint8_t chunk[65536];
+    static thread_local uint8_t chunk[65536];
     ssize_t got;
     while ((got = read(fd, chunk, sizeof(chunk))) > 0)
         take_output(reply, chunk, (size_t)got);

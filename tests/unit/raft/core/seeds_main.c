@@ -7,7 +7,6 @@
  */
 #include "tests/unit/raft/core/cluster.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

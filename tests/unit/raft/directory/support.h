@@ -45,7 +45,7 @@ static inline struct request_id request_id_of(uint64_t number)
     struct chance chance = {number};
     struct request_id id;
     uint64_t words[2] = {chance_u64(&chance), chance_u64(&chance)};
-    _Static_assert(sizeof(words) == sizeof(id.at), "an id is two words");
+    static_assert(sizeof(words) == sizeof(id.at), "an id is two words");
     memcpy(id.at, words, sizeof(words));
     return id;
 }
