@@ -15,7 +15,7 @@ struct display_label display_label(const struct record_item *record);
 void display_progress(const char *what, uint64_t count);
 void display_clear(void);
 /* Prints an error or a warning to stderr. Control characters become '?', as in error_set. */
-void display_error(const char *format, ...) PRINTF_LIKE(1, 2);
+[[gnu::format(printf, 1, 2)]] void display_error(const char *format, ...);
 
 /*
  * display_step prints a line to stdout for each change in the step. display_held prints a line for

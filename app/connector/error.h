@@ -14,7 +14,7 @@ struct error_text {
  * Formats the message like printf, and returns -EIO. An argument may be error->text itself. Control
  * characters and bytes that are not UTF-8 become '?', so the result is safe on a terminal.
  */
-int error_set(struct error_text *error, const char *format, ...) PRINTF_LIKE(2, 3);
+[[gnu::format(printf, 2, 3)]] int error_set(struct error_text *error, const char *format, ...);
 /* Adds a sentence if it fits. */
 void error_append(struct error_text *text, const char *sentence);
 

@@ -58,22 +58,22 @@ struct http_answer {
  * `ret_error`, and returns -EAGAIN if the connection failed or timed out, -EFBIG if the answer is
  * too large, or else -EIO.
  */
-NODISCARD int http_send(struct http_client *client, const struct http_call *call,
-                        struct http_answer *ret_answer, struct error_text *ret_error);
+[[nodiscard]] int http_send(struct http_client *client, const struct http_call *call,
+                            struct http_answer *ret_answer, struct error_text *ret_error);
 /* No transfer may be under way. The client can be used again. */
 void http_close(struct http_client *client);
 
 /* Returns 0, or -EIO if the request cannot be made. Its body is borrowed until http_finish. */
-NODISCARD int http_start(struct http_client *client, struct http_transfer *transfer,
-                         const struct http_call *call, struct error_text *ret_error);
+[[nodiscard]] int http_start(struct http_client *client, struct http_transfer *transfer,
+                             const struct http_call *call, struct error_text *ret_error);
 /*
  * Waits at most so long until any transfer can go on, and then advances all of them. If libcurl has
  * no memory, it returns false, and the caller must finish the transfers as they are.
  */
-NODISCARD bool http_wait(struct http_client *client, uint32_t timeout_ms);
+[[nodiscard]] bool http_wait(struct http_client *client, uint32_t timeout_ms);
 /* Takes the result of a transfer, and returns what http_send does. */
-NODISCARD int http_finish(struct http_client *client, struct http_transfer *transfer,
-                          struct http_answer *ret_answer, struct error_text *ret_error);
+[[nodiscard]] int http_finish(struct http_client *client, struct http_transfer *transfer,
+                              struct http_answer *ret_answer, struct error_text *ret_error);
 /* Frees a transfer that is not under way. */
 void http_transfer_done(struct http_transfer *transfer);
 

@@ -9,11 +9,11 @@
 #include "app/connector/doubt.h"
 #include "app/connector/target.h"
 
-NODISCARD int inventory_read(struct scim_target *target, struct records *records,
-                             struct error_text *ret_error);
+[[nodiscard]] int inventory_read(struct scim_target *target, struct records *records,
+                                 struct error_text *ret_error);
 
 /* Adds a user or group from validated JSON. Returns false if its id is invalid or out of order. */
-NODISCARD bool inventory_add(struct records *records, struct bytes resource);
+[[nodiscard]] bool inventory_add(struct records *records, struct bytes resource);
 /* Returns the number of the record with this reference (resource.h), or RECORD_NONE. */
 uint32_t inventory_find(const struct records *records, uint64_t ref);
 /* Returns the number of the user with this id, or RECORD_NONE. */

@@ -39,8 +39,8 @@ struct pairing {
 };
 
 /* Returns false if there is no memory. Call pairing_done even after a failure. */
-NODISCARD bool pairing_init(struct pairing *pairing, const struct records *source,
-                            const struct records *directory);
+[[nodiscard]] bool pairing_init(struct pairing *pairing, const struct records *source,
+                                const struct records *directory);
 void pairing_done(struct pairing *pairing);
 
 #endif

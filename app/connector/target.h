@@ -47,17 +47,17 @@ const char *target_fault(const struct scim_target *target);
  * is busy or unreachable, it retries for a bounded time with the same Idempotency-Key. It returns 0
  * for a response of any status, whose body is then empty or valid JSON.
  */
-NODISCARD int target_send(struct scim_target *target, const char *method, const char *path,
-                          struct bytes body, struct http_answer *ret_answer,
-                          struct error_text *ret_error);
+[[nodiscard]] int target_send(struct scim_target *target, const char *method, const char *path,
+                              struct bytes body, struct http_answer *ret_answer,
+                              struct error_text *ret_error);
 /*
  * These are the two halves of target_send. While one request is awaited or sent, all started ones
  * make progress. `method` and `body` are borrowed until target_await returns.
  */
 void target_start(struct scim_target *target, struct target_request *request, const char *method,
                   const char *path, struct bytes body);
-NODISCARD int target_await(struct scim_target *target, struct target_request *request,
-                           struct http_answer *ret_answer, struct error_text *ret_error);
+[[nodiscard]] int target_await(struct scim_target *target, struct target_request *request,
+                               struct http_answer *ret_answer, struct error_text *ret_error);
 /* Describes an unexpected answer, and returns -EIO. */
 int target_explain(const struct http_answer *answer, struct error_text *ret_error);
 

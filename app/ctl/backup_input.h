@@ -16,15 +16,16 @@
  * The reader is done afterwards, and has the head, or after any error the text. -EBADMSG means that
  * the backup is cut or damaged.
  */
-NODISCARD int backup_input_load(struct backup_reader *reader, const char *path, struct fsm *fsm,
-                                struct progress *progress);
+[[nodiscard]] int backup_input_load(struct backup_reader *reader, const char *path, struct fsm *fsm,
+                                    struct progress *progress);
 
 /* Does the same with a machine that has only `load` and `loaded`. A file of an earlier format has
  * no rows, and is loaded into the state `old`. */
-NODISCARD int backup_input_check(struct backup_reader *reader, const char *path,
-                                 struct fsm *verifier, struct fsm *old);
+[[nodiscard]] int backup_input_check(struct backup_reader *reader, const char *path,
+                                     struct fsm *verifier, struct fsm *old);
 
 /* Does the same for a file of changes (backup_load_changes). */
-NODISCARD int backup_input_changes(struct backup_reader *reader, const char *path, struct fsm *fsm);
+[[nodiscard]] int backup_input_changes(struct backup_reader *reader, const char *path,
+                                       struct fsm *fsm);
 
 #endif

@@ -79,7 +79,7 @@ struct restored_names {
     struct name_list tokens, sources, endpoints, rehearsals;
 };
 
-PRINTF_LIKE(2, 3) static void add_name(struct name_list *names, const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static void add_name(struct name_list *names, const char *format, ...)
 {
     char name[NAMES_BYTES];
     va_list arguments;

@@ -21,16 +21,16 @@ struct target {
 };
 
 /* −errno; target_text says it in words. */
-NODISCARD int target_open(struct target *target, const char *path);
+[[nodiscard]] int target_open(struct target *target, const char *path);
 const char *target_text(int error);
 /* A backup_write; the context is the target. After an error, it writes no more and returns that. */
 int target_write(void *context, struct bytes bytes);
 /* Closes the file. If `result` is 0 and no write failed, it becomes durable under its name;
  * otherwise nothing is left behind. Returns the first error. */
-NODISCARD int target_finish(struct target *target, int result);
+[[nodiscard]] int target_finish(struct target *target, int result);
 
 /* All at once: a file of these bytes, and who may read it. Root gives it to `group`, if there is
  * one of this name; NULL: to its own. −errno. */
-NODISCARD int target_put(const char *path, struct bytes bytes, mode_t mode, const char *group);
+[[nodiscard]] int target_put(const char *path, struct bytes bytes, mode_t mode, const char *group);
 
 #endif

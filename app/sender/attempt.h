@@ -54,7 +54,8 @@ struct receiver {
 
 /* Starts an attempt, and never calls `on_done` before returning. If the attempt cannot start, this
  * calls schedule_finish and returns false. */
-NODISCARD bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane *lane);
+[[nodiscard]] bool attempt_begin(struct attempts *all, struct receiver *receiver,
+                                 struct lane *lane);
 /* Cancels a receiver's attempts without updating its schedule, which the caller must then free. */
 void attempt_cancel_all(struct receiver *receiver);
 

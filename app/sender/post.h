@@ -37,13 +37,13 @@ struct post {
 };
 
 /* Initializes libcurl. Call it once, with `options` that last as long as the process. */
-NODISCARD bool post_open(uv_loop_t *loop, const struct sender_options *options);
+[[nodiscard]] bool post_open(uv_loop_t *loop, const struct sender_options *options);
 
 /* Starts a POST of JSON. `headers` is a NULL-terminated array of extra "Name: value" lines, whose
  * values are not empty. The body is borrowed until on_done, which is never called before this
  * function returns. Returns false if there is no memory. */
-NODISCARD bool post_begin(struct post *post, const char *url, const char *const *headers,
-                          struct bytes body);
+[[nodiscard]] bool post_begin(struct post *post, const char *url, const char *const *headers,
+                              struct bytes body);
 /* Cancels the request, if one is running, without calling on_done. */
 void post_cancel(struct post *post);
 

@@ -22,7 +22,7 @@ struct networks {
 
 /* Parses a list of ADDRESS or ADDRESS/BITS, separated by commas or spaces. Returns false if the
  * list is malformed or too long. */
-NODISCARD bool networks_read(const char *text, struct networks *ret_networks);
+[[nodiscard]] bool networks_read(const char *text, struct networks *ret_networks);
 
 bool networks_allow(const struct networks *own, const struct sockaddr *address);
 

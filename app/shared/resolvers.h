@@ -21,6 +21,6 @@ struct resolvers {
 
 /* Parses a list that is separated by commas or spaces. NULL counts as an empty list. Returns false
  * if the list is malformed or too long. */
-NODISCARD bool resolvers_read(const char *text, struct resolvers *ret_resolvers);
+[[nodiscard]] bool resolvers_read(const char *text, struct resolvers *ret_resolvers);
 
 #endif

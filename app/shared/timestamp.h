@@ -6,7 +6,7 @@
 
 /* Parses a timestamp with any UTC offset, and truncates it to milliseconds. Returns false if it is
  * malformed, or outside the years 1970 to 9999 in UTC. */
-NODISCARD bool timestamp_read(struct bytes text, uint64_t *ret_ms);
+[[nodiscard]] bool timestamp_read(struct bytes text, uint64_t *ret_ms);
 /* Returns true if timestamp_read loses precision, because of nonzero digits below a millisecond. */
 bool timestamp_is_cut(struct bytes text);
 

@@ -22,7 +22,7 @@ struct token_file_fault {
 
 /* Reads the file into an array that the caller frees. On an error (-EBADMSG, or that of open or
  * read), *ret_fault says what is wrong. */
-NODISCARD int token_file_read(const char *path, struct token **ret_tokens, size_t *ret_count,
-                              struct token_file_fault *ret_fault);
+[[nodiscard]] int token_file_read(const char *path, struct token **ret_tokens, size_t *ret_count,
+                                  struct token_file_fault *ret_fault);
 
 #endif

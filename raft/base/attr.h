@@ -1,5 +1,5 @@
 /*
- * What every file may lean on: attributes, and assertions that stay on.
+ * What every file may lean on: three small macros, and assertions that stay on.
  *
  * assert() states what this program guarantees to itself and ends it when broken, in every
  * variant: a process that has lost its invariants must not go on acknowledging. What others send
@@ -16,15 +16,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The result says whether the call failed and must be looked at. */
-#define NODISCARD __attribute__((warn_unused_result))
-
-/* Calls the function with the address of a local variable when that goes out of scope. */
-#define CLEANUP(function) __attribute__((cleanup(function)))
-
-/* Made by a macro for whoever wants it. */
-#define UNUSED __attribute__((unused))
-
 /* Stands after an exhaustive switch: an enum that holds none of its values is memory gone wrong. */
 #define UNREACHABLE()    __assert_fail("unreachable", __FILE__, __LINE__, __func__)
 
@@ -33,7 +24,5 @@
 /* The struct of `type` whose member `name` is at `pointer`. */
 #define CONTAINER_OF(pointer, type, name) \
     ((type *)(void *)((char *)(pointer) - offsetof(type, name)))
-
-#define PRINTF_LIKE(text, first) __attribute__((format(printf, text, first)))
 
 #endif

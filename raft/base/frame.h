@@ -28,7 +28,7 @@ struct frame {
  * The first frame in `buffer`. Returns its whole length in bytes; 0 when more bytes are needed;
  * -EBADMSG when this is no frame (wrong magic, too long, checksum).
  */
-NODISCARD int64_t frame_decode(struct bytes buffer, struct frame *ret_frame);
+[[nodiscard]] int64_t frame_decode(struct bytes buffer, struct frame *ret_frame);
 
 /*
  * Writing: begin leaves room for the header, the payload is put by the caller, end fills the

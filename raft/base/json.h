@@ -19,12 +19,12 @@ struct json_error {
 };
 
 /* 0 when `text` is exactly one JSON value; else -EBADMSG, and *ret_error says what and where. */
-NODISCARD int json_check(struct bytes text, struct json_error *ret_error);
+[[nodiscard]] int json_check(struct bytes text, struct json_error *ret_error);
 
 /* True when `text` is valid UTF-8 (RFC 3629: no surrogates, no overlong forms, ≤ U+10FFFF). */
-NODISCARD bool json_utf8_valid(struct bytes text);
+[[nodiscard]] bool json_utf8_valid(struct bytes text);
 /* The same, and it has at most `max` bytes. */
-NODISCARD bool json_utf8_fits(struct bytes text, size_t max);
+[[nodiscard]] bool json_utf8_fits(struct bytes text, size_t max);
 /* Returns the whole characters within the first `max` bytes of a valid text. */
 struct bytes json_utf8_cut(struct bytes text, size_t max);
 

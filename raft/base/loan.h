@@ -27,6 +27,6 @@ static inline void loan_end_writer(const struct writer *out)
 }
 
 /* Marks a local writer whose bytes are overwritten with LOAN_PATTERN when it goes out of scope. */
-#define LENT CLEANUP(loan_end_writer)
+#define LENT [[gnu::cleanup(loan_end_writer)]]
 
 #endif

@@ -42,11 +42,11 @@ struct token {
 const char *token_role_text(enum token_role role);
 
 /* False when the text is none, and nothing is set. A file has no role `setup`. */
-NODISCARD bool token_role_read(struct bytes text, enum token_role *ret_role);
-NODISCARD bool token_name_read(struct bytes text, char ret_name[TOKEN_NAME_MAX + 1]);
+[[nodiscard]] bool token_role_read(struct bytes text, enum token_role *ret_role);
+[[nodiscard]] bool token_name_read(struct bytes text, char ret_name[TOKEN_NAME_MAX + 1]);
 
 /* NULL, or what is wrong with the line; then nothing is set. */
-NODISCARD const char *token_line_read(struct bytes line, struct token *ret_token);
+[[nodiscard]] const char *token_line_read(struct bytes line, struct token *ret_token);
 /* Without the end of the line. */
 void token_line_put(struct writer *out, const struct token *token);
 

@@ -159,15 +159,15 @@ size_t raft_size(void);
  * snapshot_index: a crash came between a snapshot and the log that belongs to it.
  * -EINVAL: ids or times out of range, an invalid configuration, log_start above snapshot_index.
  */
-NODISCARD int raft_init(void *memory, const struct raft_options *options,
-                        const struct raft_saved *saved, struct raft **ret_raft);
+[[nodiscard]] int raft_init(void *memory, const struct raft_options *options,
+                            const struct raft_saved *saved, struct raft **ret_raft);
 
 /*
  * `configuration` is NULL unless the entry is one. -EINVAL when the term goes back or is above the
  * saved one; -ENOBUFS over RAFT_TERM_RUNS_MAX or RAFT_CONFIGURATIONS_MAX.
  */
-NODISCARD int raft_restore_entry(struct raft *raft, raft_term term, uint32_t bytes,
-                                 const struct raft_configuration *configuration);
+[[nodiscard]] int raft_restore_entry(struct raft *raft, raft_term term, uint32_t bytes,
+                                     const struct raft_configuration *configuration);
 
 /* --- events: what happened -------------------------------------------------------------------- */
 

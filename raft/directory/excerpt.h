@@ -31,9 +31,9 @@ struct excerpt {
 };
 
 /* Adds rows to the excerpt: the output of excerpt_pack, or all rows of the version in key order. */
-NODISCARD int excerpt_unpack(struct excerpt *excerpt, struct bytes packed);
+[[nodiscard]] int excerpt_unpack(struct excerpt *excerpt, struct bytes packed);
 /* Completes the state, which lacks indexes and so can only be saved. Returns -ENOENT if the
  * directory was not among the rows. */
-NODISCARD int excerpt_finish(struct excerpt *excerpt);
+[[nodiscard]] int excerpt_finish(struct excerpt *excerpt);
 
 #endif

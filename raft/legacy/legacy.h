@@ -34,9 +34,9 @@ struct legacy_log {
  */
 typedef int legacy_log_each(void *context, const struct record *record);
 
-NODISCARD int legacy_log_begin(struct legacy_log *log, struct bytes hard_state);
-NODISCARD int legacy_log_segment(struct legacy_log *log, uint64_t number, struct bytes segment,
-                                 legacy_log_each *each, void *context);
+[[nodiscard]] int legacy_log_begin(struct legacy_log *log, struct bytes hard_state);
+[[nodiscard]] int legacy_log_segment(struct legacy_log *log, uint64_t number, struct bytes segment,
+                                     legacy_log_each *each, void *context);
 bool legacy_log_is_whole(const struct legacy_log *log);
 
 #endif

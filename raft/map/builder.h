@@ -28,7 +28,7 @@ void map_builder_add(struct map_builder *builder, struct map_row row);
  * Moves the rows into `map`, and leaves the builder empty. The rows that `map` already has are
  * copied, so the call takes time for each. Returns false if a key came with two different values.
  */
-NODISCARD bool map_builder_finish(struct map_builder *builder, struct map *map);
+[[nodiscard]] bool map_builder_finish(struct map_builder *builder, struct map *map);
 
 /* Waits for the job, and discards all rows. */
 void map_builder_drop(struct map_builder *builder);

@@ -63,7 +63,7 @@ static inline uint64_t fsm_time_get(struct reader *in, uint64_t *ret_lag_ms)
 }
 
 void fsm_request_put(struct writer *out, const struct fsm_request *request);
-NODISCARD int fsm_request_decode(struct bytes payload, struct fsm_request *ret_request);
+[[nodiscard]] int fsm_request_decode(struct bytes payload, struct fsm_request *ret_request);
 
 struct fsm {
     const struct fsm_ops *ops;
@@ -227,6 +227,6 @@ struct fsm_summary fsm_summary_of(const struct fsm_version *version);
 /* Packs rows from this rank on, as many as fit. Returns the rank of the first row not packed. */
 uint64_t fsm_pack(const struct map *rows, uint64_t rank, struct writer *out);
 /* Loads packed rows, and returns their number or the error of `load`. */
-NODISCARD int fsm_unpack(struct fsm *fsm, struct bytes packed);
+[[nodiscard]] int fsm_unpack(struct fsm *fsm, struct bytes packed);
 
 #endif

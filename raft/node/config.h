@@ -48,13 +48,13 @@ struct config {
 extern const struct settings config_settings;
 
 /* Texts point into argv and the environment. */
-NODISCARD enum settings_result config_read(int argc, char **argv, struct config *ret_config);
+[[nodiscard]] enum settings_result config_read(int argc, char **argv, struct config *ret_config);
 
 /* The members are these, whatever was read: the list is borrowed for good. False: it is no good,
  * which was printed. */
-NODISCARD bool config_take_members(struct config *config, const char *members);
+[[nodiscard]] bool config_take_members(struct config *config, const char *members);
 /* The same for --join. */
-NODISCARD bool config_take_join(struct config *config, const char *join);
+[[nodiscard]] bool config_take_join(struct config *config, const char *join);
 
 /* The address for peers, borrowed from the configuration: --raft, else this node's own among the
  * members. Empty: none. */

@@ -28,7 +28,7 @@
 #include <unistd.h>
 
 /* The one way out when going on would break a promise. Nothing is flushed, nothing is tidied. */
-static _Noreturn void die(int exit_code, const char *text)
+[[noreturn]] static void die(int exit_code, const char *text)
 {
     log_event("fatal", "text=\"%s\"", text);
     _exit(exit_code);

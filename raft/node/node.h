@@ -96,12 +96,13 @@ void node_stop(struct node *node, int status);
 int node_exit_code(int error);
 /* Says why on stderr, and begins to stop, with the exit code of the error. That is -EBADMSG for
  * stored data that the node cannot use. */
-void node_fail_start(struct node *node, int error, const char *format, ...) PRINTF_LIKE(3, 4);
+[[gnu::format(printf, 3, 4)]] void node_fail_start(struct node *node, int error, const char *format,
+                                                   ...);
 /* While it stops, each turn: ends the loop when nothing waits any more. */
 void node_stop_when_idle(struct node *node);
 
 /* --- boot.c: log, Redis and state, put together */
-NODISCARD int boot_open(struct node *node); /* Redis, and what loads from it */
+[[nodiscard]] int boot_open(struct node *node); /* Redis, and what loads from it */
 /* While Redis is away or refuses at start: go on without it if the log or the others allow, else
  * wait, and say so. */
 void boot_without_redis(struct node *node);
@@ -121,7 +122,7 @@ void boot_move_tick(struct node *node);
 /* --- boot_members.c */
 
 /* Takes the list of members from the directory, when it has one. */
-NODISCARD int boot_members_read(struct node *node);
+[[nodiscard]] int boot_members_read(struct node *node);
 /* Once the cluster is known: keeps the list. */
 void boot_members_keep(struct node *node);
 /* After the log was opened: says when the options are ignored. */
@@ -141,18 +142,18 @@ void boot_served_keep(struct node *node);
 /* --- boot_peers.c */
 
 /* None when nobody can call this node. */
-NODISCARD int boot_peers(struct node *node);
+[[nodiscard]] int boot_peers(struct node *node);
 bool boot_peer_connected(void *context, raft_node_id id);
 bool boot_is_to_join(const struct node *node);
 /* A node without a log keeps --join in its directory, or takes it from there. */
-NODISCARD int boot_join_read(struct node *node);
+[[nodiscard]] int boot_join_read(struct node *node);
 /* Asks those of --join until they take it; then goes on with `start_rest`. */
-NODISCARD int boot_join(struct node *node, int (*start_rest)(struct node *node));
+[[nodiscard]] int boot_join(struct node *node, int (*start_rest)(struct node *node));
 
 /* --- boot_tls.c */
 
 /* Loads the certificates, if there are to be any. Not 0: what is wrong with them was said. */
-NODISCARD int boot_tls(struct node *node);
+[[nodiscard]] int boot_tls(struct node *node);
 /* Loads them again, and says what came of it. */
 void boot_tls_reload(struct node *node);
 
@@ -165,15 +166,15 @@ void boot_judge_clock(struct node *node);
 void boot_compare_clock(uint64_t seen_ms);
 
 /* --- boot_restore.c: in this order, unless there is nothing to restore */
-NODISCARD int boot_restore_find(struct node *node);     /* before the log is opened, or made */
-NODISCARD int boot_restore_validate(struct node *node); /* after it */
+[[nodiscard]] int boot_restore_find(struct node *node);     /* before the log is opened, or made */
+[[nodiscard]] int boot_restore_validate(struct node *node); /* after it */
 bool boot_restores(const struct node *node);
 /* Redis holds nothing: saves the state there; ends in boot_restore_saved once it is durable. */
 void boot_restore_save(struct node *node);
 void boot_restore_saved(struct node *node);
 /* Redis holds something, it is in `loading`: true when it is this very state. */
-NODISCARD bool boot_restore_is_held(struct node *node);
+[[nodiscard]] bool boot_restore_is_held(struct node *node);
 struct replica_state boot_restore_state(struct node *node);
-NODISCARD bool boot_restore_done(struct node *node); /* the log is durable; false: it stops */
+[[nodiscard]] bool boot_restore_done(struct node *node); /* the log is durable; false: it stops */
 
 #endif

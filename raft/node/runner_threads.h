@@ -31,7 +31,7 @@ struct runner_threads {
     struct runner_lane_thread lane[RUNNER_LANES];
 };
 
-NODISCARD int runner_threads_init(struct runner_threads *runner, uv_loop_t *loop);
+[[nodiscard]] int runner_threads_init(struct runner_threads *runner, uv_loop_t *loop);
 bool runner_threads_busy(const struct runner_threads *runner);
 /* Nothing is called back any more; then, when the loop has ended and nothing is busy, join. */
 void runner_threads_close(struct runner_threads *runner);

@@ -58,8 +58,8 @@ bool admission_queue(struct admission *admission, const struct fsm_cost *cost,
 struct fair_item *admission_next(const struct admission *admission, uint64_t now_ms);
 
 /* Counts an admitted write as entry `index`. Returns false if there is no memory. */
-NODISCARD bool admission_add(struct admission *admission, const struct fsm_cost *cost,
-                             uint64_t index, uint64_t now_ms);
+[[nodiscard]] bool admission_add(struct admission *admission, const struct fsm_cost *cost,
+                                 uint64_t index, uint64_t now_ms);
 /* Forgets the entries from `index` on, which did not go into the log, or may be replaced. */
 void admission_cancel(struct admission *admission, uint64_t index);
 void admission_applied(struct admission *admission, uint64_t index, uint64_t work, uint64_t now_ms);

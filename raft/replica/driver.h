@@ -74,8 +74,8 @@ bool driver_can_read(const struct driver *driver, enum raft_entry_kind kind, str
 /* A control message to another node, at once and as best the network can. */
 void driver_send(const struct driver *driver, raft_node_id to, const struct peer_control *control);
 /* Something that an operator wants to know. */
-void driver_log(const struct driver *driver, const char *event, const char *format, ...)
-    PRINTF_LIKE(3, 4);
+[[gnu::format(printf, 3, 4)]] void driver_log(const struct driver *driver, const char *event,
+                                              const char *format, ...);
 /* Storage failed: the process ends. */
 void driver_fail(const struct driver *driver, const char *what, int error);
 

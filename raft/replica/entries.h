@@ -24,7 +24,7 @@ struct entries {
 };
 
 /* Room for so many entries (a power of two) of together so many bytes. -ENOMEM. */
-NODISCARD int entries_init(struct entries *entries, uint32_t count_max, uint64_t bytes_max);
+[[nodiscard]] int entries_init(struct entries *entries, uint32_t count_max, uint64_t bytes_max);
 void entries_done(struct entries *entries);
 
 /* Holds nothing; the next push is entry `first`. */

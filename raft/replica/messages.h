@@ -14,16 +14,16 @@ struct messages {
 
 /* An append may become shorter. Else than 0: its entries cannot be read back, and nothing was sent.
  */
-NODISCARD int messages_send(struct messages *messages, const struct driver *driver,
-                            struct raft_message *message);
+[[nodiscard]] int messages_send(struct messages *messages, const struct driver *driver,
+                                struct raft_message *message);
 
 /*
  * What a frame from another node says, for the core: good until the next one is received.
  * `ret_received` has no message when there is no room for it, as if it had been lost. -EBADMSG,
  * -EAGAIN: see replica_receive.
  */
-NODISCARD int messages_receive(struct messages *messages, const struct driver *driver,
-                               raft_node_id from, struct frame frame,
-                               struct raft_received *ret_received);
+[[nodiscard]] int messages_receive(struct messages *messages, const struct driver *driver,
+                                   raft_node_id from, struct frame frame,
+                                   struct raft_received *ret_received);
 
 #endif

@@ -43,7 +43,7 @@ struct reads {
     bool ready;        /* the first round is done: see replica_hooks */
 };
 
-NODISCARD int reads_init(struct reads *reads, uint64_t random);
+[[nodiscard]] int reads_init(struct reads *reads, uint64_t random);
 void reads_done(struct reads *reads);
 
 /* replica_read. */

@@ -121,8 +121,8 @@ struct replica_options {
  * Opens the log. Returns the result of wal_open, and always fills in `ret_recovered`. Then load the
  * snapshot and call replica_start, before anything else.
  */
-NODISCARD int replica_open(const struct replica_options *options, struct replica **ret_replica,
-                           struct wal_recovered *ret_recovered);
+[[nodiscard]] int replica_open(const struct replica_options *options, struct replica **ret_replica,
+                               struct wal_recovered *ret_recovered);
 /* The cluster and members that the directory knows; zeros for a new node of a cluster. */
 struct record_identity replica_identity(const struct replica *replica);
 /* Whenever this node leads, it writes these addresses into the log. The list is borrowed for good.
@@ -150,8 +150,8 @@ void replica_close(struct replica *replica); /* not while replica_busy; NULL is 
  * another history. With other nodes this is no error: the replica fetches the state from one of
  * them, or begins the log again after the state.
  */
-NODISCARD int replica_start(struct replica *replica, const struct replica_state *take_state,
-                            char *ret_text, size_t text_bytes);
+[[nodiscard]] int replica_start(struct replica *replica, const struct replica_state *take_state,
+                                char *ret_text, size_t text_bytes);
 
 /* Asks for a write: ends in `written`, `refused` or `unknown`. The command is borrowed. */
 void replica_write(struct replica *replica, struct replica_client client,
@@ -185,7 +185,7 @@ void replica_forget_reads(struct replica *replica, uint64_t connection);
  * is invalid; do not trust its sender any more. -EAGAIN: there is no room until the current flush
  * is done, or the sender has had its share of this turn: hand it in again after the next turn.
  */
-NODISCARD int replica_receive(struct replica *replica, raft_node_id from, struct frame frame);
+[[nodiscard]] int replica_receive(struct replica *replica, raft_node_id from, struct frame frame);
 /* The newest format of entries that a peer can read (see its greeting). Before replica_peer_up. */
 void replica_peer_reads(struct replica *replica, raft_node_id peer, uint32_t format);
 /* A connection to another node was made; was lost. */

@@ -73,7 +73,7 @@ void replica_persist(struct replica *replica, const struct raft_persist *persist
 /* apply.c: the state takes what is committed, as much as a turn may. */
 void replica_apply(struct replica *replica);
 /* apply.c: before the start, applies the log to `fsm` up to `last`. Returns what wal_read does. */
-NODISCARD int replica_replay(struct replica *replica, struct fsm *fsm, raft_index last);
+[[nodiscard]] int replica_replay(struct replica *replica, struct fsm *fsm, raft_index last);
 /* It is more than a turn may. */
 bool replica_is_behind(const struct replica *replica);
 

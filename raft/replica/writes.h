@@ -71,15 +71,15 @@ struct writes {
     struct pending *proposal[RAFT_APPEND_ENTRIES_MAX]; /* its writes, which are still unsent */
 };
 
-NODISCARD int writes_init(struct writes *writes, uint64_t random);
+[[nodiscard]] int writes_init(struct writes *writes, uint64_t random);
 void writes_done(struct writes *writes);
 
 /* replica_write. */
 void writes_ask(struct writes *writes, const struct driver *driver, struct replica_client client,
                 const struct request_id *request, struct bytes command);
 /* Another node forwards one. -EBADMSG: it cannot be read. */
-NODISCARD int writes_forwarded(struct writes *writes, const struct driver *driver,
-                               raft_node_id from, const struct peer_forward *forward);
+[[nodiscard]] int writes_forwarded(struct writes *writes, const struct driver *driver,
+                                   raft_node_id from, const struct peer_forward *forward);
 void writes_forward_refused(struct writes *writes, const struct driver *driver, raft_node_id from,
                             const struct peer_forward_refused *refused);
 

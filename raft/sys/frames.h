@@ -30,7 +30,7 @@ void frames_add(struct frames *frames, size_t len);
  * Takes the next frame. Returns 1; 0 when more bytes are needed; -EBADMSG when what is there is no
  * frame, or the beginning of one that is longer than the buffer: the connection must end.
  */
-NODISCARD int frames_next(struct frames *frames, struct frame *ret_frame);
+[[nodiscard]] int frames_next(struct frames *frames, struct frame *ret_frame);
 /* Puts the frame that is lent back: it is the next again. */
 void frames_put_back(struct frames *frames, struct frame frame);
 /* Ends the loan of the last frame, if there is one. */

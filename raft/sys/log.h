@@ -17,9 +17,10 @@
 
 #include <stddef.h>
 
-void log_event(const char *event, const char *format, ...) PRINTF_LIKE(2, 3);
+[[gnu::format(printf, 2, 3)]] void log_event(const char *event, const char *format, ...);
 
 /* Formats fields as log_event does. A %s without a key takes the result, and no other text. */
-void log_fields(char *ret_fields, size_t size, const char *format, ...) PRINTF_LIKE(3, 4);
+[[gnu::format(printf, 3, 4)]] void log_fields(char *ret_fields, size_t size, const char *format,
+                                              ...);
 
 #endif

@@ -18,9 +18,10 @@
 #include <stdio.h>
 
 /* These print to stderr, to stdout, and to any stream. None of them changes errno. */
-void message_error(const char *format, ...) PRINTF_LIKE(1, 2);
-void message_output(const char *format, ...) PRINTF_LIKE(1, 2);
-void message_print(FILE *stream, const char *format, va_list arguments) PRINTF_LIKE(2, 0);
+[[gnu::format(printf, 1, 2)]] void message_error(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void message_output(const char *format, ...);
+[[gnu::format(printf, 2, 0)]] void message_print(FILE *stream, const char *format,
+                                                 va_list arguments);
 
 /*
  * Takes the first character off `text`, and returns how it is written: as it is, or as an escape in

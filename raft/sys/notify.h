@@ -9,7 +9,7 @@
 
 #include "raft/base/attr.h"
 
-void notify_manager(const char *format, ...) PRINTF_LIKE(1, 2);
+[[gnu::format(printf, 1, 2)]] void notify_manager(const char *format, ...);
 
 /* How often notify_alive is to be called: three times in the span after which the manager takes the
  * program for stuck, and kills it (WatchdogSec=). 0: nobody watches. */

@@ -55,7 +55,7 @@ struct settings {
  * A program that takes words besides options finds them at argv + optind, and in ret_given the rows
  * whose options were typed: bit 0 for the first. With NULL for it, a word is refused.
  */
-NODISCARD enum settings_result settings_read(const struct settings *settings, int argc, char **argv,
-                                             void *values, uint64_t *ret_given);
+[[nodiscard]] enum settings_result settings_read(const struct settings *settings, int argc,
+                                                 char **argv, void *values, uint64_t *ret_given);
 
 #endif

@@ -5,7 +5,8 @@
 #include "raft/wal/wal.h"
 
 /* Appends a message to `recovered->text`. */
-void wal_complain(struct wal_recovered *recovered, const char *format, ...) PRINTF_LIKE(2, 3);
+[[gnu::format(printf, 2, 3)]] void wal_complain(struct wal_recovered *recovered, const char *format,
+                                                ...);
 /* Says that `what` has format `found` instead of `known`, and what to do. Returns -EBADMSG. */
 int wal_refuse_format(struct wal_recovered *recovered, const char *what, uint32_t found,
                       uint32_t known);

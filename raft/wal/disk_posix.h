@@ -16,7 +16,7 @@ struct disk_posix {
  * Turns copy-on-write off for the log where the file system permits it.
  * The functions may be called from any one thread at a time.
  */
-NODISCARD int disk_posix_open(struct disk_posix *disk, const char *path);
+[[nodiscard]] int disk_posix_open(struct disk_posix *disk, const char *path);
 void disk_posix_close(struct disk_posix *disk);
 
 #endif

@@ -43,7 +43,8 @@ struct hard_state_file {
  * anything is built upon it. -EBADMSG: it is another node's.
  * -EPROTONOSUPPORT: it has another format; only `ret_file->version` is set.
  */
-NODISCARD int hard_state_open(struct disk *disk, uint64_t node, struct hard_state_file *ret_file);
+[[nodiscard]] int hard_state_open(struct disk *disk, uint64_t node,
+                                  struct hard_state_file *ret_file);
 
 static inline bool hard_state_is_open(const struct hard_state_file *file)
 {
@@ -51,17 +52,18 @@ static inline bool hard_state_is_open(const struct hard_state_file *file)
 }
 
 /* Makes the file anew, in the place of one that may be there, and opens it. */
-NODISCARD int hard_state_make(struct disk *disk, const struct record_hard_state *state,
-                              struct hard_state_file *ret_file);
+[[nodiscard]] int hard_state_make(struct disk *disk, const struct record_hard_state *state,
+                                  struct hard_state_file *ret_file);
 
 /*
  * Writes and syncs; `now` is the new state on success. May run off the loop. `state->sequence` and
  * `state->node` are not looked at. The first call after hard_state_open writes what was read to its
  * own place again, before it writes over the other generation.
  */
-NODISCARD int hard_state_write(struct hard_state_file *file, const struct record_hard_state *state);
+[[nodiscard]] int hard_state_write(struct hard_state_file *file,
+                                   const struct record_hard_state *state);
 
 /* Writes `now` to both generations, so that it stands in four blocks. */
-NODISCARD int hard_state_refresh(struct hard_state_file *file);
+[[nodiscard]] int hard_state_refresh(struct hard_state_file *file);
 
 #endif

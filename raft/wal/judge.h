@@ -63,9 +63,9 @@ struct wal_judge {
  * Begins with `known.map`, which is empty, and the owner in `known.walk`. -EBADMSG: another node's
  * log, or another format's; see the text.
  */
-NODISCARD int wal_judge(struct wal_judge *judge);
+[[nodiscard]] int wal_judge(struct wal_judge *judge);
 /* Brings segment i of the listing to memory, as it is on disk now. */
-NODISCARD int wal_judge_load(struct wal_judge *judge, uint32_t i);
+[[nodiscard]] int wal_judge_load(struct wal_judge *judge, uint32_t i);
 void wal_judge_done(struct wal_judge *judge);
 
 #endif

@@ -20,13 +20,13 @@ struct wal_patches {
 void wal_patches_add(struct wal_patches *patches, uint64_t segment, uint64_t offset,
                      struct bytes bytes);
 /* Writes all of them, in whole sectors, and syncs each file. */
-NODISCARD int wal_patches_apply(struct disk *disk, const struct wal_patches *patches);
+[[nodiscard]] int wal_patches_apply(struct disk *disk, const struct wal_patches *patches);
 
 /* Opens a segment for wal_patch_write. */
-NODISCARD int wal_patch_open(struct disk *disk, uint64_t segment, int *ret_file);
+[[nodiscard]] int wal_patch_open(struct disk *disk, uint64_t segment, int *ret_file);
 /* Writes the sectors that these bytes are in, the rest of them as it was; does not sync. */
-NODISCARD int wal_patch_write(struct disk *disk, int file, uint64_t offset, struct bytes bytes);
+[[nodiscard]] int wal_patch_write(struct disk *disk, int file, uint64_t offset, struct bytes bytes);
 /* Syncs and closes it. */
-NODISCARD int wal_patch_close(struct disk *disk, int file);
+[[nodiscard]] int wal_patch_close(struct disk *disk, int file);
 
 #endif

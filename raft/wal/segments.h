@@ -22,16 +22,16 @@ struct wal_listing {
 
 void wal_segment_name(uint64_t number, char ret_name[WAL_NAME_BYTES]);
 /* Which there are, in order. -EMFILE: more than WAL_SEGMENTS_MAX. */
-NODISCARD int wal_segments_list(struct disk *disk, struct wal_listing *ret_listing);
-NODISCARD int wal_segment_open(struct disk *disk, uint64_t number, int *ret_file);
+[[nodiscard]] int wal_segments_list(struct disk *disk, struct wal_listing *ret_listing);
+[[nodiscard]] int wal_segment_open(struct disk *disk, uint64_t number, int *ret_file);
 /* Reads; what cannot be read because the disk has lost it is zeros, sector by sector. */
-NODISCARD int wal_segment_load(struct disk *disk, int file, uint64_t offset, uint8_t *bytes,
-                               size_t len);
+[[nodiscard]] int wal_segment_load(struct disk *disk, int file, uint64_t offset, uint8_t *bytes,
+                                   size_t len);
 /* Makes one of unused sectors, durable under its name, and opens it. */
-NODISCARD int wal_segment_make(struct disk *disk, uint64_t generation, uint64_t number,
-                               uint32_t size, int *ret_file);
+[[nodiscard]] int wal_segment_make(struct disk *disk, uint64_t generation, uint64_t number,
+                                   uint32_t size, int *ret_file);
 /* Durable when it returns. */
-NODISCARD int wal_segment_remove(struct disk *disk, uint64_t number);
+[[nodiscard]] int wal_segment_remove(struct disk *disk, uint64_t number);
 /* Makes whole sectors of `bytes`, which will stand at `offset` of the segment, unused ones. */
 void wal_unused_put(uint8_t *bytes, size_t len, uint64_t generation, uint64_t number,
                     uint64_t offset);

@@ -133,9 +133,9 @@ void wal_next_start(struct record_starts *starts, uint64_t start, uint64_t numbe
 /* housekeeping.c: starts making the segment after the current one. */
 void wal_prepare(struct wal *wal);
 /* The same on this thread; no room on the disk is no failure, wal_full says so. */
-NODISCARD int wal_prepare_now(struct wal *wal);
+[[nodiscard]] int wal_prepare_now(struct wal *wal);
 
 /* scrub.c: reads all of segment i, here and now; repairs headers, and finds lost payloads. */
-NODISCARD int wal_examine(struct wal *wal, uint32_t i, bool *ret_repaired);
+[[nodiscard]] int wal_examine(struct wal *wal, uint32_t i, bool *ret_repaired);
 
 #endif

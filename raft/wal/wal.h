@@ -146,8 +146,8 @@ typedef int wal_each(void *context, raft_index index, raft_term term, enum raft_
  * `ret_recovered`. -EBADMSG: the log is damaged or belongs to another node, see its text; else
  * −errno.
  */
-NODISCARD int wal_open(const struct wal_options *options, struct wal **ret_wal,
-                       struct wal_recovered *ret_recovered);
+[[nodiscard]] int wal_open(const struct wal_options *options, struct wal **ret_wal,
+                           struct wal_recovered *ret_recovered);
 /* Not while a flush or a scrub is under way. NULL is fine. */
 void wal_close(struct wal *wal);
 
@@ -207,8 +207,8 @@ bool wal_is_removed(const struct wal *wal, uint64_t segment);
  * Reads the live entries first … last from disk, in order; they must be durable. -EBADMSG: one is
  * damaged or missing. If its header is known, it is a lost payload from then on.
  */
-NODISCARD int wal_read(struct wal *wal, raft_index first, raft_index last, wal_each *each,
-                       void *context);
+[[nodiscard]] int wal_read(struct wal *wal, raft_index first, raft_index last, wal_each *each,
+                           void *context);
 /* A callback that stores the entry's term in `context`, a raft_term. */
 wal_each wal_take_term;
 
@@ -237,9 +237,9 @@ bool wal_has_lost_payload(const struct wal *wal, raft_index first, raft_index la
  * It counts as lost until wal_repair_sync, which you call once after the last repair. On any error,
  * end the process.
  */
-NODISCARD int wal_repair(struct wal *wal, raft_index index, raft_term term,
-                         enum raft_entry_kind kind, struct bytes payload);
-NODISCARD int wal_repair_sync(struct wal *wal);
+[[nodiscard]] int wal_repair(struct wal *wal, raft_index index, raft_term term,
+                             enum raft_entry_kind kind, struct bytes payload);
+[[nodiscard]] int wal_repair_sync(struct wal *wal);
 
 /* --- scrubbing -------------------------------------------------------------------------------- */
 

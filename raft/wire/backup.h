@@ -89,13 +89,13 @@ void backup_put(struct writer *out, struct backup_chain *chain, enum backup_type
 /* The payloads of HEAD and END. */
 void backup_head_encode(struct writer *out, const struct backup_head *head);
 /* `ret_numbers` is written if the version is an earlier one. */
-NODISCARD int backup_head_decode(struct bytes payload, uint16_t version,
-                                 struct backup_head *ret_head,
-                                 uint64_t ret_numbers[FSM_LEGACY_NUMBERS]);
+[[nodiscard]] int backup_head_decode(struct bytes payload, uint16_t version,
+                                     struct backup_head *ret_head,
+                                     uint64_t ret_numbers[FSM_LEGACY_NUMBERS]);
 /* Removes the base's index from the end of the first payload of a file of changes. */
-NODISCARD int backup_since_take(struct bytes *payload, uint64_t *ret_since);
+[[nodiscard]] int backup_since_take(struct bytes *payload, uint64_t *ret_since);
 void backup_end_encode(struct writer *out, const struct backup_end *end);
-NODISCARD int backup_end_decode(struct bytes payload, struct backup_end *ret_end);
+[[nodiscard]] int backup_end_decode(struct bytes payload, struct backup_end *ret_end);
 
 /* Packs one row as fsm_pack does, or the removal of the row with this key. */
 void backup_row_put(struct writer *out, struct map_row row);
@@ -115,9 +115,10 @@ enum backup_verdict {
  * Judges the header of the next block, BACKUP_HEADER_BYTES of it; *ret_len is how long its payload
  * is. Then backup_payload judges that, and the chain moves on.
  */
-NODISCARD enum backup_verdict backup_header(struct backup_chain *chain, struct bytes header,
-                                            uint32_t *ret_len);
-NODISCARD enum backup_verdict backup_payload(struct backup_chain *chain, struct bytes header,
-                                             struct bytes payload, struct backup_block *ret_block);
+[[nodiscard]] enum backup_verdict backup_header(struct backup_chain *chain, struct bytes header,
+                                                uint32_t *ret_len);
+[[nodiscard]] enum backup_verdict backup_payload(struct backup_chain *chain, struct bytes header,
+                                                 struct bytes payload,
+                                                 struct backup_block *ret_block);
 
 #endif

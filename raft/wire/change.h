@@ -77,9 +77,9 @@ SCHEMA_STRUCT(change_member, CHANGE_MEMBER_FIELDS)
 
 void change_encode(struct writer *out, const struct change *change);
 /* -EBADMSG when it is none. Slices point into the bytes. */
-NODISCARD int change_decode(struct bytes bytes, struct change *ret_change);
+[[nodiscard]] int change_decode(struct bytes bytes, struct change *ret_change);
 void change_response_encode(struct writer *out, const struct change_response *response);
-NODISCARD int change_response_decode(struct bytes bytes, struct change_response *ret_response);
+[[nodiscard]] int change_response_decode(struct bytes bytes, struct change_response *ret_response);
 /* One of those in a response. */
 void change_member_encode(struct writer *out, const struct change_member *member);
 struct change_member change_member_read(struct reader *in);

@@ -50,7 +50,8 @@ enum member_role {
  * "ADDR:PORT", "[ADDR]:PORT" or "NAME:PORT", without a comma: it stands in lists. -EINVAL: it is
  * none of them. `ret_host` points into the text.
  */
-NODISCARD int member_address_read(struct bytes text, struct bytes *ret_host, uint16_t *ret_port);
+[[nodiscard]] int member_address_read(struct bytes text, struct bytes *ret_host,
+                                      uint16_t *ret_port);
 
 struct member {
     raft_node_id id;
@@ -75,7 +76,7 @@ struct members {
 
 void members_put(struct writer *out, const struct members *members);
 /* -EBADMSG when it is none, or none that can be in effect. */
-NODISCARD int members_decode(struct bytes bytes, struct members *ret_members);
+[[nodiscard]] int members_decode(struct bytes bytes, struct members *ret_members);
 
 /*
  * For people, and as snapshots keep it in Redis, on one line:
@@ -87,7 +88,7 @@ NODISCARD int members_decode(struct bytes bytes, struct members *ret_members);
     (80u + RAFT_PEERS_MAX * (110u + MEMBER_ADDRESS_BYTES_MAX) + 21u * MEMBERS_RETIRED_MAX)
 void members_print(struct writer *out, const struct members *members);
 /* -EBADMSG as members_decode. */
-NODISCARD int members_read(struct bytes text, struct members *ret_members);
+[[nodiscard]] int members_read(struct bytes text, struct members *ret_members);
 
 /* Printable, without a blank, and not too long; empty is fine. */
 bool member_address_valid(struct bytes address);

@@ -114,7 +114,7 @@ struct record_owner {
     struct bytes cluster;              /* its name */
 };
 void record_owner_put(struct writer *out, const struct record_owner *owner);
-NODISCARD int record_owner_decode(struct bytes bytes, struct record_owner *ret_owner);
+[[nodiscard]] int record_owner_decode(struct bytes bytes, struct record_owner *ret_owner);
 
 /*
  * Who this directory belongs to. Written when the node learns its cluster, before it votes or its
@@ -131,7 +131,7 @@ struct record_identity {
 #define CLUSTER_ID_TEXT_BYTES 33u
 void record_cluster_id_print(struct raft_cluster_id id, char ret_text[CLUSTER_ID_TEXT_BYTES]);
 /* -EBADMSG: it is no such text. */
-NODISCARD int record_cluster_id_read(struct bytes text, struct raft_cluster_id *ret_id);
+[[nodiscard]] int record_cluster_id_read(struct bytes text, struct raft_cluster_id *ret_id);
 
 /*
  * The starts of a node on this directory: how many, and a part of the number that each of the last
@@ -161,6 +161,6 @@ void record_hard_state_put(struct writer *out, const struct record_hard_state *s
 /* The format version of an undamaged hard state of RECORD_HARD_STATE_BYTES; 0 if it is none. */
 uint32_t record_hard_state_version(struct bytes bytes);
 /* -EBADMSG: damaged. -EPROTONOSUPPORT: whole, but of a format that this program does not read. */
-NODISCARD int record_hard_state_decode(struct bytes bytes, struct record_hard_state *ret_state);
+[[nodiscard]] int record_hard_state_decode(struct bytes bytes, struct record_hard_state *ret_state);
 
 #endif

@@ -14,7 +14,7 @@ int sigaction(int number, const struct sigaction *restrict action, struct sigact
 }
 
 /* deploy/node knows its processes by their names, and valgrind gives them its own. */
-__attribute__((constructor)) static void restore_name(void)
+[[gnu::constructor]] static void restore_name(void)
 {
     (void)prctl(PR_SET_NAME, program_invocation_short_name);
 }

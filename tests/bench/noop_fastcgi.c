@@ -116,7 +116,7 @@ static void serve(const struct program *program, FCGX_Request *request)
         free(request);
 }
 
-_Noreturn static void loop(struct program *program)
+[[noreturn]] static void loop(struct program *program)
 {
     program->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     struct epoll_event listening = {.events = EPOLLIN | EPOLLEXCLUSIVE, .data.ptr = NULL};

@@ -27,7 +27,7 @@ double samples_us(struct samples *samples, double share);
 void samples_print(struct samples *samples, const char *prefix);
 
 /* Ends the program: "program: what: strerror" on stderr, status 1. */
-_Noreturn void die(const char *what);
+[[noreturn]] void die(const char *what);
 
 /* A decimal number in [min, max], or the program ends saying which option was wrong. */
 uint64_t number_option(const char *name, const char *text, uint64_t min, uint64_t max);

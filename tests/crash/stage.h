@@ -35,16 +35,16 @@ struct stage {
 };
 
 /* Makes a log on an empty trace. */
-NODISCARD int stage_open(struct stage *stage, struct trace *trace, struct history *history,
-                         uint32_t segment_bytes, bool alone);
+[[nodiscard]] int stage_open(struct stage *stage, struct trace *trace, struct history *history,
+                             uint32_t segment_bytes, bool alone);
 
 /*
  * Opens what is left on the trace, and holds it to the trace's promise. What is found is promised
  * from then on, and `history` is what led to it. False, with stage->why, when it is not as it must
  * be; the log is closed then.
  */
-NODISCARD bool stage_recover(struct stage *stage, struct trace *trace, struct history *history,
-                             uint32_t segment_bytes, bool alone);
+[[nodiscard]] bool stage_recover(struct stage *stage, struct trace *trace, struct history *history,
+                                 uint32_t segment_bytes, bool alone);
 
 /* The process is gone; another one starts on what it wrote, synced or not. */
 void stage_restart(struct stage *stage);

@@ -60,7 +60,7 @@ void cluster_pause(struct cluster *cluster, int node);
 void cluster_resume(struct cluster *cluster, int node);
 
 /* False when it gives no such answer. */
-NODISCARD bool cluster_view(const struct cluster *cluster, int node, struct view *ret_view);
+[[nodiscard]] bool cluster_view(const struct cluster *cluster, int node, struct view *ret_view);
 /* Who leads, in the highest term that a running node knows; waits until there is one. */
 int cluster_leader(struct cluster *cluster);
 /* Waits until a leader of a later term leads than this one. */

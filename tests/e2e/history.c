@@ -18,7 +18,7 @@ struct judge {
     size_t size, len;
 };
 
-PRINTF_LIKE(2, 3) static void breach(struct judge *judge, const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static void breach(struct judge *judge, const char *format, ...)
 {
     va_list arguments;
     int len;

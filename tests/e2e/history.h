@@ -46,7 +46,7 @@ struct operation {
  * The last operation is the final list: DONE, and begun when every other had ended or been given up
  * for good. Returns how many breaches there are, and the first of them as text, a line each.
  */
-NODISCARD long history_judge(const struct operation *operations, uint32_t count, char *ret_text,
-                             size_t size);
+[[nodiscard]] long history_judge(const struct operation *operations, uint32_t count, char *ret_text,
+                                 size_t size);
 
 #endif

@@ -90,7 +90,7 @@ static const char *root(void)
 
 /* In a child: the command, with everything closed but the standard three. It allocates nothing:
  * under AddressSanitizer, another thread may have held the allocator's lock at the fork. */
-_Noreturn static void run_shell(const struct stack *stack, const char *command)
+[[noreturn]] static void run_shell(const struct stack *stack, const char *command)
 {
     char port[16], nodes[24], dir[80], node_dir[96], top[4104], modules[4128], as_root[48];
     const char *allowed = getenv("ROLLCALL_ALLOW_ROOT");
@@ -111,7 +111,7 @@ _Noreturn static void run_shell(const struct stack *stack, const char *command)
 static long test_began_ms;
 
 /* Each test has a process of its own. */
-__attribute__((constructor)) static void note_beginning(void)
+[[gnu::constructor]] static void note_beginning(void)
 {
     test_began_ms = now_ms();
 }
@@ -247,7 +247,7 @@ static int free_ports(void)
 }
 
 /* Lives in a process of its own until the test's process ends, however it does. */
-_Noreturn static void guard(const struct stack *stack, int fd)
+[[noreturn]] static void guard(const struct stack *stack, int fd)
 {
     static const char clean_up[] = "exec 2>/dev/null; kill $(cat $D/run.pid);"
                                    "kill -CONT $(cat $D/node-*/*.pid);"

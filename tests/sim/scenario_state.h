@@ -33,7 +33,8 @@ struct scenario {
     struct scenario_name name[SCENARIO_NAMES];
 };
 
-void scenario_fail(struct scenario *scenario, const char *format, ...) PRINTF_LIKE(2, 3);
+[[gnu::format(printf, 2, 3)]] void scenario_fail(struct scenario *scenario, const char *format,
+                                                 ...);
 
 /* The next word, NULL when there is none; taken if it is this one. */
 const char *words_peek(const struct words *words);

@@ -33,11 +33,11 @@ struct carryover {
 
 struct review;
 
-NODISCARD int carryover_read(struct scim_target *target, struct carryover *ret_carryover,
-                             struct error_text *ret_error);
+[[nodiscard]] int carryover_read(struct scim_target *target, struct carryover *ret_carryover,
+                                 struct error_text *ret_error);
 bool carryover_has_lapsed(const struct carryover *carryover, uint64_t user);
 /* Applies the rules to a plan that has been carried out, and stores what has changed. */
-NODISCARD int carryover_write(struct scim_target *target, const struct review *review,
-                              const struct source_plan *plan, struct error_text *ret_error);
+[[nodiscard]] int carryover_write(struct scim_target *target, const struct review *review,
+                                  const struct source_plan *plan, struct error_text *ret_error);
 
 #endif

@@ -10,6 +10,6 @@
  * Lowers the priority, raises the OOM score, limits the memory, forbids a core file, closes the
  * descriptors from `first_closed` on, and lets the process end with its parent.
  */
-NODISCARD int confine_process(int first_closed, struct error_text *ret_error);
+[[nodiscard]] int confine_process(int first_closed, struct error_text *ret_error);
 
 #endif

@@ -20,8 +20,8 @@ struct effects {
 };
 
 /* Examines a plan after its last step. Returns false if there is no memory. */
-NODISCARD bool effects_find(struct effects *effects, const struct review *review,
-                            const struct source_plan *plan);
+[[nodiscard]] bool effects_find(struct effects *effects, const struct review *review,
+                                const struct source_plan *plan);
 /*
  * Writes `group_losses`, `without_access` and its count, and for a preview `last_days` and its
  * count. Those lists end early if `out` runs short of room.

@@ -31,16 +31,16 @@ struct layout {
 };
 
 /* Fails if `chosen` does not have the form FIELD=COLUMN,... */
-NODISCARD bool layout_check_choice(struct layout *layout, const char *chosen,
-                                   char why[static WHY_BYTES]);
+[[nodiscard]] bool layout_check_choice(struct layout *layout, const char *chosen,
+                                       char why[static WHY_BYTES]);
 /*
  * Finds the header and the columns. `text` and `chosen` are borrowed. `is_pinned` says that
  * `chosen` is an earlier result. After a failure, `lines.columns` has the columns that were found.
  */
-NODISCARD bool layout_open(struct layout *layout, struct bytes text, const char *chosen,
-                           bool is_pinned, char why[static WHY_BYTES]);
+[[nodiscard]] bool layout_open(struct layout *layout, struct bytes text, const char *chosen,
+                               bool is_pinned, char why[static WHY_BYTES]);
 /* Fails if an unused column seems to say that somebody has left. Survey all rows first. */
-NODISCARD bool layout_check_unused(struct layout *layout, char why[static WHY_BYTES]);
+[[nodiscard]] bool layout_check_unused(struct layout *layout, char why[static WHY_BYTES]);
 /*
  * Call this if a preview has failed with the `confirmed` columns. If the file lacks one of them, or
  * has an unused column named like a last day, it proposes another choice and opens the file by it.
@@ -53,8 +53,8 @@ void layout_put_questions(struct writer *out, const struct layout *layout);
  * Fails if a date needs the order and none shows it, or if a date contradicts it. `*ret_dots` is
  * the order that the dates with dots show (day.h).
  */
-NODISCARD bool layout_settle_order(struct layout *layout, enum day_order *order,
-                                   enum day_order *ret_dots, char why[static WHY_BYTES]);
+[[nodiscard]] bool layout_settle_order(struct layout *layout, enum day_order *order,
+                                       enum day_order *ret_dots, char why[static WHY_BYTES]);
 /* Returns true for a field that a roster uses. It does not copy phone numbers, for example. */
 bool layout_has_field(enum column_field field);
 

@@ -20,6 +20,6 @@ struct roster_row;
  * Completes `rows` (roster.h). For a refused person, the row that counts gets a `doubt` with the
  * number of the line, and is not `disabled`. Returns false if there is no memory.
  */
-NODISCARD bool repeats_choose(struct records *people, struct roster_row *rows, int32_t today);
+[[nodiscard]] bool repeats_choose(struct records *people, struct roster_row *rows, int32_t today);
 
 #endif

@@ -29,8 +29,8 @@ struct sightings {
 };
 
 /* Indexes the roster and the directory. Returns false if there is no memory. */
-NODISCARD bool sightings_init(struct sightings *index, const struct roster *roster,
-                              const struct records *directory);
+[[nodiscard]] bool sightings_init(struct sightings *index, const struct roster *roster,
+                                  const struct records *directory);
 void sightings_done(struct sightings *index);
 
 /* These functions return a set of enum sighting. */

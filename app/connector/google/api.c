@@ -351,7 +351,7 @@ static int visit_page(struct google_api *api, struct bytes rows, struct records 
 int google_each(struct google_api *api, struct google_list list, google_visitor *visit,
                 void *context)
 {
-    CLEANUP(records_done) struct records ids = {.seed = api->seed};
+    [[gnu::cleanup(records_done)]] struct records ids = {.seed = api->seed};
     char token[PAGE_TOKEN_BYTES] = "";
 
     for (uint32_t pages = 0, idle = 0; pages < PAGES_MAX && idle < IDLE_PAGES_MAX; pages++) {

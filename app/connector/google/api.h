@@ -51,14 +51,14 @@ struct google_word google_word_at(struct bytes object, const char *name);
 struct reader google_elements(struct bytes value);
 
 /* Gets one user, group or member by id or email. The JSON row is valid until the next call. */
-NODISCARD int google_get(struct google_api *api, struct google_list list, const char *key,
-                         struct bytes *ret_row);
+[[nodiscard]] int google_get(struct google_api *api, struct google_list list, const char *key,
+                             struct bytes *ret_row);
 
 /* A visitor may call the API. A result other than 0 stops google_each, which returns it. */
 typedef int google_visitor(void *context, struct bytes row);
 /* Visits all rows of all pages. A row may come more than once. */
-NODISCARD int google_each(struct google_api *api, struct google_list list, google_visitor *visit,
-                          void *context);
+[[nodiscard]] int google_each(struct google_api *api, struct google_list list,
+                              google_visitor *visit, void *context);
 
 /* Reports a malformed response: sets api->error to "Google sent <what>", and returns -EIO. */
 int google_malformed(struct google_api *api, const char *what);

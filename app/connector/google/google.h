@@ -19,6 +19,6 @@ struct google_job {
  * Carries out the run, and reports it to the directory. After a failure the report may be lost too,
  * so the caller must end the run. Ending a run that was already reported has no effect.
  */
-NODISCARD int google_run(const struct google_job *job);
+[[nodiscard]] int google_run(const struct google_job *job);
 
 #endif

@@ -18,8 +18,8 @@ struct google_key {
  * Reads a service account's JSON key file. On failure, `ret_fault` is a message to print after the
  * file's name, such as "has no client_id…". It never quotes the file's contents.
  */
-NODISCARD int google_key_open(const char *path, struct google_key *ret_key,
-                              char ret_fault[GOOGLE_KEY_FAULT_BYTES]);
+[[nodiscard]] int google_key_open(const char *path, struct google_key *ret_key,
+                                  char ret_fault[GOOGLE_KEY_FAULT_BYTES]);
 void google_key_close(struct google_key *key);
 
 /* Returns a JWT that asks to read users and groups as `admin`, or NULL. The caller frees it. */

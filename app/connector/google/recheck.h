@@ -39,7 +39,7 @@ void recheck_done(struct recheck *recheck);
 /*
  * Confirms one absence. After a failure or PRESENCE_DOUBTFUL, workspace->api.error has the reason.
  */
-NODISCARD int recheck_absence(struct recheck *recheck, const struct absence *absence,
-                              enum presence *ret_presence);
+[[nodiscard]] int recheck_absence(struct recheck *recheck, const struct absence *absence,
+                                  enum presence *ret_presence);
 
 #endif

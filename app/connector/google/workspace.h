@@ -31,10 +31,10 @@ void workspace_select(struct workspace *workspace, struct google_word address);
  * Reads the Workspace into `copied`. A group whose members cannot be read does not fail the call,
  * but is marked with records_doubt.
  */
-NODISCARD int workspace_read(struct workspace *workspace);
+[[nodiscard]] int workspace_read(struct workspace *workspace);
 /* Finds a user or group in `listed`, or else asks Google and adds it. The record is valid until the
  * next call. It returns -ENOENT also for a user of another Workspace. */
-NODISCARD int workspace_find(struct workspace *workspace, enum record_class kind, const char *id,
-                             const struct record_item **ret_record);
+[[nodiscard]] int workspace_find(struct workspace *workspace, enum record_class kind,
+                                 const char *id, const struct record_item **ret_record);
 
 #endif

@@ -70,7 +70,7 @@ static struct contents *load(const char *option, const char *path, struct error_
 static int read_line(const char *option, const char *path, const char *margin,
                      struct credentials_secret *ret_secret, struct error_text *ret_error)
 {
-    CLEANUP(discard) struct contents *contents = load(option, path, ret_error);
+    [[gnu::cleanup(discard)]] struct contents *contents = load(option, path, ret_error);
     if (contents == NULL)
         return -EIO;
     const char *line = contents->text + strspn(contents->text, "\n \t"), *fault = NULL;
@@ -136,7 +136,7 @@ static int put_der(const uint8_t *der, long len, BIO *out)
 int credentials_certificates(const char *option, const char *path, BIO *out,
                              struct error_text *ret_error)
 {
-    CLEANUP(discard) struct contents *contents = load(option, path, ret_error);
+    [[gnu::cleanup(discard)]] struct contents *contents = load(option, path, ret_error);
     if (contents == NULL)
         return -EIO;
     int count = put_der(contents->raw, (long)contents->raw_len, out);

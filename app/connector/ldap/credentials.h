@@ -17,13 +17,13 @@ struct credentials_secret {
 };
 
 /* Reads the file's only line that is not blank. Leading and trailing spaces are kept. */
-NODISCARD int credentials_password(const char *path, struct credentials_secret *ret_password,
-                                   struct error_text *ret_error);
-/* Reads a line like credentials_password, and strips spaces and quotes around the token. */
-NODISCARD int credentials_token(const char *path, struct credentials_secret *ret_token,
-                                struct error_text *ret_error);
-/* Reads certificates in PEM or DER, also inside PKCS #7, and writes them to `out` in PEM. */
-NODISCARD int credentials_certificates(const char *option, const char *path, BIO *out,
+[[nodiscard]] int credentials_password(const char *path, struct credentials_secret *ret_password,
                                        struct error_text *ret_error);
+/* Reads a line like credentials_password, and strips spaces and quotes around the token. */
+[[nodiscard]] int credentials_token(const char *path, struct credentials_secret *ret_token,
+                                    struct error_text *ret_error);
+/* Reads certificates in PEM or DER, also inside PKCS #7, and writes them to `out` in PEM. */
+[[nodiscard]] int credentials_certificates(const char *option, const char *path, BIO *out,
+                                           struct error_text *ret_error);
 
 #endif

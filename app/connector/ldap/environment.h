@@ -13,7 +13,7 @@
 
 /* Fails if a variable begins with ROLLCALL_LDAP_, in either case, and is not among the settings.
  * The variables that Kubernetes sets for a Service are exempt. */
-NODISCARD int environment_check(const struct settings *settings, struct error_text *ret_error);
+[[nodiscard]] int environment_check(const struct settings *settings, struct error_text *ret_error);
 
 /*
  * Removes the variables of the settings, and then sets all variables of the file. It warns of lines
@@ -21,7 +21,7 @@ NODISCARD int environment_check(const struct settings *settings, struct error_te
  * service with this file, if systemd's versions read it differently, or if a line whose name has
  * ROLLCALL_LDAP_ sets nothing.
  */
-NODISCARD int environment_load(const struct settings *settings, const char *path,
-                               struct error_text *ret_error);
+[[nodiscard]] int environment_load(const struct settings *settings, const char *path,
+                                   struct error_text *ret_error);
 
 #endif

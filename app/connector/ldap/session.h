@@ -75,7 +75,7 @@ bool session_recover(struct session *session);
 void session_add_scope(const struct session *session, struct source_memo *memo);
 /* Returns the highest ancestors of the base DNs under which the --bind-dn account may search. */
 const struct dn_index *session_roots(struct session *session);
-void session_fail(struct session *session, const char *format, ...) PRINTF_LIKE(2, 3);
+[[gnu::format(printf, 2, 3)]] void session_fail(struct session *session, const char *format, ...);
 void session_fail_hidden(struct session *session, enum dialect_attribute attribute, const char *dn);
 
 /* Runs one search. If a subtree cannot be read completely, the session fails. */

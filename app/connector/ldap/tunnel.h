@@ -27,8 +27,8 @@ const char *tunnel_url_fault(const char *url);
  * Connects over TLS, using StartTLS for an ldap:// URL. If `ca` is NULL, the system's CA
  * certificates are trusted. Call tunnel_close even after a failure.
  */
-NODISCARD int tunnel_open(struct tunnel *tunnel, const char *url, const char *ca,
-                          struct error_text *ret_error);
+[[nodiscard]] int tunnel_open(struct tunnel *tunnel, const char *url, const char *ca,
+                              struct error_text *ret_error);
 void tunnel_close(struct tunnel *tunnel);
 
 /* Sets the deadline for the next request, and returns the handle for it. */

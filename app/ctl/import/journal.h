@@ -40,12 +40,12 @@ struct journal {
 
 /* Opens or makes it, and locks it; zeros where there was none. A descriptor, or −errno; -EBADMSG:
  * it is none; -EWOULDBLOCK: another import has it. */
-NODISCARD int journal_open(const char *path, struct journal *ret_journal);
+[[nodiscard]] int journal_open(const char *path, struct journal *ret_journal);
 /* 0 or −errno. */
-NODISCARD int journal_save(int fd, const struct journal *journal);
+[[nodiscard]] int journal_save(int fd, const struct journal *journal);
 /* Save the references of the rows from `first` to before `end` durably, and load those that were
  * saved. Both return 0 or −errno. */
-NODISCARD int journal_save_refs(int fd, const uint64_t *refs, uint64_t first, uint64_t end);
-NODISCARD int journal_load_refs(int fd, uint64_t *refs, uint64_t count);
+[[nodiscard]] int journal_save_refs(int fd, const uint64_t *refs, uint64_t first, uint64_t end);
+[[nodiscard]] int journal_load_refs(int fd, uint64_t *refs, uint64_t count);
 
 #endif

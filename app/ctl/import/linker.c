@@ -219,7 +219,7 @@ static void create_named(struct linker *linker, struct named_group *group)
 /* Finds or creates the groups that rows mention by name. A dry run ignores an unreachable node. */
 static void settle_named(struct linker *linker)
 {
-    CLEANUP(caller_close) struct caller caller;
+    [[gnu::cleanup(caller_close)]] struct caller caller;
     int result = caller_open(&caller, linker->socket);
     if (result == 0)
         result = caller_resources(&caller, linker->scope, 1u << ITEM_GROUP, false, find_named,

@@ -26,6 +26,6 @@ struct linker {
 void linker_add(struct linker *linker, const struct relink_file *file, const char *path,
                 uint64_t *lost);
 /* Creates the groups that rows mention only by name, then sends and frees the memberships. */
-NODISCARD bool linker_finish(struct linker *linker);
+[[nodiscard]] bool linker_finish(struct linker *linker);
 
 #endif

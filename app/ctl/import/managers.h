@@ -67,10 +67,11 @@ const char *managers_word(enum admin_manager_by by);
 struct bytes managers_object(struct bytes document);
 
 /* Notes the numbers of a row, which has this id in its file. Returns false without memory. */
-NODISCARD bool managers_add_row(struct managers *managers, struct import_row *row, struct bytes id);
+[[nodiscard]] bool managers_add_row(struct managers *managers, struct import_row *row,
+                                    struct bytes id);
 /* Notes the external IDs that the directory already has. Returns 0 or -errno. */
-NODISCARD int managers_add_directory(struct managers *managers, struct caller *caller,
-                                     struct scope scope);
+[[nodiscard]] int managers_add_directory(struct managers *managers, struct caller *caller,
+                                         struct scope scope);
 /* Prepares for the lookups below, and logs a decision that the operator should check. */
 void managers_decide(struct managers *managers);
 void managers_done(struct managers *managers);

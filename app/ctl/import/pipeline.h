@@ -28,7 +28,7 @@ void pipeline_add(struct pipeline *pipeline, const struct request_id *id,
                   const struct users_command *command);
 
 /* Sends and receives what can be; waits until something can. -ETIMEDOUT: given up. */
-NODISCARD int pipeline_turn(struct pipeline *pipeline);
+[[nodiscard]] int pipeline_turn(struct pipeline *pipeline);
 /* Why nothing goes on at the moment, for people; NULL: it does. */
 const char *pipeline_trouble(const struct pipeline *pipeline);
 /* Returns the reason for which a turn has given up. */
@@ -40,7 +40,8 @@ bool pipeline_take(struct pipeline *pipeline, struct users_answer *ret_answer);
 
 /* Sends one write while no other is under way, and waits for its answer, or gives up like a turn.
  */
-NODISCARD int pipeline_ask(struct pipeline *pipeline, const struct request_id *id,
-                           const struct users_command *command, struct users_answer *ret_answer);
+[[nodiscard]] int pipeline_ask(struct pipeline *pipeline, const struct request_id *id,
+                               const struct users_command *command,
+                               struct users_answer *ret_answer);
 
 #endif

@@ -39,7 +39,7 @@ struct relink {
  * Collects the ids of all rows, and rewinds the file. The caller frees `file->refs`. Returns false
  * if there is no memory.
  */
-NODISCARD bool relink_add(struct relink *relink, struct relink_file *file);
+[[nodiscard]] bool relink_add(struct relink *relink, struct relink_file *file);
 /* Prepares for lookups. First add all files, and load the `refs` of files imported earlier. */
 void relink_sort(struct relink *relink);
 void relink_done(struct relink *relink);

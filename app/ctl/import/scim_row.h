@@ -9,7 +9,7 @@
  * Builds the command that creates the row's SCIM resource, without group members. The command's
  * document is written to `out`. A failure sets `row->why`.
  */
-NODISCARD bool scim_row_compile(struct import_row *row, struct writer *out,
-                                struct users_scim *ret_create);
+[[nodiscard]] bool scim_row_compile(struct import_row *row, struct writer *out,
+                                    struct users_scim *ret_create);
 
 #endif

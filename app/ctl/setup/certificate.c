@@ -73,7 +73,7 @@ static int read_pair(struct bytes certificates, struct bytes key, struct made *m
 
 int certificate_judge(struct bytes certificates, struct bytes key)
 {
-    CLEANUP(made_free) struct made made = {0};
+    [[gnu::cleanup(made_free)]] struct made made = {0};
     return read_pair(certificates, key, &made);
 }
 
@@ -154,7 +154,7 @@ int certificate_authority(const char *cluster, uint32_t days, struct bytes older
         {NID_key_usage, "critical,keyCertSign,cRLSign"},
         {NID_subject_key_identifier, "hash"},
     };
-    CLEANUP(made_free) struct made made = {0};
+    [[gnu::cleanup(made_free)]] struct made made = {0};
     char who[64];
     /* With the moment, so that one that replaces another has another name. */
     snprintf(who, sizeof(who), "authority for nodes %" PRId64, (int64_t)time(NULL));
@@ -177,8 +177,8 @@ int certificate_node(const struct certificate_pair *authority, uint64_t node, ui
                      struct certificate_pair *ret_node)
 {
     char cluster[CERTIFICATE_NAME_BYTES], who[64], uri[CERTIFICATE_NAME_BYTES + 64];
-    CLEANUP(made_free) struct made signer = {0};
-    CLEANUP(made_free) struct made made = {0};
+    [[gnu::cleanup(made_free)]] struct made signer = {0};
+    [[gnu::cleanup(made_free)]] struct made made = {0};
     int result =
         read_pair(pem_bytes(&authority->certificates), pem_bytes(&authority->key), &signer);
     if (result != 0)

@@ -21,7 +21,7 @@ struct certificate_pair {
     struct pem certificates, key;
 };
 
-/* Overwrites the key. Declare each pair with CLEANUP(certificate_wipe). */
+/* Overwrites the key. Declare each pair with [[gnu::cleanup(certificate_wipe)]]. */
 void certificate_wipe(struct certificate_pair *pair);
 
 static inline struct bytes pem_bytes(const struct pem *pem)
@@ -30,17 +30,17 @@ static inline struct bytes pem_bytes(const struct pem *pem)
 }
 
 /* The new authority is the first of its certificates; those of `older` follow. */
-NODISCARD int certificate_authority(const char *cluster, uint32_t days, struct bytes older,
-                                    struct certificate_pair *ret_authority);
+[[nodiscard]] int certificate_authority(const char *cluster, uint32_t days, struct bytes older,
+                                        struct certificate_pair *ret_authority);
 /* How long they are valid, if nobody says otherwise. */
 #define CERTIFICATE_AUTHORITY_DAYS 3650u
 #define CERTIFICATE_NODE_DAYS      365u
 /* For this node of the authority's cluster. It expires with the authority at the latest. */
-NODISCARD int certificate_node(const struct certificate_pair *authority, uint64_t node,
-                               uint32_t days, struct certificate_pair *ret_node);
+[[nodiscard]] int certificate_node(const struct certificate_pair *authority, uint64_t node,
+                                   uint32_t days, struct certificate_pair *ret_node);
 
 /* Whether the key, which may stand in the same text, belongs to the first certificate. */
-NODISCARD int certificate_judge(struct bytes certificates, struct bytes key);
+[[nodiscard]] int certificate_judge(struct bytes certificates, struct bytes key);
 
 /* What certificate `i` of a file is, from 0. -ENOENT: there are fewer. */
 #define CERTIFICATE_NAME_BYTES 256u
@@ -49,9 +49,9 @@ struct certificate_facts {
     char name[CERTIFICATE_NAME_BYTES]; /* of the cluster, or rollcall:CLUSTER/ID */
     int64_t end_s;                     /* since 1970 */
 };
-NODISCARD int certificate_facts(struct bytes certificates, uint32_t i,
-                                struct certificate_facts *ret_facts);
+[[nodiscard]] int certificate_facts(struct bytes certificates, uint32_t i,
+                                    struct certificate_facts *ret_facts);
 /* The first alone. */
-NODISCARD int certificate_first(struct bytes certificates, struct pem *ret_first);
+[[nodiscard]] int certificate_first(struct bytes certificates, struct pem *ret_first);
 
 #endif

@@ -24,9 +24,9 @@ struct conf {
 /* As it is before anything was said: every key explained, none set. */
 void conf_init(struct conf *conf);
 /* −errno. */
-NODISCARD int conf_read(struct conf *conf, const char *path);
+[[nodiscard]] int conf_read(struct conf *conf, const char *path);
 /* The key has this value from now on, where it stood, or at the end; NULL: none. False: no room. */
-NODISCARD bool conf_set(struct conf *conf, const char *key, const char *value);
+[[nodiscard]] bool conf_set(struct conf *conf, const char *key, const char *value);
 
 struct conf_line {
     unsigned number; /* 0 before the first */
@@ -35,7 +35,8 @@ struct conf_line {
     const char *fault; /* what is wrong with the line; NULL: nothing */
 };
 /* What the key is set to; false: it is not. */
-NODISCARD bool conf_get(const struct conf *conf, const char *key, char ret_value[CONF_VALUE_MAX]);
+[[nodiscard]] bool conf_get(const struct conf *conf, const char *key,
+                            char ret_value[CONF_VALUE_MAX]);
 
 /* The next line that sets something, or cannot be read; false at the end. Begin with {0}. */
 bool conf_next(const struct conf *conf, struct conf_line *line);

@@ -13,8 +13,8 @@
  * 14 days are left, a renewal has failed. */
 #define HTTPS_WARNING_S (14 * INT64_C(86400))
 
-static PRINTF_LIKE(3, 4) void set_problem(struct setup_finding *finding, const char *remedy,
-                                          const char *format, ...)
+[[gnu::format(printf, 3, 4)]] static void set_problem(struct setup_finding *finding,
+                                                      const char *remedy, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

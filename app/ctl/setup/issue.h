@@ -7,8 +7,8 @@
 
 /* Draws a secret that begins with `prefix`, and hashes it. False: it failed, which was said. */
 #define TOKEN_SECRET_BYTES 64u
-NODISCARD bool issue_secret(const char *prefix, char ret_secret[TOKEN_SECRET_BYTES],
-                            uint8_t ret_hash[TOKEN_HASH_BYTES]);
+[[nodiscard]] bool issue_secret(const char *prefix, char ret_secret[TOKEN_SECRET_BYTES],
+                                uint8_t ret_hash[TOKEN_HASH_BYTES]);
 
 /* What its owner shows, which is kept nowhere, and the line that servers know it by. */
 struct issued_token {
@@ -17,11 +17,12 @@ struct issued_token {
 };
 
 /* False: it failed, which was said. */
-NODISCARD bool issue_token(enum token_role role, const char *name, struct issued_token *ret_token);
+[[nodiscard]] bool issue_token(enum token_role role, const char *name,
+                               struct issued_token *ret_token);
 
 /* The authority of a folder, made for this cluster where the folder has none. False: it failed, or
  * is another cluster's, which was said. */
-NODISCARD bool issue_authority(const char *folder, const char *cluster,
-                               struct certificate_pair *ret_authority);
+[[nodiscard]] bool issue_authority(const char *folder, const char *cluster,
+                                   struct certificate_pair *ret_authority);
 
 #endif

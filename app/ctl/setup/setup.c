@@ -225,7 +225,7 @@ static bool has_certificates(const struct conf *conf)
 static enum ctl_exit certify(const struct certificate_pair *authority, unsigned id,
                              struct setup_files *files)
 {
-    CLEANUP(certificate_wipe) struct certificate_pair node;
+    [[gnu::cleanup(certificate_wipe)]] struct certificate_pair node;
     int result = certificate_node(authority, id, CERTIFICATE_NODE_DAYS, &node);
     if (result != 0)
         return refuse("ca.key",
@@ -283,7 +283,7 @@ static enum ctl_exit write_for_others(const struct setup_cluster *cluster,
 static enum ctl_exit certify_all(const struct setup_cluster *cluster, const char *path,
                                  struct setup_files *files)
 {
-    CLEANUP(certificate_wipe) struct certificate_pair authority;
+    [[gnu::cleanup(certificate_wipe)]] struct certificate_pair authority;
     if (!find_authority(&files->file[SETUP_CONF], path, &authority))
         return CTL_FAILED;
     enum ctl_exit code = write_for_others(cluster, &authority, files);
@@ -527,7 +527,7 @@ enum ctl_exit ctl_setup_host(const struct ctl_arguments *arguments)
     const char *path = arguments->config, *word = arguments->word[0];
     char raft[SETUP_ADDRESS_BYTES], join_at[CONF_VALUE_MAX] = "", tokens[CONF_VALUE_MAX];
     struct conf *conf = &files.file[SETUP_CONF];
-    CLEANUP(certificate_wipe) struct certificate_pair authority;
+    [[gnu::cleanup(certificate_wipe)]] struct certificate_pair authority;
     unsigned id = ctl_node_id(word);
     if (id == 0)
         return refuse_words(word, "expected a number that no other host has or ever had");

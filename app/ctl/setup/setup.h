@@ -26,7 +26,7 @@ extern const struct settings setup_edge_settings;
 
 /* Says on stderr all that is wrong with settings; the environment is then as they say. The files
  * that they name need not be there yet. */
-NODISCARD bool setup_validate(const struct conf *conf, const char *path);
+[[nodiscard]] bool setup_validate(const struct conf *conf, const char *path);
 /* Prints the check's warnings about the host that these settings and their files make. */
 void setup_warn(const struct conf *conf, const char *path);
 /* Why nginx would not take this text for ROLLCALL_HTTPS: certificates and their key. NULL: it
@@ -35,8 +35,8 @@ void setup_warn(const struct conf *conf, const char *path);
 const char *setup_https_fault(const struct conf *text);
 /* The same of the file, of those that it names, and what of this machine is not as Redis and nginx
  * want it. */
-NODISCARD enum ctl_exit setup_check(const char *path);
+[[nodiscard]] enum ctl_exit setup_check(const char *path);
 /* The check before a start. It only warns of settings that break only backups or labels. */
-NODISCARD enum ctl_exit setup_check_start(const char *path);
+[[nodiscard]] enum ctl_exit setup_check_start(const char *path);
 
 #endif

@@ -16,15 +16,16 @@ struct setup_cluster {
 
 /* Reads "10.0.0.1,10.0.0.2,10.0.0.3". `id` is this host's; NULL: the one whose address this machine
  * has. Returns NULL, or what is wrong. */
-NODISCARD const char *setup_found(const char *hosts, const char *id,
-                                  struct setup_cluster *ret_cluster);
+[[nodiscard]] const char *setup_found(const char *hosts, const char *id,
+                                      struct setup_cluster *ret_cluster);
 
 /* Whether other hosts of the cluster cannot connect to this one, because its address is a loopback
  * address here. Debian's installer has a machine's own name stand for 127.0.1.1. */
 bool setup_is_cut_off(const struct setup_cluster *cluster);
 
 /* ADDR:PORT of an address or name that may lack a port. An IPv6 address needs no brackets then. */
-NODISCARD bool setup_address(const char *text, size_t len, char ret_address[SETUP_ADDRESS_BYTES]);
+[[nodiscard]] bool setup_address(const char *text, size_t len,
+                                 char ret_address[SETUP_ADDRESS_BYTES]);
 
 /* Of ADDR:PORT. */
 bool setup_is_loopback(const char *address);

@@ -8,9 +8,9 @@
 extern const struct settings setup_backup_settings;
 
 /* Validates the folder's path and the settings in the environment, and prints what is wrong. */
-NODISCARD bool setup_backup_valid(const char *folder);
+[[nodiscard]] bool setup_backup_valid(const char *folder);
 /* Prints the remedy if the remote would get plaintext, and then returns false. */
-NODISCARD bool setup_backup_check_encryption(const char *folder);
+[[nodiscard]] bool setup_backup_check_encryption(const char *folder);
 /* Warns if the backup settings need a program that is missing, or if the remote gets no copies. */
 void setup_backup_warn(const char *folder);
 

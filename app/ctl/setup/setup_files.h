@@ -31,19 +31,20 @@ struct setup_files {
 };
 
 /* A file beside the configuration: "tokens", "tls/node.pem". False: the path is too long. */
-NODISCARD bool setup_beside(const char *conf, const char *name, char ret_path[SETUP_PATH_BYTES]);
+[[nodiscard]] bool setup_beside(const char *conf, const char *name,
+                                char ret_path[SETUP_PATH_BYTES]);
 
 /* Lines more for a file. False: it is too long. */
-NODISCARD bool setup_add(struct setup_files *files, enum setup_file file, struct bytes text);
+[[nodiscard]] bool setup_add(struct setup_files *files, enum setup_file file, struct bytes text);
 
 /* One for all. NULL, or what is wrong. */
-NODISCARD const char *setup_files_pack(const struct setup_files *files, const char *path);
-NODISCARD const char *setup_files_unpack(const char *path, struct setup_files *ret_files);
+[[nodiscard]] const char *setup_files_pack(const struct setup_files *files, const char *path);
+[[nodiscard]] const char *setup_files_unpack(const char *path, struct setup_files *ret_files);
 
 /* Writes those that are given, each readable by the part that needs it: authorities before the
  * certificate that they signed, and last the configuration, which is at `conf` and names them. So a
  * host that had these files can start whenever this is interrupted. Says on stderr what went wrong.
  */
-NODISCARD bool setup_files_install(struct setup_files *files, const char *conf);
+[[nodiscard]] bool setup_files_install(struct setup_files *files, const char *conf);
 
 #endif

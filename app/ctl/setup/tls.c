@@ -97,7 +97,7 @@ static bool find_older(const struct ctl_arguments *arguments, const char *folder
 static bool make_authority(const char *folder, const char *cluster, uint32_t days,
                            struct bytes older)
 {
-    CLEANUP(certificate_wipe) struct certificate_pair authority;
+    [[gnu::cleanup(certificate_wipe)]] struct certificate_pair authority;
     return check(folder, "ca.crt", certificate_authority(cluster, days, older, &authority)) &&
            write_file(folder, "ca.key", &authority.key) &&
            write_file(folder, "ca.crt", &authority.certificates);
@@ -158,7 +158,7 @@ static bool issue(const char *folder, uint64_t id, const struct certificate_pair
                   uint32_t days)
 {
     char own[TARGET_PATH_BYTES];
-    CLEANUP(certificate_wipe) struct certificate_pair node;
+    [[gnu::cleanup(certificate_wipe)]] struct certificate_pair node;
     snprintf(own, sizeof(own), "%s/node-%" PRIu64, folder, id);
     if (!check(folder, "ca.key", certificate_node(authority, id, days, &node)) ||
         !make_folder(own) || !write_file(own, "ca.crt", &authority->certificates) ||
@@ -187,7 +187,7 @@ static bool load_authority(const char *folder, struct certificate_pair *ret_auth
 enum ctl_exit ctl_tls_issue(const struct ctl_arguments *arguments)
 {
     const char *folder = folder_of(arguments), *word = arguments->word[0];
-    CLEANUP(certificate_wipe) struct certificate_pair authority;
+    [[gnu::cleanup(certificate_wipe)]] struct certificate_pair authority;
     uint32_t id = ctl_node_id(word);
     if (id == 0)
         return ctl_report(CTL_USAGE, "ID must be the number of a node, not \"%s\"", word);

@@ -27,7 +27,7 @@ enum ctl_log_user {
  * What wal_open says of it, of a node that is alone or of a member of a cluster: 0, or -EBADMSG
  * with recovered.text, or another −errno. ctl_log_close after it whatever the result.
  */
-NODISCARD int ctl_log_open(struct ctl_log *log, const char *path, enum ctl_log_user user);
+[[nodiscard]] int ctl_log_open(struct ctl_log *log, const char *path, enum ctl_log_user user);
 void ctl_log_close(struct ctl_log *log);
 
 /* Returns the options of a log whose jobs run at once. The caller adds node and cluster. */

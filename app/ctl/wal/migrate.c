@@ -40,7 +40,7 @@ struct migration {
 
 /* Logs the error and exits. No cleanup is needed: the old log is unchanged, and the incomplete new
  * log is never used. */
-static _Noreturn void refuse(const struct migration *migration, const char *what, int error)
+[[noreturn]] static void refuse(const struct migration *migration, const char *what, int error)
 {
     log_event("migrate_refused", "dir=%s text=\"%s: %s; the log was not changed\"", migration->from,
               what,

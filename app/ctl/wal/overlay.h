@@ -15,7 +15,7 @@
 struct overlay;
 
 /* −errno. */
-NODISCARD int overlay_open(const char *path, struct overlay **ret_overlay);
+[[nodiscard]] int overlay_open(const char *path, struct overlay **ret_overlay);
 struct disk *overlay_disk(struct overlay *overlay);
 void overlay_close(struct overlay *overlay); /* NULL is fine */
 

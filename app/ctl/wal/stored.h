@@ -11,9 +11,9 @@
  * of this node. -EBADMSG: what it holds cannot be used, and -ENOTCONN: it does not answer; see the
  * text. The state is then only good for fsm_destroy.
  */
-NODISCARD int stored_load(const struct redis_server *server, const char *cluster,
-                          struct raft_cluster_id id, uint64_t node, struct fsm *fsm,
-                          raft_term *ret_term, struct members *ret_members, char *ret_text,
-                          size_t text_bytes);
+[[nodiscard]] int stored_load(const struct redis_server *server, const char *cluster,
+                              struct raft_cluster_id id, uint64_t node, struct fsm *fsm,
+                              raft_term *ret_term, struct members *ret_members, char *ret_text,
+                              size_t text_bytes);
 
 #endif

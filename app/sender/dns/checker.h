@@ -12,7 +12,7 @@
 #include "app/shared/resolvers.h"
 
 /* Call it once, with arguments that last as long as the process. */
-NODISCARD bool checker_open(uv_loop_t *loop, struct node_client *node,
-                            const struct resolvers *resolvers);
+[[nodiscard]] bool checker_open(uv_loop_t *loop, struct node_client *node,
+                                const struct resolvers *resolvers);
 
 #endif

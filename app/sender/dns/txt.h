@@ -23,7 +23,7 @@ struct txt_question {
 };
 
 /* Initializes c-ares. Call it once. */
-NODISCARD bool txt_open(void);
+[[nodiscard]] bool txt_open(void);
 
 /* With an empty list of resolvers, it asks those of the system. It aborts if memory runs out. */
 void txt_ask(uv_loop_t *loop, const struct resolvers *resolvers, struct txt_question question);

@@ -118,15 +118,15 @@ struct node_refusal node_refusal_of(uint8_t reason);
 
 /* Connects, and reconnects for ever. The client lives as long as the process, and so must `path`.
  * -ENOMEM. */
-NODISCARD int node_client_open(uv_loop_t *loop, const char *path, uint64_t deadline_ms,
-                               struct node_client **ret_client);
+[[nodiscard]] int node_client_open(uv_loop_t *loop, const char *path, uint64_t deadline_ms,
+                                   struct node_client **ret_client);
 
 /*
  * Opens a call; on_answer comes later, never from within. On an error the call is not open.
  * -ENOTCONN: the node is down, and was for longer than the deadline, or `elsewhere` is set. -EBUSY:
  * too many calls wait. (Calls for status or metrics, or that wait for changes, may exceed that.)
  */
-NODISCARD int node_client_ask(struct node_client *client, struct node_call *call);
+[[nodiscard]] int node_client_ask(struct node_client *client, struct node_call *call);
 
 /* After a NODE_USERS that was not the last: the next chunk, with a new deadline. */
 void node_client_more(struct node_client *client, struct node_call *call);

@@ -28,8 +28,9 @@ struct node_link_events {
 };
 
 /* Tries to connect from now on. `path` is borrowed for good. -ENOMEM. */
-NODISCARD int node_link_open(uv_loop_t *loop, const char *path,
-                             const struct node_link_events *events, struct node_link **ret_link);
+[[nodiscard]] int node_link_open(uv_loop_t *loop, const char *path,
+                                 const struct node_link_events *events,
+                                 struct node_link **ret_link);
 
 bool node_link_is_up(const struct node_link *link);
 
@@ -39,7 +40,7 @@ bool node_link_takes(const struct node_link *link);
  * Appends a frame to the output. False if it does not fit. Ordinary frames leave room for urgent
  * ones, which are short and must not wait.
  */
-NODISCARD bool node_link_put(struct node_link *link, const struct call *call, bool urgent);
+[[nodiscard]] bool node_link_put(struct node_link *link, const struct call *call, bool urgent);
 void node_link_flush(struct node_link *link);
 
 /* The node sent something invalid, or a frame for it did not fit: closes and reconnects. */

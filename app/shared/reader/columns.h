@@ -136,8 +136,8 @@ struct columns {
 extern const struct columns columns_usual; /* the mapping that applies without --columns */
 
 /* Initialises an empty mapping, and validates `chosen` (--columns), which is not copied. */
-NODISCARD bool columns_init(struct columns *columns, const char *chosen,
-                            char why[static WHY_BYTES]);
+[[nodiscard]] bool columns_init(struct columns *columns, const char *chosen,
+                                char why[static WHY_BYTES]);
 /* Returns the name by which --columns calls a field, up to COLUMN_IGNORED. */
 const char *columns_field_name(enum column_field field);
 /* Maps a column name to a user field. The returned column is not added to `columns`. */
@@ -163,7 +163,7 @@ bool columns_has_stem(struct bytes name, const char *stems);
 const struct column *columns_find(const struct columns *columns, enum column_field field);
 
 /* Completes the mapping after all rows were seen. Fails if it would lose the name or the email. */
-NODISCARD bool columns_settle(struct columns *columns, bool csv, char why[static WHY_BYTES]);
+[[nodiscard]] bool columns_settle(struct columns *columns, bool csv, char why[static WHY_BYTES]);
 /*
  * Lists the imported columns with their fields if `used` is true, and otherwise the columns that
  * are not imported. A long list is truncated.

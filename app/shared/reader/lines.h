@@ -54,8 +54,8 @@ struct lines {
  * `text` and `chosen`, the value of --columns or NULL, are borrowed. For a roster, set
  * `lines->columns.roster` first. Its caller reads the statuses, and surveys the unused columns.
  */
-NODISCARD bool lines_open(struct lines *lines, struct bytes text, const char *chosen, bool exact,
-                          char why[static WHY_BYTES]);
+[[nodiscard]] bool lines_open(struct lines *lines, struct bytes text, const char *chosen,
+                              bool exact, char why[static WHY_BYTES]);
 void lines_rewind(struct lines *lines);
 /* Returns false at the end. The texts are borrowed until the next call. */
 bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *ret_texts);

@@ -31,8 +31,8 @@ struct sheet {
 };
 
 /* Finds the header, and adds its columns. */
-NODISCARD bool sheet_open(struct sheet *sheet, struct bytes text, bool exact,
-                          struct columns *columns, char why[static WHY_BYTES]);
+[[nodiscard]] bool sheet_open(struct sheet *sheet, struct bytes text, bool exact,
+                              struct columns *columns, char why[static WHY_BYTES]);
 /* Reads the next row. Returns false at the end. */
 bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row *row);
 /* Returns true if the record is a row of FILE.refused with SHEET_GUARD_NOTE. */

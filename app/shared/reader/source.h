@@ -24,13 +24,13 @@ struct source {
 };
 
 /* Reads to the end of `fd`, into a zeroed source. Call source_done() after a failure, too. */
-NODISCARD bool source_read(struct source *source, int fd, char why[static WHY_BYTES]);
+[[nodiscard]] bool source_read(struct source *source, int fd, char why[static WHY_BYTES]);
 /*
  * Converts the text to UTF-8. `encoding` is a name for iconv, or NULL. It is ignored if the file is
  * recognizably UTF-8, UTF-16 or UTF-32.
  */
-NODISCARD bool source_decode(struct source *source, const char *encoding,
-                             char why[static WHY_BYTES]);
+[[nodiscard]] bool source_decode(struct source *source, const char *encoding,
+                                 char why[static WHY_BYTES]);
 void source_done(struct source *source);
 
 /* Returns the number of the line, from 1, that holds the byte at `offset`. */

@@ -37,7 +37,7 @@ void status_survey_row(const struct import_row *row);
 /* Returns true if the column is or resembles `active`, so that even a null in it matters. */
 bool status_needs_value(struct column *column);
 /* Fails if an unused column seems to disable users. Call it after all rows are surveyed. */
-NODISCARD bool status_settle(struct columns *columns, char why[static WHY_BYTES]);
+[[nodiscard]] bool status_settle(struct columns *columns, char why[static WHY_BYTES]);
 
 /* Record in the columns' flags whether they hold `T`, and the values that explain it. */
 void status_survey_letter(struct column *column, struct bytes text);

@@ -20,7 +20,7 @@ struct compiled {
 /* Compiles `body` into `write`, whose verb, type and id the caller has set. On success,
  * `write->change` and `write->members` point into `ret_compiled->memory`. The function does no I/O
  * and has no static data, so any thread may call it. */
-NODISCARD bool scim_compile(struct bytes body, struct users_scim *write,
-                            struct compiled *ret_compiled, struct scim_fault *ret_fault);
+[[nodiscard]] bool scim_compile(struct bytes body, struct users_scim *write,
+                                struct compiled *ret_compiled, struct scim_fault *ret_fault);
 
 #endif

@@ -74,8 +74,8 @@ static inline bool compile_has(const struct attribute *attribute, enum attribute
 
 /* --- compiler.c. The first three functions record an error and return false. ------------------ */
 
-bool compile_refuse(struct compiler *c, const char *type, const char *format, ...)
-    PRINTF_LIKE(3, 4);
+[[gnu::format(printf, 3, 4)]] bool compile_refuse(struct compiler *c, const char *type,
+                                                  const char *format, ...);
 /* Fails the request with status 413 and the message "`what` exceeds `limit` `unit`". If an
  * attribute is being read, the message names it. */
 bool compile_exceed(struct compiler *c, const char *what, unsigned limit, const char *unit);

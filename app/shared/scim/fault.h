@@ -16,7 +16,7 @@ struct scim_fault {
 };
 
 /* Fills in a fault with status 400, and returns false. The detail is valid UTF-8. */
-bool scim_refuse(struct scim_fault *ret_fault, const char *type, const char *format, ...)
-    PRINTF_LIKE(3, 4);
+[[gnu::format(printf, 3, 4)]] bool scim_refuse(struct scim_fault *ret_fault, const char *type,
+                                               const char *format, ...);
 
 #endif

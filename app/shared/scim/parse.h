@@ -20,12 +20,12 @@ struct scim_path {
 };
 
 /* Writes the compiled filter (program.h). */
-NODISCARD bool scim_parse_filter(enum item_type type, struct bytes text, struct writer *out,
-                                 struct scim_fault *ret_fault);
+[[nodiscard]] bool scim_parse_filter(enum item_type type, struct bytes text, struct writer *out,
+                                     struct scim_fault *ret_fault);
 /* Parses an attribute path, and writes its compiled filter, if any, to `out`. All nodes of that
  * filter have the source FILTER_DOCUMENT, even for `members`. Only a path on `members` may be
  * longer than FILTER_TEXT_BYTES_MAX. `ret_fault` may be NULL. */
-NODISCARD bool scim_parse_path(enum item_type type, struct bytes text, struct writer *out,
-                               struct scim_path *ret_path, struct scim_fault *ret_fault);
+[[nodiscard]] bool scim_parse_path(enum item_type type, struct bytes text, struct writer *out,
+                                   struct scim_path *ret_path, struct scim_fault *ret_fault);
 
 #endif

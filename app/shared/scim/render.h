@@ -50,7 +50,7 @@ struct projected {
 };
 
 /* Adds names that are separated by commas, and borrows them. Returns false if they are too many. */
-NODISCARD bool projection_add(struct projection *projection, struct bytes names, bool excluded);
+[[nodiscard]] bool projection_add(struct projection *projection, struct bytes names, bool excluded);
 /* Returns true if the members of a group, or the groups of a user, are shown. */
 bool projection_shows_links(const struct projection *projection, enum item_type type);
 

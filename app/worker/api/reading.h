@@ -6,12 +6,12 @@
 
 /* Reads a decimal number from `min` to `max`. Returns 1, 0 if the parameter is missing, or -EINVAL.
  */
-NODISCARD int reading_number(const struct request *request, const char *name, uint64_t min,
-                             uint64_t max, uint64_t *ret_value);
+[[nodiscard]] int reading_number(const struct request *request, const char *name, uint64_t min,
+                                 uint64_t max, uint64_t *ret_value);
 
 /* Returns 1 for `other`, 0 for `usual` or a missing parameter, -EINVAL for anything else. */
-NODISCARD int reading_choice(const struct request *request, const char *name, const char *usual,
-                             const char *other);
+[[nodiscard]] int reading_choice(const struct request *request, const char *name, const char *usual,
+                                 const char *other);
 
 /* Reads `consistency` and `min_index`. Returns NULL, or what is wrong with the query. */
 const char *reading_freshness(const struct request *request, uint8_t *ret_consistency,

@@ -18,7 +18,7 @@ struct acceptor {
 };
 
 bool acceptor_is_listening(int fd);
-NODISCARD int acceptor_start(struct acceptor *acceptor, uv_loop_t *loop);
+[[nodiscard]] int acceptor_start(struct acceptor *acceptor, uv_loop_t *loop);
 /* Call this when a connection has closed. Accepting resumes, unless the acceptor is stopped or is
  * backing off after a failed accept. */
 void acceptor_resume(struct acceptor *acceptor);

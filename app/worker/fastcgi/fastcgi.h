@@ -64,8 +64,8 @@ struct fastcgi_events {
  * Accepts connections on `listen_fd`, which stays the caller's and becomes non-blocking. -EINVAL:
  * it does not listen. Installs libfcgi's signal handlers, so install yours afterwards.
  */
-NODISCARD int fastcgi_open(uv_loop_t *loop, int listen_fd, const struct fastcgi_events *events,
-                           struct fastcgi **ret_fastcgi);
+[[nodiscard]] int fastcgi_open(uv_loop_t *loop, int listen_fd, const struct fastcgi_events *events,
+                               struct fastcgi **ret_fastcgi);
 
 /*
  * Accepts no new connections. Answers running requests, and those that still arrive on open
@@ -79,7 +79,7 @@ void fastcgi_stop(struct fastcgi *fastcgi);
 char **fastcgi_environment(const struct connection *connection);
 
 /* The body, valid until on_request returns. -EMSGSIZE: it is over REQUEST_BODY_BYTES_MAX. */
-NODISCARD int fastcgi_body(const struct connection *connection, struct bytes *ret_body);
+[[nodiscard]] int fastcgi_body(const struct connection *connection, struct bytes *ret_body);
 
 /* Returns true if a part of the response has been written. */
 bool fastcgi_has_written(const struct connection *connection);
@@ -94,7 +94,7 @@ struct fastcgi *fastcgi_borrow_body(struct connection *connection);
 void fastcgi_return_body(struct fastcgi *fastcgi);
 
 /* Adds to the answer. False when the peer is gone: abort then. */
-NODISCARD bool fastcgi_write(struct connection *connection, struct bytes bytes);
+[[nodiscard]] bool fastcgi_write(struct connection *connection, struct bytes bytes);
 
 /* Is there room for FASTCGI_WRITE_BYTES_MAX right now? */
 bool fastcgi_has_room(const struct connection *connection);

@@ -69,7 +69,7 @@ void access_done(struct access *access);
  * Reads the file. On an error (-EBADMSG, or that of open or read) the old tokens stay, and
  * *ret_fault says what is wrong. Does nothing if there is no path.
  */
-NODISCARD int access_load(struct access *access, struct token_file_fault *ret_fault);
+[[nodiscard]] int access_load(struct access *access, struct token_file_fault *ret_fault);
 
 /* Decides by the request's token and address whether it has the `needed` role (see route.h).
  * *ret_scope names the owner of a known token, even if its role does not suffice. */
@@ -77,8 +77,8 @@ enum access_verdict access_authorize(const struct access *access, unsigned neede
                                      const struct request *request, struct access_scope *ret_scope);
 
 /* Writes both halves of `Authorization: Basic`. Returns false if the request has no such header. */
-NODISCARD bool access_read_basic(const struct request *request, struct writer *user,
-                                 struct writer *password);
+[[nodiscard]] bool access_read_basic(const struct request *request, struct writer *user,
+                                     struct writer *password);
 
 /* Returns true if the token comes in a form that only SCIM takes. */
 bool access_has_scim_form(const struct request *request);

@@ -39,7 +39,8 @@ static int malformed(struct body_fault *ret_fault, struct bytes text,
     return -EBADMSG;
 }
 
-static int invalid(struct body_fault *ret_fault, const char *format, ...) PRINTF_LIKE(2, 3);
+[[gnu::format(printf, 2, 3)]] static int invalid(struct body_fault *ret_fault, const char *format,
+                                                 ...);
 
 static int invalid(struct body_fault *ret_fault, const char *format, ...)
 {

@@ -35,19 +35,19 @@ struct body_user {
  * {"name":"Alice","email":"alice@example.org"}; optional members may be missing or null. Unknown
  * members are ignored. -EBADMSG and *ret_fault if the text is not JSON, or not a valid user.
  */
-NODISCARD int body_read_user(struct bytes text, struct body_text *store, struct body_user *ret_user,
-                             struct body_fault *ret_fault);
+[[nodiscard]] int body_read_user(struct bytes text, struct body_text *store,
+                                 struct body_user *ret_user, struct body_fault *ret_fault);
 
 /*
  * A merge patch (RFC 7396) for a user: its members are set, null removes an optional text. -EBADMSG
  * and *ret_fault as above, also if the result would not be a valid user.
  */
-NODISCARD int body_read_patch(struct bytes text, struct body_text *store,
-                              struct body_user *ret_user, struct body_fault *ret_fault);
+[[nodiscard]] int body_read_patch(struct bytes text, struct body_text *store,
+                                  struct body_user *ret_user, struct body_fault *ret_fault);
 
 /* Adds `active` to the user's `sets`. -EBADMSG and *ret_fault unless it is a boolean or null. */
-NODISCARD int body_read_active(struct bytes text, struct body_user *user,
-                               struct body_fault *ret_fault);
+[[nodiscard]] int body_read_active(struct bytes text, struct body_user *user,
+                                   struct body_fault *ret_fault);
 
 /* The members of an object. Others are refused if the form is `closed`, and else ignored. */
 struct body_form {
@@ -59,8 +59,8 @@ struct body_form {
 
 /* Sets one value for each name of the form: its JSON text, or nothing if the member is missing.
  * -EBADMSG and *ret_fault if the text is not an object of this form, or repeats a member. */
-NODISCARD int body_read_object(struct bytes text, const struct body_form *form,
-                               struct bytes *ret_values, struct body_fault *ret_fault);
+[[nodiscard]] int body_read_object(struct bytes text, const struct body_form *form,
+                                   struct bytes *ret_values, struct body_fault *ret_fault);
 /* Returns true if the value is neither missing nor null. */
 bool body_has(struct bytes value);
 /* Decodes a string into `store`. The result is empty if the value is no string or does not fit. */

@@ -51,7 +51,7 @@ struct paced {
     };
 };
 
-NODISCARD int pacing_init(struct pacing *pacing, uv_loop_t *loop);
+[[nodiscard]] int pacing_init(struct pacing *pacing, uv_loop_t *loop);
 
 /* Counts a served request towards the request rate of the account `name`. */
 void pacing_ask(struct pacing *pacing, struct bytes name);
@@ -59,7 +59,7 @@ void pacing_ask(struct pacing *pacing, struct bytes name);
  * more than PACING_LONG_BYTES. */
 bool pacing_would_wait(const struct pacing *pacing, struct bytes name);
 /* Copies `input`, to keep it until the next step has run. Returns false if there is no memory. */
-NODISCARD bool pacing_keep(struct paced *paced, struct bytes *input);
+[[nodiscard]] bool pacing_keep(struct paced *paced, struct bytes *input);
 /* Calls paced->step, either at once or later, when the account `name` has its turn. The step's
  * argument `is_late` is true if `until_ms` has passed by then, or if the request could not be
  * queued. */

@@ -9,7 +9,7 @@
 #include "app/worker/http/exchange.h"
 
 /* Is this the path of a problem's page? *ret_problem is left alone when not. */
-NODISCARD bool problems_find(struct bytes path, enum problem *ret_problem);
+[[nodiscard]] bool problems_find(struct bytes path, enum problem *ret_problem);
 
 void problems_get_one(struct exchange *x);
 void problems_get_all(struct exchange *x);

@@ -63,8 +63,8 @@ struct request {
  * is missing or repeated, or contradicts the body. Then the request has only its `method`
  * (METHOD_OTHER if it is unknown, too) and its `path`.
  */
-NODISCARD const char *request_read(char **environment, struct bytes body, bool too_big,
-                                   struct request *ret_request);
+[[nodiscard]] const char *request_read(char **environment, struct bytes body, bool too_big,
+                                       struct request *ret_request);
 
 struct request_id request_random_id(void);
 
@@ -85,14 +85,14 @@ bool request_prefers(const struct request *request, const char *type, const char
 const char *request_scim_media_type(const struct request *request);
 
 /* Writes a part of a URL, percent-decoded. -EINVAL if it is too long or badly encoded. */
-NODISCARD int request_decode(struct bytes text, struct writer *out);
+[[nodiscard]] int request_decode(struct bytes text, struct writer *out);
 
 /*
  * Writes the value of a query parameter, percent-decoded, to `out`. Returns 1, 0 if it is missing,
  * or -EINVAL if it is repeated, too long or badly encoded. A name without "=" has the value "".
  */
-NODISCARD int request_parameter(const struct request *request, const char *name,
-                                struct writer *out);
+[[nodiscard]] int request_parameter(const struct request *request, const char *name,
+                                    struct writer *out);
 /* Reads the name of the next parameter from `in`, which begins as all of `query`; false at its end.
  * The name is percent-decoded into `store`, or left as it was sent if that is impossible. */
 bool request_next_name(struct reader *in, uint8_t store[static REQUEST_NAME_BYTES_MAX],
@@ -101,6 +101,6 @@ bool request_next_name(struct reader *in, uint8_t store[static REQUEST_NAME_BYTE
 bool request_has_parameter(const struct request *request, const char *name);
 /* Like request_parameter, for one that may be repeated: reads the next one from `in`, which begins
  * as all of `query`. */
-NODISCARD int request_parameter_next(struct reader *in, const char *name, struct writer *out);
+[[nodiscard]] int request_parameter_next(struct reader *in, const char *name, struct writer *out);
 
 #endif

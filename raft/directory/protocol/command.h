@@ -335,9 +335,9 @@ void users_answer_put(struct writer *out, const struct users_answer *value);
 void users_request_put(struct writer *out, const struct users_request *value);
 
 /* Decode all of `bytes`; -EBADMSG when it is not exactly one. Slices point into `bytes`. */
-NODISCARD int users_command_decode(struct bytes bytes, struct users_command *ret_command);
-NODISCARD int users_answer_decode(struct bytes bytes, struct users_answer *ret_answer);
-NODISCARD int users_request_decode(struct bytes bytes, struct users_request *ret_request);
+[[nodiscard]] int users_command_decode(struct bytes bytes, struct users_command *ret_command);
+[[nodiscard]] int users_answer_decode(struct bytes bytes, struct users_answer *ret_answer);
+[[nodiscard]] int users_request_decode(struct bytes bytes, struct users_request *ret_request);
 
 /* What tells one command from another under the same request id. Part of the replicated state.
  * The actor does not count, because a try before format 5 has none. Nor does the secret of an

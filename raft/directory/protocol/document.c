@@ -153,7 +153,7 @@ bool document_same_name(struct bytes a, struct bytes b)
     return bytes_equal(a, b) || user_text_compare(a, b) == 0;
 }
 
-__attribute__((flatten)) size_t document_find(struct bytes json, struct bytes name, uint64_t *work)
+[[gnu::flatten]] size_t document_find(struct bytes json, struct bytes name, uint64_t *work)
 {
     struct reader in = {.at = json.at, .end = json.at + json.len};
     while (has_item(&in)) {
@@ -181,8 +181,8 @@ struct bytes document_member(struct bytes json, const char *name)
     return document_lookup(json, bytes_of_text(name), &work_meter);
 }
 
-__attribute__((flatten)) struct bytes document_put_only(struct writer *out, struct bytes json,
-                                                        const struct bytes *names, unsigned count)
+[[gnu::flatten]] struct bytes document_put_only(struct writer *out, struct bytes json,
+                                                const struct bytes *names, unsigned count)
 {
     const uint8_t *start = out->at;
     unsigned all = (1u << count) - 1, found = 0;

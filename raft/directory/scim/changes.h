@@ -31,7 +31,7 @@ struct scim_changes {
  * FEED_ITEM_BYTES_MAX. Returns false if the cursor is too old: a tombstone that is newer than both
  * the cursor and `begin` may have expired, so the client could miss a deletion.
  */
-NODISCARD bool scim_changes_next(const struct state_view *view, struct scim_changes *feed,
-                                 struct writer *out);
+[[nodiscard]] bool scim_changes_next(const struct state_view *view, struct scim_changes *feed,
+                                     struct writer *out);
 
 #endif

@@ -69,7 +69,7 @@ struct worker_connection *workers_connect(struct workers *workers, workers_sink 
                                           void *context);
 /* Takes a call; the frame is borrowed. Returns false if the connection must end, because the worker
  * broke the protocol or there is no memory. */
-NODISCARD bool workers_receive(struct worker_connection *connection, struct frame frame);
+[[nodiscard]] bool workers_receive(struct worker_connection *connection, struct frame frame);
 /* Ends a connection with its open calls. It must not be called from a hook of the replica. */
 void workers_disconnect(struct worker_connection *connection);
 

@@ -22,7 +22,7 @@ struct workers_socket {
 
 void workers_socket_open(struct workers_socket *server, uv_loop_t *loop, struct workers *workers);
 /* Listens on `path`, replacing a socket file that a dead process left. Returns 0 or -errno. */
-NODISCARD int workers_socket_listen(struct workers_socket *server, const char *path);
+[[nodiscard]] int workers_socket_listen(struct workers_socket *server, const char *path);
 /* Runs workers_turn, and sends the buffered answers. */
 void workers_socket_flush(struct workers_socket *server);
 /* Returns true if workers_idle() is true, and nothing waits to be sent. */

@@ -218,16 +218,16 @@ void workers_answer(struct open_call *open, const struct call *call, size_t vari
 /* Returns the name of a directory's account. */
 struct bytes workers_account(struct bytes directory);
 /* Makes a running call count for another account. Returns false if there is no memory. */
-NODISCARD bool workers_change_share(struct open_call *open, struct bytes name);
+[[nodiscard]] bool workers_change_share(struct open_call *open, struct bytes name);
 /* Files a call that comes from malloc. Returns false, after freeing it, if there are too many
  * calls or there is no memory. */
-NODISCARD bool workers_add_call(struct open_call *take_open, struct bytes account);
+[[nodiscard]] bool workers_add_call(struct open_call *take_open, struct bytes account);
 /* Returns the version that the call has pinned, or else the current one. */
 const struct state_view *workers_view(const struct open_call *open);
 /* Sets the state, and moves the call to the queue of that state. */
 void workers_move(struct open_call *open, enum open_state state);
 /* Counts the call against a limit of its directory. Returns false if that limit is reached. */
-NODISCARD bool workers_load(struct open_call *open, enum share_load load);
+[[nodiscard]] bool workers_load(struct open_call *open, enum share_load load);
 struct replica_client workers_call_client(const struct worker_connection *connection,
                                           uint64_t call);
 /* Finds a call by the worker's number, or by the replica's client. Both may return NULL. */
@@ -241,7 +241,7 @@ void workers_close_call(struct open_call *open);
 /* --- workers_access.c */
 
 /* Opens the call in this valid frame. Returns false for what no worker asks. */
-NODISCARD bool workers_open_call(struct worker_connection *connection, struct frame frame);
+[[nodiscard]] bool workers_open_call(struct worker_connection *connection, struct frame frame);
 /* Takes the next step of a call that is new, or whose turn has come. */
 void workers_advance(struct open_call *open);
 

@@ -11,18 +11,18 @@
 
 /* "ADDR:PORT", "[ADDR]:PORT" or "NAME:PORT"; the host is returned without brackets. -EINVAL: it is
  * none of these. */
-NODISCARD int address_read(const char *address, char ret_host[ADDRESS_HOST_BYTES],
-                           uint16_t *ret_port);
+[[nodiscard]] int address_read(const char *address, char ret_host[ADDRESS_HOST_BYTES],
+                               uint16_t *ret_port);
 
 /* Reads the first address of a list with commas, and moves `*list` past it. */
-NODISCARD int address_next(const char **list, char ret_host[ADDRESS_HOST_BYTES],
-                           uint16_t *ret_port);
+[[nodiscard]] int address_next(const char **list, char ret_host[ADDRESS_HOST_BYTES],
+                               uint16_t *ret_port);
 
 /* Returns false if the host is a name, which address_resolve must look up. */
 bool address_is_numeric(const char *host, uint16_t port, struct sockaddr_storage *ret_address);
 /* Looks up the TCP addresses of a host, as uv_getaddrinfo does. */
-NODISCARD int address_resolve(uv_loop_t *loop, uv_getaddrinfo_t *request, const char *host,
-                              uint16_t port, uv_getaddrinfo_cb on_resolved);
+[[nodiscard]] int address_resolve(uv_loop_t *loop, uv_getaddrinfo_t *request, const char *host,
+                                  uint16_t port, uv_getaddrinfo_cb on_resolved);
 
 /* Whether only this machine can reach what listens on this host. No name but localhost is looked
  * up. */

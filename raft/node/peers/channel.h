@@ -60,10 +60,10 @@ void channel_open(struct channel *channel, uv_loop_t *loop, uv_handle_type type,
 void channel_connect(struct channel *channel, const struct sockaddr *address);
 void channel_connect_path(struct channel *channel, const char *path);
 /* Begins to read a stream that was accepted. Returns libuv's error. */
-NODISCARD int channel_start(struct channel *channel);
+[[nodiscard]] int channel_start(struct channel *channel);
 /* From now on it speaks TLS; what is in `in` was its beginning. -ENOMEM. Then channel_pump. */
-NODISCARD int channel_secure(struct channel *channel, const struct tls_keys *keys,
-                             enum tls_side side);
+[[nodiscard]] int channel_secure(struct channel *channel, const struct tls_keys *keys,
+                                 enum tls_side side);
 /* The session goes on with what it has: each hook may be called. */
 void channel_pump(struct channel *channel);
 /* Nothing more is received until channel_resume; call it in `received` at will. */
@@ -71,10 +71,10 @@ void channel_pause(struct channel *channel);
 void channel_resume(struct channel *channel);
 
 /* A writer over at least `bytes` of room at the end, put back by channel_put. -ENOMEM. */
-NODISCARD int channel_writer(struct channel *channel, size_t bytes, struct writer *ret_out);
+[[nodiscard]] int channel_writer(struct channel *channel, size_t bytes, struct writer *ret_out);
 void channel_put(struct channel *channel, const struct writer *out);
 /* Gathers a copy of these bytes. -ENOMEM. */
-NODISCARD int channel_gather(struct channel *channel, struct bytes bytes);
+[[nodiscard]] int channel_gather(struct channel *channel, struct bytes bytes);
 size_t channel_unsent(const struct channel *channel);
 /* Sends what was gathered, and what the session has to say, unless a write is under way. */
 void channel_flush(struct channel *channel);

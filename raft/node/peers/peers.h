@@ -124,7 +124,7 @@ struct peers *peers_new(const struct peers_options *options);
  * -EADDRINUSE, somebody else has it. One that this machine does not have, or a name that nobody
  * knows, may come: that is said, and tried again. A second call does nothing.
  */
-NODISCARD int peers_start(struct peers *peers);
+[[nodiscard]] int peers_start(struct peers *peers);
 
 struct network *peers_network(struct peers *peers);
 

@@ -33,11 +33,11 @@ struct tls_keys;
  * `ret_why` says which file and why; -ENOMEM. Whether the certificate is valid today is not judged:
  * see tls_keys_dates.
  */
-NODISCARD int tls_keys_load(const struct tls_files *files, const char *cluster, uint64_t node,
-                            struct tls_keys **ret_keys, char ret_why[TLS_TEXT_BYTES]);
+[[nodiscard]] int tls_keys_load(const struct tls_files *files, const char *cluster, uint64_t node,
+                                struct tls_keys **ret_keys, char ret_why[TLS_TEXT_BYTES]);
 /* For servers that are no nodes: without a certificate of this side. -EBADMSG, -ENOMEM. */
-NODISCARD int tls_trust_load(const char *authorities, struct tls_keys **ret_trust,
-                             char ret_why[TLS_TEXT_BYTES]);
+[[nodiscard]] int tls_trust_load(const char *authorities, struct tls_keys **ret_trust,
+                                 char ret_why[TLS_TEXT_BYTES]);
 /* Sessions that began with them go on. NULL is fine. */
 void tls_keys_free(struct tls_keys *keys);
 /* When this node's certificate begins and ends, in seconds since 1970. */
@@ -55,17 +55,17 @@ void tls_free(struct tls *tls); /* NULL is fine */
 /* Before its first tls_read: the callee's certificate is to be that of this name or address.
  * -ENOMEM.
  */
-NODISCARD int tls_expect_host(struct tls *tls, const char *host);
+[[nodiscard]] int tls_expect_host(struct tls *tls, const char *host);
 
 /* Bytes that came from the other side: read them before the next are put in. -ENOMEM. */
-NODISCARD int tls_put(struct tls *tls, struct bytes came);
+[[nodiscard]] int tls_put(struct tls *tls, struct bytes came);
 /*
  * What the other side says, once it is known who that is: the handshake goes on in here. Returns
  * its length, at most `size`; 0: more must come; -ECONNRESET: the other side said its last;
  * -EPROTO: the session failed, tls_why says why, and what is to be sent tells the other side;
  * -EPROTONOSUPPORT: the callee does not speak TLS.
  */
-NODISCARD int64_t tls_read(struct tls *tls, uint8_t *ret_at, size_t size);
+[[nodiscard]] int64_t tls_read(struct tls *tls, uint8_t *ret_at, size_t size);
 /* The handshake is over, and the other side's certificate was signed by an authority. */
 bool tls_is_ready(const struct tls *tls);
 /* Whether that certificate names this node; 0: any node of the cluster. */
@@ -76,7 +76,7 @@ bool tls_is_trusted(const struct tls *tls, const struct tls_keys *keys);
 void tls_print_names(const struct tls *tls, char ret_text[TLS_TEXT_BYTES]);
 
 /* Encrypts, when the session is ready. -EPROTO, -ENOMEM. */
-NODISCARD int tls_write(struct tls *tls, struct bytes said);
+[[nodiscard]] int tls_write(struct tls *tls, struct bytes said);
 /* What is to be sent, encrypted; valid until the next call. tls_sent: it was, or is kept elsewhere.
  */
 struct bytes tls_output(const struct tls *tls);

@@ -68,10 +68,10 @@ struct changes {
 void changes_ask(struct changes *changes, const struct driver *driver, struct replica_client client,
                  const struct change *change);
 /* -EBADMSG: it cannot be read. */
-NODISCARD int changes_requested(struct changes *changes, const struct driver *driver,
-                                raft_node_id from, const struct peer_change *request);
-NODISCARD int changes_answered(struct changes *changes, const struct driver *driver,
-                               const struct peer_change_response *response);
+[[nodiscard]] int changes_requested(struct changes *changes, const struct driver *driver,
+                                    raft_node_id from, const struct peer_change *request);
+[[nodiscard]] int changes_answered(struct changes *changes, const struct driver *driver,
+                                   const struct peer_change_response *response);
 
 /* CHANGE_PROPOSED, whose entry is in driver->entries already, or TRANSFER_ASKED. */
 bool changes_next(struct changes *changes, const struct driver *driver, uint64_t now_ms,

@@ -27,8 +27,8 @@ bool identity_is_alone(const struct replica_options *options);
  * After wal_open: options.members become those that the directory knows; `ret_ignored` says whether
  * they were others. -EBADMSG: the members are known and cannot be reached; the text says so.
  */
-NODISCARD int identity_open(struct driver *driver, struct wal_recovered *recovered,
-                            bool *ret_ignored);
+[[nodiscard]] int identity_open(struct driver *driver, struct wal_recovered *recovered,
+                                bool *ret_ignored);
 /* Before the log's first flush, the log read: whoever is alone needs nobody to know its cluster. */
 void identity_start(const struct driver *driver);
 /* `how` completes "the id of the cluster …", for the operator. */

@@ -110,8 +110,8 @@ raft_node_id membership_unknown_voter(const struct membership *membership,
                                       raft_index last);
 
 /* Another node says which members it knows. -EBADMSG: it cannot be. */
-NODISCARD int membership_received(struct membership *membership, const struct driver *driver,
-                                  raft_node_id from, const struct peer_members *members);
+[[nodiscard]] int membership_received(struct membership *membership, const struct driver *driver,
+                                      raft_node_id from, const struct peer_members *members);
 /* Which entries and what else another node can read, from its greeting. What is told to one that is
  * there is told again: its greeting may come after the connection to it stands. */
 void membership_peer_reads(struct membership *membership, const struct driver *driver,

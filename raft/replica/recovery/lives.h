@@ -77,10 +77,10 @@ struct lives {
 void lives_begin(struct lives *lives, const struct driver *driver);
 void lives_peer_up(struct lives *lives, const struct driver *driver, raft_node_id peer);
 /* -EBADMSG: it cannot be. */
-NODISCARD int lives_received(struct lives *lives, const struct driver *driver, raft_node_id from,
-                             const struct peer_life *life);
-NODISCARD int lives_leading(struct lives *lives, const struct driver *driver, raft_node_id from,
-                            const struct peer_leading *leading);
+[[nodiscard]] int lives_received(struct lives *lives, const struct driver *driver,
+                                 raft_node_id from, const struct peer_life *life);
+[[nodiscard]] int lives_leading(struct lives *lives, const struct driver *driver, raft_node_id from,
+                                const struct peer_leading *leading);
 /* What the core must know before anything else is taken from others: SELF_ROLLED_BACK,
  * PEER_ROLLED_BACK. When it knows, whoever asked is answered. */
 bool lives_next(struct lives *lives, const struct driver *driver, struct raft_event *ret_event);

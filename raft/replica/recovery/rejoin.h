@@ -52,8 +52,8 @@ struct rejoin {
 
 void rejoin_peer_up(struct rejoin *rejoin, const struct driver *driver, raft_node_id peer);
 /* -EBADMSG: it cannot be. */
-NODISCARD int rejoin_received(struct rejoin *rejoin, const struct driver *driver, raft_node_id from,
-                              const struct peer_log_position *log_position);
+[[nodiscard]] int rejoin_received(struct rejoin *rejoin, const struct driver *driver,
+                                  raft_node_id from, const struct peer_log_position *log_position);
 /* FLOOR_KNOWN, when all have answered twice. */
 bool rejoin_next(struct rejoin *rejoin, struct raft_event *ret_event);
 void rejoin_tick(struct rejoin *rejoin, const struct driver *driver, uint64_t now_ms);

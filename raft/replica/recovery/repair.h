@@ -49,11 +49,11 @@ bool repair_needs_renewal(const struct repair *repair, const struct driver *driv
 /* The first damaged entry that is not applied; false when there is none. */
 bool repair_first(const struct driver *driver, raft_index *ret_index);
 /* Another node asks for entries. -EAGAIN: somebody was answered in this turn. */
-NODISCARD int repair_requested(struct repair *repair, const struct driver *driver,
-                               raft_node_id from, const struct peer_entries_request *request);
+[[nodiscard]] int repair_requested(struct repair *repair, const struct driver *driver,
+                                   raft_node_id from, const struct peer_entries_request *request);
 /* -EBADMSG: it cannot be read. */
-NODISCARD int repair_received(struct repair *repair, const struct driver *driver,
-                              const struct peer_entry_here *entry);
+[[nodiscard]] int repair_received(struct repair *repair, const struct driver *driver,
+                                  const struct peer_entry_here *entry);
 /* CONFIGURATION_REPAIRED, DAMAGED, REPAIRED. */
 bool repair_next(struct repair *repair, const struct driver *driver, struct raft_event *ret_event);
 void repair_tick(struct repair *repair, const struct driver *driver, uint64_t now_ms);

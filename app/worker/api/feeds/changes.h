@@ -28,7 +28,7 @@ struct cursor {
 #define CURSOR_TEXT_BYTES_MAX 128u
 void changes_cursor_put(struct writer *out, const struct cursor *cursor);
 /* -EBADMSG: it is not a cursor. */
-NODISCARD int changes_cursor_read(struct bytes text, struct cursor *ret_cursor);
+[[nodiscard]] int changes_cursor_read(struct bytes text, struct cursor *ret_cursor);
 /* The cursor of the same client after it has read up to this position. */
 struct cursor changes_cursor_at(const struct cursor *cursor, struct feed_cursor position);
 struct feed_cursor changes_feed_cursor(const struct cursor *cursor);

@@ -32,8 +32,8 @@
 struct watchers;
 
 /* −errno. */
-NODISCARD int watchers_open(uv_loop_t *loop, struct node_client *node, struct counts_slot *slot,
-                            struct pacing *pacing, struct watchers **ret_watchers);
+[[nodiscard]] int watchers_open(uv_loop_t *loop, struct node_client *node, struct counts_slot *slot,
+                                struct pacing *pacing, struct watchers **ret_watchers);
 
 /* False if there are too many, or the worker is stopping. */
 bool watchers_have_room(const struct watchers *watchers);
@@ -52,8 +52,8 @@ struct watch {
 
 /* Takes the descriptor. `scope` is what put_scope wrote. Unless it returns false for lack of
  * memory, it also takes the seat. */
-NODISCARD bool watchers_add(struct watchers *watchers, int fd, const struct watch *watch,
-                            struct bytes scope, uint64_t seat);
+[[nodiscard]] bool watchers_add(struct watchers *watchers, int fd, const struct watch *watch,
+                                struct bytes scope, uint64_t seat);
 
 /* Answers all; the clients can come back with their cursors. */
 void watchers_end_all(struct watchers *watchers);

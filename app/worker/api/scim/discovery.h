@@ -14,7 +14,7 @@ enum discovery_kind { DISCOVERY_CONFIG, DISCOVERY_RESOURCE_TYPES, DISCOVERY_SCHE
  * Writes the resource type or schema with this name, or a ListResponse of all if `name` is empty.
  * `base` is the URL that ends in /scim/v2. Returns false, and writes nothing, for an unknown name.
  */
-NODISCARD bool scim_discover(struct writer *out, enum discovery_kind kind, struct bytes name,
-                             struct bytes base);
+[[nodiscard]] bool scim_discover(struct writer *out, enum discovery_kind kind, struct bytes name,
+                                 struct bytes base);
 
 #endif

@@ -9,11 +9,11 @@
 
 /* Reads `attributes` and `excludedAttributes` into x->scim. Here and below, `search` is the
  * validated JSON body of a POST to .search, and is empty for other requests. */
-NODISCARD bool parameters_read_projection(struct exchange *x, struct bytes search,
-                                          struct scim_fault *ret_fault);
+[[nodiscard]] bool parameters_read_projection(struct exchange *x, struct bytes search,
+                                              struct scim_fault *ret_fault);
 /* Reads the filter and the pagination parameters into x->scim and x->call.ask.query. The query's
  * `types` must be set already. */
-NODISCARD bool parameters_read_list(struct exchange *x, struct bytes search,
-                                    struct scim_fault *ret_fault);
+[[nodiscard]] bool parameters_read_list(struct exchange *x, struct bytes search,
+                                        struct scim_fault *ret_fault);
 
 #endif

@@ -47,8 +47,8 @@ bool upload_child_is_configured(void);
 bool upload_child_is_stopping(void);
 
 /* `*ret_child` is valid until on_answer is called. Returns -ECANCELED if the worker is stopping. */
-NODISCARD int upload_child_start(struct service *service, const struct upload_order *order,
-                                 struct upload_child **ret_child);
+[[nodiscard]] int upload_child_start(struct service *service, const struct upload_order *order,
+                                     struct upload_child **ret_child);
 /* Says that nobody waits for the answer. The child goes on, because it may have written already. */
 void upload_child_abandon(struct upload_child *child);
 

@@ -21,13 +21,13 @@ struct upload_slot {
 };
 
 /* Call this once, before the workers are forked. `count` is at most OPTIONS_FILE_READERS_MAX. */
-NODISCARD int upload_slots_open(uint32_t count);
+[[nodiscard]] int upload_slots_open(uint32_t count);
 
 /* An empty name means the directory `default`. Returns -EEXIST if the directory has an upload
  * already, and -EBUSY if this worker has too many. */
-NODISCARD int upload_slots_claim(struct bytes directory, struct upload_slot *ret_slot);
+[[nodiscard]] int upload_slots_claim(struct bytes directory, struct upload_slot *ret_slot);
 /* Adds a slot to the claim. Returns false if none is free. */
-NODISCARD bool upload_slots_take(struct upload_slot *slot, bool is_small);
+[[nodiscard]] bool upload_slots_take(struct upload_slot *slot, bool is_small);
 /* Ends the claim, with its slot if it has one. */
 void upload_slots_give_back(struct upload_slot slot);
 

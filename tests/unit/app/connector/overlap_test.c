@@ -17,7 +17,7 @@ static void begin(void)
 
 TestSuite(plan_overlap, .init = begin, .fini = world_end, .timeout = 120);
 
-static bool on_start(void *context UNUSED, const struct plan_step *step, uint64_t *id)
+static bool on_start([[maybe_unused]] void *context, const struct plan_step *step, uint64_t *id)
 {
     must(waiting < ARRAY_LEN(under_way));
     must(waiting == 0 || under_way[0].step.verb == step->verb);

@@ -96,7 +96,7 @@ static int answer_by_key(const struct absence *absence)
                                                     : PRESENCE_THERE;
 }
 
-static int answer_doubtful(const struct absence *absence UNUSED)
+static int answer_doubtful([[maybe_unused]] const struct absence *absence)
 {
     return PRESENCE_DOUBTFUL;
 }
@@ -365,7 +365,7 @@ Test(plan, a_held_membership_outlasts_an_unreadable_or_missing_group)
     must(copy("A:ann B") == 0 && !w.doubt.held);
 }
 
-static bool is_last(void *context UNUSED, const char *key)
+static bool is_last([[maybe_unused]] void *context, const char *key)
 {
     return strcmp(key, "u1001") == 0;
 }

@@ -49,7 +49,7 @@ static enum plan_outcome watch(const struct plan_step *step)
                                                    : PLAN_WRITTEN;
 }
 
-static int answer(const struct absence *absence UNUSED)
+static int answer([[maybe_unused]] const struct absence *absence)
 {
     return is_faulty && one_in(10) ? (one_in(2) ? -1 : PRESENCE_DOUBTFUL) : PRESENCE_GONE;
 }
@@ -257,7 +257,7 @@ static unsigned number_of(enum record_class kind, const char *key)
     return strtoul(key + 1, NULL, 10) + (kind == RECORD_GROUP ? USERS : 0);
 }
 
-static bool tell_disabled(void *context UNUSED, const char *key)
+static bool tell_disabled([[maybe_unused]] void *context, const char *key)
 {
     unsigned i = number_of(RECORD_USER, key);
     return read_as_disabled[i];

@@ -36,7 +36,7 @@ static bool receive(int peer, char *request)
            recv(peer, strchr(request, 0), strtoul(length + 15, NULL, 10), MSG_WAITALL) > 0;
 }
 
-static void *answer_all(void *context UNUSED)
+static void *answer_all([[maybe_unused]] void *context)
 {
     for (int peer; (peer = accept(listener, NULL, NULL)) >= 0; close(peer)) {
         connections++;
@@ -73,7 +73,8 @@ static void stop(void)
     must(*answers == NULL);
 }
 
-static int read_two(void *context UNUSED, struct records *records, struct error_text *error UNUSED)
+static int read_two([[maybe_unused]] void *context, struct records *records,
+                    [[maybe_unused]] struct error_text *error)
 {
     const char *names[] = {"ann", "b\033[2J\n\xc2\x9bé"};
     for (size_t i = 0; i < 2; i++)

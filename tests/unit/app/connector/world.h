@@ -116,8 +116,8 @@ static inline void world_read(struct records *records)
     records_sort(records);
 }
 
-static inline enum plan_outcome world_write(void *context UNUSED, const struct plan_step *step,
-                                            uint64_t *ret_id)
+static inline enum plan_outcome world_write([[maybe_unused]] void *context,
+                                            const struct plan_step *step, uint64_t *ret_id)
 {
     enum plan_outcome outcome = w.before ? w.before(step) : PLAN_WRITTEN;
     if (outcome != PLAN_WRITTEN)
@@ -136,13 +136,14 @@ static inline enum plan_outcome world_write(void *context UNUSED, const struct p
     return *ret_id != 0 ? PLAN_WRITTEN : PLAN_REFUSED;
 }
 
-static inline void world_refuse(void *context UNUSED, const struct record_item *record UNUSED,
-                                const char *why UNUSED)
+static inline void world_refuse([[maybe_unused]] void *context,
+                                [[maybe_unused]] const struct record_item *record,
+                                [[maybe_unused]] const char *why)
 {
     w.count.refused++;
 }
 
-static inline int world_confirm(void *context UNUSED, const struct absence *absence,
+static inline int world_confirm([[maybe_unused]] void *context, const struct absence *absence,
                                 enum presence *ret_presence, struct error_text *ret_error)
 {
     int answer = w.answer ? w.answer(absence) : PRESENCE_GONE;

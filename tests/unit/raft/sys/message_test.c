@@ -5,7 +5,8 @@
 
 #include <criterion/criterion.h>
 
-PRINTF_LIKE(2, 3) static void expect_printed(const char *wanted, const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static void expect_printed(const char *wanted, const char *format,
+                                                         ...)
 {
     char *text;
     size_t len;
