@@ -11,7 +11,7 @@
 static inline uint32_t patience_ms(void)
 {
     const char *text = getenv("ROLLCALL_TEST_PATIENCE_MS");
-    return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 120000;
+    return text != nullptr ? (uint32_t)strtoul(text, nullptr, 10) : 120000;
 }
 
 #endif

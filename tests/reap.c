@@ -39,8 +39,8 @@ static void read_proc(pid_t pid, const char *name, char ret_text[TEXT_MAX])
     char path[64];
     snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
     FILE *file = fopen(path, "re");
-    size_t len = file != NULL ? fread(ret_text, 1, TEXT_MAX - 1, file) : 0;
-    if (file != NULL)
+    size_t len = file != nullptr ? fread(ret_text, 1, TEXT_MAX - 1, file) : 0;
+    if (file != nullptr)
         fclose(file);
     for (size_t i = 0; i < len; i++)
         if (ret_text[i] == '\0')
@@ -54,7 +54,7 @@ static bool is_child(pid_t pid)
     int parent = 0;
     read_proc(pid, "stat", stat);
     const char *end = strrchr(stat, ')'); /* a name may hold anything */
-    return end != NULL && sscanf(end, ") %c %d", &state, &parent) == 2 && parent == getpid() &&
+    return end != nullptr && sscanf(end, ") %c %d", &state, &parent) == 2 && parent == getpid() &&
            state != 'Z';
 }
 
@@ -65,7 +65,7 @@ static void say_left(pid_t pid)
     read_proc(pid, "cmdline", line);
     read_proc(pid, "environ", environment);
     const char *test = strstr(environment, mark);
-    test = test != NULL ? test + strlen(mark) : "unknown ";
+    test = test != nullptr ? test + strlen(mark) : "unknown ";
     fprintf(stderr, "left running by %.*s: pid %d: %.300s\n", (int)strcspn(test, " "), test,
             (int)pid, line);
 }
@@ -77,17 +77,17 @@ static void kill_all(bool aloud)
         again = false;
         DIR *proc = opendir("/proc");
         struct dirent *entry;
-        while (proc != NULL && (entry = readdir(proc)) != NULL) {
-            pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        while (proc != nullptr && (entry = readdir(proc)) != nullptr) {
+            pid_t pid = (pid_t)strtol(entry->d_name, nullptr, 10);
             if (pid <= 1 || !is_child(pid))
                 continue;
             if (aloud)
                 say_left(pid);
             kill(pid, SIGKILL);
-            waitpid(pid, NULL, 0);
+            waitpid(pid, nullptr, 0);
             again = true;
         }
-        if (proc != NULL)
+        if (proc != nullptr)
             closedir(proc);
     }
 }
@@ -96,7 +96,7 @@ static void kill_all(bool aloud)
 static bool all_ended(void)
 {
     pid_t pid;
-    while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+    while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0)
         ;
     return pid < 0 && errno == ECHILD;
 }
@@ -107,7 +107,7 @@ static bool leaves_nothing(void)
     for (int i = 0; i < GRACE_SECONDS * 50; i++) {
         if (all_ended())
             return true;
-        nanosleep(&pause, NULL);
+        nanosleep(&pause, nullptr);
     }
     return all_ended();
 }

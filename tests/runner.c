@@ -47,7 +47,7 @@ static bool is_in_chosen_files(const struct criterion_test *test)
 {
     const char *paths = getenv("TESTS_IN");
 
-    if (paths == NULL)
+    if (paths == nullptr)
         return true;
     for (size_t len; *(paths += strspn(paths, " ")) != '\0'; paths += len) {
         len = strcspn(paths, " ");
@@ -62,7 +62,8 @@ static bool is_in_chosen_files(const struct criterion_test *test)
 static bool is_too_slow(const struct criterion_test *test)
 {
     const char *slow = getenv("SLOW"), *mark = test->data->description;
-    return slow != NULL && strcmp(slow, "no") == 0 && mark != NULL && strcmp(mark, "slow") == 0;
+    return slow != nullptr && strcmp(slow, "no") == 0 && mark != nullptr &&
+           strcmp(mark, "slow") == 0;
 }
 
 /* An ordinary user's PATH lacks nginx and other servers, and may open only 1,024 files.
@@ -74,7 +75,7 @@ static void lift_user_limits(void)
     struct rlimit limit;
     char *longer;
 
-    if (asprintf(&longer, "%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin") >= 0) {
+    if (asprintf(&longer, "%s:/usr/sbin:/sbin", path != nullptr ? path : "/usr/bin:/bin") >= 0) {
         setenv("PATH", longer, 1);
         free(longer);
     }
@@ -106,7 +107,7 @@ ReportHook(POST_ALL)(struct criterion_global_stats *all)
         for (const struct criterion_test_stats *test = suite->tests; test; test = test->next) {
             if (test->test_status == CR_STATUS_SKIPPED && !test->test->data->disabled)
                 fprintf(stderr, "\n  SKIP  %s/%s: %s\n", suite->suite->name, test->test->name,
-                        test->message != NULL ? test->message : "no reason given");
+                        test->message != nullptr ? test->message : "no reason given");
         }
     }
     fprintf(stderr, "\n%zu passed, %zu failed\n", all->tests_passed, all->tests_failed);

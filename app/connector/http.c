@@ -27,20 +27,20 @@ static bool is_loopback(const char *host)
     return strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0;
 }
 
-/* Returns why the URL cannot be used, or NULL. Sets *local if the host is loopback. */
+/* Returns why the URL cannot be used, or nullptr. Sets *local if the host is loopback. */
 static const char *check_url(const char *url, bool *local)
 {
     CURLU *parsed = curl_url();
-    char *scheme = NULL, *host = NULL;
+    char *scheme = nullptr, *host = nullptr;
     const char *fault = "it must be like https://HOST/PATH, without a user name";
     if (parsed && curl_url_set(parsed, CURLUPART_URL, url, CURLU_DISALLOW_USER) == CURLUE_OK &&
         curl_url_get(parsed, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
         curl_url_get(parsed, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
         *local |= is_loopback(host);
         if (strcmp(scheme, "https") == 0)
-            fault = NULL;
+            fault = nullptr;
         else if (strcmp(scheme, "http") == 0)
-            fault = *local ? NULL : "it must begin with https://, unless the host is loopback";
+            fault = *local ? nullptr : "it must begin with https://, unless the host is loopback";
     }
     curl_free(scheme);
     curl_free(host);
@@ -57,8 +57,9 @@ void http_put_escaped(struct writer *out, struct bytes text)
 {
     if (text.len == 0) /* libcurl would look for a NUL. */
         return;
-    char *escaped =
-        text.len <= INT_MAX ? curl_easy_escape(NULL, (const char *)text.at, (int)text.len) : NULL;
+    char *escaped = text.len <= INT_MAX
+                        ? curl_easy_escape(nullptr, (const char *)text.at, (int)text.len)
+                        : nullptr;
     if (escaped)
         put_text(out, escaped);
     else
@@ -95,13 +96,13 @@ static bool add_header(struct curl_slist **headers, const char *prefix, const ch
     struct curl_slist *longer = curl_slist_append(*headers, line);
     free(line);
     *headers = longer ? longer : *headers;
-    return longer != NULL;
+    return longer != nullptr;
 }
 
 static bool set_authorities(const struct http_client *client, struct http_transfer *transfer)
 {
     if (client->ca_file)
-        return SET(CAINFO, client->ca_file) && SET(CAPATH, (char *)NULL);
+        return SET(CAINFO, client->ca_file) && SET(CAPATH, (char *)nullptr);
     const char *file = getenv("SSL_CERT_FILE"), *folder = getenv("SSL_CERT_DIR");
     return (!file || !file[0] || SET(CAINFO, file)) &&
            (!folder || !folder[0] || SET(CAPATH, folder));
@@ -143,7 +144,7 @@ static int explain(const struct http_transfer *transfer, struct error_text *ret_
         return -EFBIG;
     }
     /* libcurl quotes a proxy's URL that it cannot use, including the password. */
-    if (code == CURLE_COULDNT_RESOLVE_PROXY || strstr(detail, "Unsupported proxy") != NULL)
+    if (code == CURLE_COULDNT_RESOLVE_PROXY || strstr(detail, "Unsupported proxy") != nullptr)
         detail = "the proxy in https_proxy or all_proxy is malformed, or its name is unknown";
     error_set(ret_error, "%s", detail[0] ? detail : curl_easy_strerror(code));
     bool lasts = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
@@ -156,7 +157,7 @@ static bool open_handles(struct http_client *client, struct http_transfer *trans
     if (!transfer->curl)
         transfer->curl = curl_easy_init();
     if (!transfer->curl || client->multi)
-        return transfer->curl != NULL;
+        return transfer->curl != nullptr;
     client->multi = curl_multi_init();
     /* By default, libcurl closes connections whenever few transfers are under way. */
     return client->multi && curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS,
@@ -169,13 +170,13 @@ static void release(struct http_client *client, struct http_transfer *transfer)
     curl_multi_remove_handle(client->multi, transfer->curl);
     curl_easy_reset(transfer->curl);
     curl_slist_free_all(transfer->headers);
-    transfer->headers = NULL;
+    transfer->headers = nullptr;
 }
 
 int http_start(struct http_client *client, struct http_transfer *transfer,
                const struct http_call *call, struct error_text *ret_error)
 {
-    bool local = client->socket != NULL;
+    bool local = client->socket != nullptr;
     const char *fault = check_url(call->url, &local);
     if (fault)
         return error_set(ret_error, "the URL cannot be used: %s", fault);
@@ -191,11 +192,11 @@ int http_start(struct http_client *client, struct http_transfer *transfer,
 bool http_wait(struct http_client *client, uint32_t timeout_ms)
 {
     int count;
-    if (curl_multi_poll(client->multi, NULL, 0, (int)timeout_ms, NULL) != CURLM_OK ||
+    if (curl_multi_poll(client->multi, nullptr, 0, (int)timeout_ms, nullptr) != CURLM_OK ||
         curl_multi_perform(client->multi, &count) != CURLM_OK)
         return false;
-    for (CURLMsg *message; (message = curl_multi_info_read(client->multi, &count)) != NULL;) {
-        char *context = NULL;
+    for (CURLMsg *message; (message = curl_multi_info_read(client->multi, &count)) != nullptr;) {
+        char *context = nullptr;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &context);
         struct http_transfer *transfer = (void *)context;
         transfer->code = (int)message->data.result;
@@ -247,5 +248,5 @@ void http_close(struct http_client *client)
     http_transfer_done(&client->own);
     if (client->multi)
         curl_multi_cleanup(client->multi);
-    client->multi = NULL;
+    client->multi = nullptr;
 }

@@ -28,7 +28,7 @@ struct http_transfer {
 };
 
 struct http_client {
-    /* The caller sets these fields. Each may be NULL. */
+    /* The caller sets these fields. Each may be nullptr. */
     const char *socket;  /* a unix socket for all requests */
     const char *ca_file; /* replaces the system's CA certificates */
 
@@ -39,9 +39,9 @@ struct http_client {
 
 struct http_call {
     const char *method, *url;
-    const char *bearer;       /* a token, or NULL */
-    const char *content_type; /* NULL without a body */
-    const char *header[2];    /* further lines such as "Name: value", or NULL */
+    const char *bearer;       /* a token, or nullptr */
+    const char *content_type; /* nullptr without a body */
+    const char *header[2];    /* further lines such as "Name: value", or nullptr */
     struct bytes body;
     size_t answer_bytes_max; /* 0 means HTTP_ANSWER_BYTES_MAX */
     uint32_t timeout_s;      /* 0 means HTTP_TIMEOUT_S */
@@ -77,7 +77,7 @@ void http_close(struct http_client *client);
 /* Frees a transfer that is not under way. */
 void http_transfer_done(struct http_transfer *transfer);
 
-/* Returns why http_send would refuse this URL, or NULL. It makes no DNS lookup. */
+/* Returns why http_send would refuse this URL, or nullptr. It makes no DNS lookup. */
 const char *http_url_fault(const char *url, bool through_socket);
 /* Writes a text with percent escapes, for a path segment, a query or a form. */
 void http_put_escaped(struct writer *out, struct bytes text);

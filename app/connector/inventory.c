@@ -152,7 +152,7 @@ bool inventory_add(struct records *records, struct bytes resource)
     struct writer texts = writer_of(buffer, sizeof buffer);
     struct record_input input = {.kind = ref_type(ref) == ITEM_USER ? RECORD_USER : RECORD_GROUP,
                                  .key = pick_text(value[KEY], &texts)};
-    const struct record_item *last = records->count ? &records->at[records->count - 1] : NULL;
+    const struct record_item *last = records->count ? &records->at[records->count - 1] : nullptr;
     if (ref == 0 ||
         (last && (last->kind == input.kind ? last->id >= ref_id(ref) : input.kind == RECORD_USER)))
         return false;

@@ -44,12 +44,12 @@ static const struct memo_group *find_group(const struct memo_hashes *hashes, uin
         if (hashes->group[i].name == name)
             return &hashes->group[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static void add_group(struct memo_hashes *hashes, struct memo_group group)
 {
-    if (hashes->groups < MEMO_GROUPS_MAX && find_group(hashes, group.name) == NULL)
+    if (hashes->groups < MEMO_GROUPS_MAX && find_group(hashes, group.name) == nullptr)
         hashes->group[hashes->groups++] = group;
 }
 
@@ -61,15 +61,15 @@ void memo_note_group(struct source_memo *memo, const char *name, const char *key
 bool memo_keep_group(struct source_memo *memo, const char *name)
 {
     const struct memo_group *stored = find_group(&memo->stored, hash_text(0, name));
-    if (stored != NULL)
+    if (stored != nullptr)
         add_group(&memo->seen, *stored);
-    return stored != NULL;
+    return stored != nullptr;
 }
 
 bool memo_is_group(const struct source_memo *memo, const char *name, const char *key)
 {
     const struct memo_group *stored = find_group(&memo->stored, hash_text(0, name));
-    return stored != NULL && stored->key == hash_text(0, key);
+    return stored != nullptr && stored->key == hash_text(0, key);
 }
 
 void memo_init(struct source_memo *memo, struct bytes text)

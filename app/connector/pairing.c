@@ -60,13 +60,13 @@ static struct name_slot *name_of(struct pairer *p, const struct record_item *rec
                    record->field[RECORD_NAME]);
 }
 
-/* Returns the slot of a user's main email, or NULL. */
+/* Returns the slot of a user's main email, or nullptr. */
 static struct name_slot *email_of(struct pairer *p, const struct record_item *record)
 {
     const char *email = record->field[record->field[RECORD_EMAIL][0] ? RECORD_EMAIL : RECORD_NAME];
     struct bytes text = bytes_of_text(email);
     bool valid = record->kind == RECORD_USER && user_email_valid(text) && !guest_is_name(text);
-    return valid ? slot_of(p, SPACE_EMAIL, email) : NULL;
+    return valid ? slot_of(p, SPACE_EMAIL, email) : nullptr;
 }
 
 static bool is_claimable(const struct record_item *record)
@@ -114,7 +114,7 @@ static void claim_by_name(struct pairer *p, uint32_t wanted)
 {
     const struct record_item *record = &p->source->at[wanted];
     const struct name_slot *slot = name_of(p, record);
-    const struct name_slot *email = record->lacks_login ? email_of(p, record) : NULL;
+    const struct name_slot *email = record->lacks_login ? email_of(p, record) : nullptr;
     if (email && email->entries > 1)
         return;
     if (slot->entries == 1)
@@ -151,7 +151,7 @@ static void claim_if_disabled(struct pairer *p, uint32_t wanted)
         return;
     uint32_t stored = find_by_name(p, record);
     struct name_slot *email =
-        is_unclaimed(p, stored) ? email_of(p, &p->directory->at[stored]) : NULL;
+        is_unclaimed(p, stored) ? email_of(p, &p->directory->at[stored]) : nullptr;
     if (email && email->has_rival && is_named_by_email(&p->directory->at[stored]))
         email->entries++;
     else
@@ -227,7 +227,7 @@ static void claim_all(struct pairer *p)
     visit_unpaired(p, claim_if_disabled);
     for (uint32_t i = 0; i < p->directory->count; i++) {
         const struct record_item *record = &p->directory->at[i];
-        struct name_slot *slot = is_claimable(record) ? email_of(p, record) : NULL;
+        struct name_slot *slot = is_claimable(record) ? email_of(p, record) : nullptr;
         /*
          * Index the email even if the user is already paired by name. If the write of that user's
          * externalId fails, the server would match a POST of another person with this email to the

@@ -71,7 +71,7 @@ static const char *copy(struct records *records, struct bytes text)
     struct record_chunk *chunk = records->chunk;
     if (!chunk || text.len >= sizeof chunk->text - chunk->used) {
         bool full = records->text_bytes >= RECORDS_TEXT_BYTES_MAX;
-        chunk = full ? NULL : malloc(sizeof *chunk);
+        chunk = full ? nullptr : malloc(sizeof *chunk);
         if (!chunk) {
             records->fault = full ? "it has over 256 MiB of text" : no_memory;
             return "";
@@ -112,7 +112,7 @@ static void grow(struct records *records)
 {
     uint32_t capacity = records->capacity ? 4 * records->capacity : 16;
     uint32_t *slot = calloc(2 * (size_t)capacity, sizeof *slot);
-    struct record_item *at = slot ? realloc(records->at, capacity * sizeof *at) : NULL;
+    struct record_item *at = slot ? realloc(records->at, capacity * sizeof *at) : nullptr;
     if (!at) {
         free(slot);
         records->fault = no_memory;

@@ -23,7 +23,7 @@ static void add_held(struct writer *out, const struct run_observer *observer,
         uint8_t buffer[48];
         struct writer item = writer_of(buffer, sizeof buffer);
         doubt_put_item(&item, plan->directory, i);
-        json_add_string(out, NULL, writer_bytes(&item));
+        json_add_string(out, nullptr, writer_bytes(&item));
         listed++;
     }
     json_end(out, ']');
@@ -48,7 +48,7 @@ int report_hold(struct connector_run *run, const struct doubt *doubt,
 {
     uint8_t buffer[REPORT_BYTES_MAX];
     struct writer out = writer_of(buffer, sizeof buffer);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_bool(&out, "interim", true);
     json_add_string_or_null(&out, "error", bytes_of_text(doubt->suspicion.text));
     add_held(&out, run->options->observer, doubt, plan);
@@ -75,7 +75,7 @@ int report_result(const struct connector_run *run, struct error_text *ret_error)
               run->refusals.text);
     uint8_t buffer[REPORT_BYTES_MAX];
     struct writer out = writer_of(buffer, sizeof buffer);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_string_or_null(&out, "error", bytes_of_text(error.text));
     /*
      * An incomplete run reports 0 users and 0 groups. The server takes that to mean that nothing

@@ -30,15 +30,15 @@ static void add_text(struct writer *out, const char *name, const char *text)
 static void add_schema(struct writer *out, const char *first, const char *second)
 {
     json_begin(out, "schemas", '[');
-    add_text(out, NULL, first);
-    add_text(out, NULL, second);
+    add_text(out, nullptr, first);
+    add_text(out, nullptr, second);
     json_end(out, ']');
 }
 
 static void add_emails(struct writer *out, const char *name, const char *email)
 {
     json_begin(out, name, '[');
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     add_text(out, "value", email);
     add_text(out, "type", "work");
     json_add_bool(out, "primary", true);
@@ -81,7 +81,7 @@ static void add_resource(struct writer *out, const struct record_item *record)
 
 static void begin_operation(struct writer *out, const char *op, const char *path)
 {
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     add_text(out, "op", op);
     add_text(out, "path", path);
 }
@@ -120,7 +120,7 @@ static void change_members(struct writer *out, const struct plan_step *step)
         uint8_t buffer[32];
         struct writer id = writer_of(buffer, sizeof buffer);
         step_put_id(&id, step->member[i]);
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         json_add_string(out, "value", writer_bytes(&id));
         json_end(out, '}');
     }
@@ -132,7 +132,7 @@ static void add_closing_mark(struct writer *out)
 {
     begin_operation(out, "add", "entitlements");
     json_begin(out, "value", '[');
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     add_text(out, "value", STEP_CLOSING_MARK);
     json_end(out, '}');
     json_end(out, ']');
@@ -202,7 +202,7 @@ void step_to_request(const struct plan_step *step, struct step_request *ret_requ
     struct writer out = writer_of(ret_request->memory, sizeof ret_request->memory);
     ret_request->method = creates ? "POST" : step->verb == STEP_DELETE ? "DELETE" : "PATCH";
     if (step->verb != STEP_DELETE) {
-        json_begin(&out, NULL, '{');
+        json_begin(&out, nullptr, '{');
         if (creates)
             add_resource(&out, step->subject.record);
         else

@@ -37,7 +37,7 @@ const char *target_fault(const struct scim_target *target)
         return "it must have at most 1,024 bytes";
     if (base_len(target->url) == 0 || strpbrk(target->url, "?#"))
         return "it must be the directory's SCIM URL, which ends with /scim/v2";
-    return http_url_fault(target->url, target->http.socket != NULL);
+    return http_url_fault(target->url, target->http.socket != nullptr);
 }
 
 static void begin_try(struct scim_target *target, struct target_request *request)
@@ -105,7 +105,7 @@ static int prepare(const struct scim_target *target, struct target_request *requ
     *call = (struct http_call){.method = method,
                                .url = request->url,
                                .bearer = target->token,
-                               .content_type = body.len > 0 ? "application/json" : NULL,
+                               .content_type = body.len > 0 ? "application/json" : nullptr,
                                .body = body,
                                .answer_bytes_max = ANSWER_BYTES_MAX};
     if (strcmp(method, "GET") != 0) {
@@ -116,7 +116,7 @@ static int prepare(const struct scim_target *target, struct target_request *requ
                  "Idempotency-Key: \"%016" PRIx64 "%016" PRIx64 "\"", random[0], random[1]);
         snprintf(request->run, sizeof request->run, "Rollcall-Run: %" PRIu64, target->run);
         call->header[0] = request->key;
-        call->header[1] = bytes_begin(bytes_of_text(path), "/scim/") ? request->run : NULL;
+        call->header[1] = bytes_begin(bytes_of_text(path), "/scim/") ? request->run : nullptr;
     } else if (target->is_preview) {
         call->header[0] = "User-Agent: rollcall-connector/" ROLLCALL_VERSION " (preview)";
     }

@@ -39,7 +39,7 @@ struct scim_target {
     struct target_request *started; /* private: a list of the requests that were not yet awaited */
 };
 
-/* Returns why the URL cannot be used, or NULL. */
+/* Returns why the URL cannot be used, or nullptr. */
 const char *target_fault(const struct scim_target *target);
 
 /*

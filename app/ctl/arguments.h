@@ -62,7 +62,8 @@ enum option_row {
 
 #define BIT(row) (UINT64_C(1) << (row))
 
-/* If an option's meaning depends on the command, its `help` is NULL and commands.c has the text. */
+/* If an option's meaning depends on the command, its `help` is nullptr and commands.c has the text.
+ */
 extern const struct setting ctl_options[CTL_OPTIONS];
 
 #endif

@@ -12,7 +12,7 @@
 #include "raft/node/backup.h"
 
 /*
- * Loads a backup into a fresh state. The path `-` is standard input, and `progress` may be NULL.
+ * Loads a backup into a fresh state. The path `-` is standard input, and `progress` may be nullptr.
  * The reader is done afterwards, and has the head, or after any error the text. -EBADMSG means that
  * the backup is cut or damaged.
  */

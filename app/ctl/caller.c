@@ -79,7 +79,7 @@ int caller_ask(struct caller *caller, struct call call, enum call_kind kind,
         return result == -EAGAIN ? -ETIMEDOUT : result;
     if (call.kind == CALL_REFUSED) {
         const char *reason = call_reason_text(call.refused.reason);
-        caller->why = reason != NULL ? reason : "the node refuses";
+        caller->why = reason != nullptr ? reason : "the node refuses";
         return -ECANCELED;
     }
     if (call.kind != kind) {
@@ -184,7 +184,7 @@ struct scope caller_scope(const char *directory)
 
 const char *caller_text(const struct caller *caller, int error)
 {
-    if (caller->why != NULL)
+    if (caller->why != nullptr)
         return caller->why;
     return error == -ETIMEDOUT ? "the node does not answer" : target_text(error);
 }

@@ -383,16 +383,16 @@ const struct ctl_command ctl_commands[] = {
      .summary = "copy a log of release f6ed74a into today's format",
      .details = "`deploy/node migrate` calls it.",
      .example = "wal wal.new"},
-    {.run = NULL},
+    {.run = nullptr},
 };
 
 const struct ctl_command *ctl_find_command(int count, char **words)
 {
-    const struct ctl_command *found = NULL;
-    for (const struct ctl_command *command = ctl_commands; command->run != NULL; command++) {
+    const struct ctl_command *found = nullptr;
+    for (const struct ctl_command *command = ctl_commands; command->run != nullptr; command++) {
         if (count == 0 || strcmp(words[0], command->words[0]) != 0)
             continue;
-        if (command->words[1] == NULL)
+        if (command->words[1] == nullptr)
             found = command;
         else if (count > 1 && strcmp(words[1], command->words[1]) == 0)
             return command;

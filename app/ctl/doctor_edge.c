@@ -23,7 +23,7 @@ static bool find_edge(const char *node_socket, char path[static PATH_MAX])
         return true;
     }
     const char *slash = strrchr(node_socket, '/');
-    int folder_len = slash != NULL ? (int)(slash + 1 - node_socket) : 0;
+    int folder_len = slash != nullptr ? (int)(slash + 1 - node_socket) : 0;
     snprintf(path, PATH_MAX, "%.*snginx.conf", folder_len, node_socket);
     bool has_nginx = access(path, F_OK) == 0;
     snprintf(path, PATH_MAX, "%.*sfront.sock", folder_len, node_socket);
@@ -38,7 +38,7 @@ static long ask_status(int fd, char answer[static ANSWER_BYTES])
     if (send(fd, request, sizeof(request) - 1, MSG_NOSIGNAL) != (ssize_t)sizeof(request) - 1 ||
         recv(fd, answer, ANSWER_BYTES - 1, MSG_WAITALL) < (ssize_t)strlen("HTTP/1.1 200"))
         return 0;
-    return strtol(answer + strlen("HTTP/1.1 "), NULL, 10);
+    return strtol(answer + strlen("HTTP/1.1 "), nullptr, 10);
 }
 
 enum doctor_edge doctor_ask_edge(const char *node_socket)
@@ -57,7 +57,8 @@ enum doctor_edge doctor_ask_edge(const char *node_socket)
     case 403:
         return DOCTOR_EDGE_WITHOUT_TOKENS;
     case 401:
-        return strstr(answer, CLOSED_WORDS) != NULL ? DOCTOR_EDGE_CLOSED : DOCTOR_EDGE_WITH_TOKENS;
+        return strstr(answer, CLOSED_WORDS) != nullptr ? DOCTOR_EDGE_CLOSED
+                                                       : DOCTOR_EDGE_WITH_TOKENS;
     default:
         return status >= 500 ? DOCTOR_EDGE_NO_WORKER : DOCTOR_EDGE_UNKNOWN;
     }

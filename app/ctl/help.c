@@ -53,10 +53,10 @@ static void print_description(int column, const char *text)
     print_wrapped(column + 2 > TEXT_COLUMN ? SCREEN_COLUMNS : column, TEXT_COLUMN, text);
 }
 
-/* Prints a blank and the text, unless that is NULL. Returns the number of columns. */
+/* Prints a blank and the text, unless that is nullptr. Returns the number of columns. */
 static int print_optional(const char *text)
 {
-    return text != NULL ? printf(" %s", text) : 0;
+    return text != nullptr ? printf(" %s", text) : 0;
 }
 
 static int print_name(const char *before, const struct ctl_command *command)
@@ -69,17 +69,17 @@ static void print_option(const struct ctl_command *command, enum option_row row)
 {
     const struct setting *option = &ctl_options[row];
     const char *text = option->help;
-    for (size_t i = 0; text == NULL && i < ARRAY_LEN(command->option_help); i++) {
+    for (size_t i = 0; text == nullptr && i < ARRAY_LEN(command->option_help); i++) {
         if (command->option_help[i].row == row)
             text = command->option_help[i].text;
     }
-    assert(text != NULL);
+    assert(text != nullptr);
     int column = printf("  --%s", option->option);
     print_description(column + print_optional(option->argument), text);
-    if (option->help == NULL || option->standard == NULL || option->standard[0] == '\0')
+    if (option->help == nullptr || option->standard == nullptr || option->standard[0] == '\0')
         return;
     printf("%*s(", TEXT_COLUMN, "");
-    if (option->environment != NULL)
+    if (option->environment != nullptr)
         printf("%s, ", option->environment);
     printf("default \"%s\")\n", option->standard);
 }
@@ -95,7 +95,7 @@ static void print_command(const struct ctl_command *command)
     printf("%s\n\n", command->takes != 0 ? " [OPTION]…" : "");
 
     int column = printf("%c%s.", toupper((unsigned char)command->summary[0]), command->summary + 1);
-    print_wrapped(column, 0, command->details != NULL ? command->details : "");
+    print_wrapped(column, 0, command->details != nullptr ? command->details : "");
 
     uint64_t accepted = command->needs | command->takes;
     if (accepted != 0)
@@ -109,20 +109,20 @@ static void print_command(const struct ctl_command *command)
     putchar('\n');
 }
 
-/* Returns NULL if there is no such group. */
+/* Returns nullptr if there is no such group. */
 static const char *group_summary(const char *name)
 {
     for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
         if (strcmp(groups[i].name, name) == 0)
             return groups[i].summary;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void print_group(const char *name)
 {
     printf("usage: rollcallctl %s COMMAND [OPTION]…\n\n", name);
-    for (const struct ctl_command *command = ctl_commands; command->run != NULL; command++) {
+    for (const struct ctl_command *command = ctl_commands; command->run != nullptr; command++) {
         if (strcmp(command->words[0], name) == 0)
             print_description(print_name("  ", command), command->summary);
     }
@@ -134,9 +134,9 @@ static void print_overview(void)
     puts("rollcallctl: sets up and manages hosts and nodes of a replicated user directory\n\n"
          "usage: rollcallctl COMMAND [OPTION]…\n");
     const char *previous = "";
-    for (const struct ctl_command *command = ctl_commands; command->run != NULL; command++) {
+    for (const struct ctl_command *command = ctl_commands; command->run != nullptr; command++) {
         const char *name = command->words[0], *group = group_summary(name);
-        if (group == NULL)
+        if (group == nullptr)
             print_description(print_name("  ", command), command->summary);
         else if (strcmp(name, previous) != 0)
             print_description(printf("  %s ...", name), group);
@@ -153,7 +153,7 @@ static void print_all(void)
     print_overview();
     putchar('\n');
     print_wrapped(0, 0, exit_codes);
-    for (const struct ctl_command *command = ctl_commands; command->run != NULL; command++) {
+    for (const struct ctl_command *command = ctl_commands; command->run != nullptr; command++) {
         putchar('\n');
         print_command(command);
     }
@@ -164,9 +164,9 @@ bool ctl_help(int count, char **words)
     const struct ctl_command *command = ctl_find_command(count, words);
     if (count == 0)
         print_overview();
-    else if (command != NULL)
+    else if (command != nullptr)
         print_command(command);
-    else if (count == 1 && group_summary(words[0]) != NULL)
+    else if (count == 1 && group_summary(words[0]) != nullptr)
         print_group(words[0]);
     else if (count == 1 && strcmp(words[0], "all") == 0)
         print_all();

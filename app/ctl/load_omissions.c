@@ -171,12 +171,12 @@ static int read_records(struct omitter *o, struct caller *caller)
 /* A directory that was frozen for a move has not changed since its backup. */
 static void warn_of_missing_records(const struct omitter *o)
 {
-    const char *why = NULL;
+    const char *why = nullptr;
     if (o->history != HISTORY_OWN)
         why = "this cluster's audit log has no record of the directory";
     else if (clock_wall_ms() > o->made_ms + AUDIT_AGE_MS)
         why = "the backup is older than the audit log's records";
-    if (why != NULL && o->directory->frozen == 0)
+    if (why != nullptr && o->directory->frozen == 0)
         log_event("load_unchecked",
                   "text=\"%s, so repeat the revocations and erasures since the backup yourself\"",
                   why);
@@ -197,5 +197,5 @@ const char *load_omissions_apply(struct state *state, const struct state_view *s
     if (result != 0)
         return caller_text(&caller, result);
     warn_of_missing_records(&o);
-    return NULL;
+    return nullptr;
 }

@@ -13,7 +13,7 @@
 /*
  * Removes these tokens and users from `state`, and logs each. `saved` is a pin of the state from
  * before the call, to which `directory` belongs. `made_ms` is when the backup was made. Returns
- * NULL, or the reason why the directory must not be loaded.
+ * nullptr, or the reason why the directory must not be loaded.
  */
 const char *load_omissions_apply(struct state *state, const struct state_view *saved,
                                  const struct directory_row *directory, uint64_t made_ms,

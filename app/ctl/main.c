@@ -17,11 +17,11 @@ static enum ctl_exit refuse(const char *dashes, const char *what, const char *te
     return ctl_report(CTL_USAGE, "%s%s %s; see --help", dashes, redact(what).text, text);
 }
 
-/* Where the word after this one begins; NULL: there is none. */
+/* Where the word after this one begins; nullptr: there is none. */
 static const char *next_word(const char *word)
 {
     const char *blank = strchr(word, ' ');
-    return blank != NULL ? blank + 1 : NULL;
+    return blank != nullptr ? blank + 1 : nullptr;
 }
 
 /* An option that the command does not take, or misses. */
@@ -50,8 +50,8 @@ static enum ctl_exit refuse_command(int count, char **words)
 {
     char text[256] = "needs one of:";
     const char *comma = "";
-    for (const struct ctl_command *command = ctl_commands; command->run != NULL; command++) {
-        if (command->words[1] == NULL || strcmp(command->words[0], words[0]) != 0)
+    for (const struct ctl_command *command = ctl_commands; command->run != nullptr; command++) {
+        if (command->words[1] == nullptr || strcmp(command->words[0], words[0]) != 0)
             continue;
         size_t len = strlen(text);
         snprintf(text + len, sizeof(text) - len, "%s %s", comma, command->words[1]);
@@ -70,14 +70,14 @@ static enum ctl_exit run(int count, char **words, struct ctl_arguments *argument
     if (count == 0)
         return refuse("", "COMMAND", "is missing");
     const struct ctl_command *command = ctl_find_command(count, words);
-    if (command == NULL)
+    if (command == nullptr)
         return refuse_command(count, words);
-    int len = command->words[1] != NULL ? 2 : 1;
+    int len = command->words[1] != nullptr ? 2 : 1;
     const char *wanted = command->arguments;
-    bool takes_many = wanted != NULL && strstr(wanted, "...") != NULL;
+    bool takes_many = wanted != nullptr && strstr(wanted, "...") != nullptr;
     arguments->paths = words + len;
     arguments->path_count = (size_t)(count - len);
-    for (uint32_t word = 0; wanted != NULL; wanted = next_word(wanted), word++) {
+    for (uint32_t word = 0; wanted != nullptr; wanted = next_word(wanted), word++) {
         if (len == count)
             return refuse("", wanted, "is missing");
         arguments->word[word] = words[len++];
@@ -105,7 +105,7 @@ static const struct settings settings = {
 
 int main(int argc, char **argv)
 {
-    struct ctl_arguments arguments = {.path = NULL};
+    struct ctl_arguments arguments = {.path = nullptr};
     uint64_t given;
     streams_open();
     umask(077);

@@ -114,14 +114,14 @@ static enum ctl_exit have_written(struct talk *talk, const struct change *change
 
 /* --- the members ------------------------------------------------------------------------------ */
 
-/* Returns the member of the last answer that has this id, or NULL. */
+/* Returns the member of the last answer that has this id, or nullptr. */
 static const struct change_member *find(const struct talk *talk, uint64_t id)
 {
     for (uint32_t i = 0; i < talk->members; i++) {
         if (talk->member[i].id == id)
             return &talk->member[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *role_of(const struct change_member *member)
@@ -134,7 +134,7 @@ static const char *role_of(const struct change_member *member)
 static const char *state_of(const struct change_member *member)
 {
     const char *text = change_state_text(member->state);
-    return text != NULL ? text : "unknown";
+    return text != nullptr ? text : "unknown";
 }
 
 static uint64_t lag_of(const struct talk *talk, const struct change_member *member)
@@ -196,7 +196,7 @@ static void print_json(const struct talk *talk)
 {
     static uint8_t store[64 << 10];
     struct writer out = writer_of(store, sizeof(store));
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     if (talk->said.leader != 0)
         json_add_u64(&out, "leader", talk->said.leader);
     else
@@ -207,7 +207,7 @@ static void print_json(const struct talk *talk)
     json_begin(&out, "members", '[');
     for (uint32_t i = 0; i < talk->members; i++) {
         const struct change_member *member = &talk->member[i];
-        json_begin(&out, NULL, '{');
+        json_begin(&out, nullptr, '{');
         json_add_u64(&out, "id", member->id);
         json_add_string(&out, "address", member->address);
         json_add_string(&out, "role", bytes_of_text(role_of(member)));
@@ -260,7 +260,7 @@ static void show_progress(const struct talk *talk, const struct change *change, 
 {
     const struct change_member *member = find(talk, change->id);
     uint64_t now_ms = clock_ms();
-    if (!isatty(STDERR_FILENO) || now_ms - *seen_ms < 1000 || member == NULL)
+    if (!isatty(STDERR_FILENO) || now_ms - *seen_ms < 1000 || member == nullptr)
         return;
     uint64_t left = lag_of(talk, member);
     uint64_t rate = *lag > left ? (*lag - left) * 1000 / (now_ms - *seen_ms) : 0;
@@ -274,20 +274,20 @@ static void show_progress(const struct talk *talk, const struct change *change, 
 static bool is_done(const struct talk *talk, const struct change *change)
 {
     const struct change_member *member = find(talk, change->id);
-    bool votes = member != NULL && member->state == CHANGE_VOTER;
+    bool votes = member != nullptr && member->state == CHANGE_VOTER;
     if (talk->said.outcome != CHANGE_DONE)
         return false;
     switch ((enum change_kind)change->kind) {
     case CHANGE_ADD:
-        return change->learner ? member != NULL && member->state == CHANGE_READY : votes;
+        return change->learner ? member != nullptr && member->state == CHANGE_READY : votes;
     case CHANGE_REPLACE:
-        return votes && find(talk, change->replaced) == NULL;
+        return votes && find(talk, change->replaced) == nullptr;
     case CHANGE_REMOVE:
-        return member == NULL;
+        return member == nullptr;
     case CHANGE_PROMOTE:
         return votes;
     case CHANGE_DEMOTE:
-        return member != NULL && !votes;
+        return member != nullptr && !votes;
     case CHANGE_LIST:
     case CHANGE_ADDRESS:
     case CHANGE_LEAD:
@@ -308,7 +308,7 @@ static bool is_given_up(const struct talk *talk, const struct change *change)
         return false;
     if (!replaces && change->kind != CHANGE_ADD && change->kind != CHANGE_PROMOTE)
         return false;
-    if (member == NULL || member->state == CHANGE_LEAVING)
+    if (member == nullptr || member->state == CHANGE_LEAVING)
         return true;
     return replaces && member->state != CHANGE_VOTER && member->replaces != change->replaced;
 }
@@ -356,18 +356,18 @@ static bool read_address(const char *text, struct bytes *ret_address)
     const char *why = address_read(text, host, &port) != 0
                           ? "expected ADDR:PORT, [ADDR]:PORT or NAME:PORT"
                       : address_is_any(host) ? "no other node can call it"
-                                             : NULL;
-    if (why != NULL)
+                                             : nullptr;
+    if (why != nullptr)
         message_error("rollcallctl: \"%s\" is not the address of a node: %s\n", redact(text).text,
                       why);
-    return why == NULL;
+    return why == nullptr;
 }
 
 /* Says what a change that is committed still waits for, if that is the start of a new node. */
 static void print_awaited(const struct talk *talk, const struct change *change)
 {
     const struct change_member *member = find(talk, change->id);
-    if (member == NULL || member->state != CHANGE_INVITED)
+    if (member == nullptr || member->state != CHANGE_INVITED)
         return;
     message_error(
         "rollcallctl: not finished: node %" PRIu64 " has not yet joined from %.*s. Start it there "
@@ -393,7 +393,7 @@ static enum ctl_exit change_one(const struct ctl_arguments *arguments, enum chan
 {
     struct change change = {.kind = (uint8_t)kind, .learner = arguments->learner};
     return read_id(arguments->word[0], &change.id) &&
-                   (address == NULL || read_address(address, &change.address))
+                   (address == nullptr || read_address(address, &change.address))
                ? change_members(arguments, change)
                : CTL_USAGE;
 }
@@ -415,17 +415,17 @@ enum ctl_exit ctl_member_replace(const struct ctl_arguments *arguments)
 
 enum ctl_exit ctl_member_remove(const struct ctl_arguments *arguments)
 {
-    return change_one(arguments, CHANGE_REMOVE, NULL);
+    return change_one(arguments, CHANGE_REMOVE, nullptr);
 }
 
 enum ctl_exit ctl_member_promote(const struct ctl_arguments *arguments)
 {
-    return change_one(arguments, CHANGE_PROMOTE, NULL);
+    return change_one(arguments, CHANGE_PROMOTE, nullptr);
 }
 
 enum ctl_exit ctl_member_demote(const struct ctl_arguments *arguments)
 {
-    return change_one(arguments, CHANGE_DEMOTE, NULL);
+    return change_one(arguments, CHANGE_DEMOTE, nullptr);
 }
 
 enum ctl_exit ctl_member_address(const struct ctl_arguments *arguments)
@@ -444,7 +444,7 @@ enum ctl_exit ctl_lead(const struct ctl_arguments *arguments)
     if (result != 0)
         return failed(&talk, result);
     const struct change_member *member = find(&talk, change.id);
-    if (member == NULL || !member->draining || !member->reachable)
+    if (member == nullptr || !member->draining || !member->reachable)
         return change_members(arguments, change);
     return ctl_report(CTL_FAILED,
                       "refused: node %" PRIu64
@@ -460,16 +460,16 @@ enum ctl_exit ctl_lead(const struct ctl_arguments *arguments)
 static bool asked_node_votes(const struct talk *talk)
 {
     const struct change_member *self = find(talk, talk->node);
-    return self != NULL && (self->roles & MEMBER_VOTER) != 0;
+    return self != nullptr && (self->roles & MEMBER_VOTER) != 0;
 }
 
-/* Returns why writes need the asked node, by the last list; NULL if they do not. Other drained
+/* Returns why writes need the asked node, by the last list; nullptr if they do not. Other drained
  * voters may stop at any time, so they count as failed. The leader has not counted stuck ones. */
 static const char *why_needed(const struct talk *talk)
 {
     uint32_t stopping = 0, voters = 0, able = 0;
     if (!asked_node_votes(talk))
-        return NULL;
+        return nullptr;
     if (talk->said.outcome != CHANGE_DONE)
         return talk->said.leader == 0 ? "no leader is known" : "the leader does not answer";
     for (uint32_t i = 0; i < talk->members; i++) {
@@ -481,7 +481,7 @@ static const char *why_needed(const struct talk *talk)
         stopping += member->id == talk->node ? !is_stuck(member) : counts && member->draining != 0;
     }
     return talk->said.spare >= stopping && 2 * able > voters
-               ? NULL
+               ? nullptr
                : "the other voting nodes that are up to date and not drained are not a majority";
 }
 
@@ -495,7 +495,7 @@ static enum ctl_exit check_spare(struct talk *talk, int lists)
         if (result != 0)
             return failed(talk, result);
         why = why_needed(talk);
-        if (why == NULL)
+        if (why == nullptr)
             return CTL_DONE;
     }
     message_error("rollcallctl: refused: %s: writes would stop without this node\n", why);
@@ -527,7 +527,7 @@ enum ctl_exit ctl_drain(const struct ctl_arguments *arguments)
     if (code != CTL_DONE)
         return code;
     const struct change_member *self = find(&talk, talk.node);
-    bool was_drained = self != NULL && self->draining != 0;
+    bool was_drained = self != nullptr && self->draining != 0;
     code = have_written(&talk, &(struct change){.kind = CHANGE_DRAIN});
     bool votes = code == CTL_DONE && asked_node_votes(&talk);
     if (votes)

@@ -28,7 +28,7 @@ const char *ctl_format_time(uint64_t time_ms, char text[static CTL_TIME_BYTES])
 {
     time_t seconds = (time_t)(time_ms / 1000);
     struct tm utc;
-    if (time_ms == 0 || gmtime_r(&seconds, &utc) == NULL ||
+    if (time_ms == 0 || gmtime_r(&seconds, &utc) == nullptr ||
         strftime(text, CTL_TIME_BYTES, "%FT%TZ", &utc) == 0)
         snprintf(text, CTL_TIME_BYTES, "unknown");
     return text;

@@ -10,7 +10,7 @@
 
 static const char *text_or_none(const char *text)
 {
-    return text != NULL ? text : "none";
+    return text != nullptr ? text : "none";
 }
 
 static void print_status(const struct call_status_response *is)
@@ -40,7 +40,7 @@ static void print_json(const struct call_status_response *is)
 {
     static uint8_t store[64 << 10];
     struct writer out = writer_of(store, sizeof(store));
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_u64(&out, "node", is->node);
     json_add_string(&out, "cluster", is->cluster);
     json_add_bool(&out, "ready", is->ready != 0);
@@ -65,7 +65,7 @@ static void print_json(const struct call_status_response *is)
     json_begin(&out, "members", '[');
     for (struct reader members = reader_of(is->members); reader_left(&members) > 0;) {
         struct call_member member = call_member_read(&members);
-        json_begin(&out, NULL, '{');
+        json_begin(&out, nullptr, '{');
         json_add_u64(&out, "id", member.id);
         json_add_string(&out, "address", member.address);
         json_add_bool(&out, "voter", member.voter != 0);

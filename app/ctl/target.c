@@ -121,8 +121,8 @@ int target_put(const char *path, struct bytes bytes, mode_t mode, const char *gr
     int result = target_open(&target, path);
     if (result != 0)
         return result;
-    const struct group *owner = group != NULL && geteuid() == 0 ? getgrnam(group) : NULL;
-    if ((owner != NULL && fchown(target.file, 0, owner->gr_gid) != 0) ||
+    const struct group *owner = group != nullptr && geteuid() == 0 ? getgrnam(group) : nullptr;
+    if ((owner != nullptr && fchown(target.file, 0, owner->gr_gid) != 0) ||
         fchmod(target.file, mode) != 0)
         return target_finish(&target, -errno);
     return target_finish(&target, target_write(&target, bytes));

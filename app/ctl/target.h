@@ -30,7 +30,7 @@ int target_write(void *context, struct bytes bytes);
 [[nodiscard]] int target_finish(struct target *target, int result);
 
 /* All at once: a file of these bytes, and who may read it. Root gives it to `group`, if there is
- * one of this name; NULL: to its own. −errno. */
+ * one of this name; nullptr: to its own. −errno. */
 [[nodiscard]] int target_put(const char *path, struct bytes bytes, mode_t mode, const char *group);
 
 #endif

@@ -52,7 +52,7 @@ static void release(struct attempt *a)
 
 void attempt_cancel_all(struct receiver *receiver)
 {
-    for (struct attempt *a = LIST_FIRST(&receiver->attempts), *next; a != NULL; a = next) {
+    for (struct attempt *a = LIST_FIRST(&receiver->attempts), *next; a != nullptr; a = next) {
         next = LIST_NEXT(a, link);
         release(a);
     }
@@ -80,7 +80,7 @@ static struct bytes mask(struct bytes text, struct bytes headers, uint8_t *buffe
     put_raw(&copy, text);
     for (struct webhook_header header; webhook_header_next(&headers, &header);)
         for (size_t i = 0; i + MASK_BYTES <= writer_len(&copy); i++)
-            if (memmem(header.value.at, header.value.len, text.at + i, MASK_BYTES) != NULL)
+            if (memmem(header.value.at, header.value.len, text.at + i, MASK_BYTES) != nullptr)
                 memset(buffer + i, '*', MASK_BYTES);
     return writer_bytes(&copy);
 }
@@ -178,11 +178,11 @@ static bool post_signed(struct attempt *a, struct bytes body)
     a->post.is_fresh = a->lane->failure.sequence != 0 && a->lane->failure.status == 0 &&
                        (a->lane->failure.type < SYNC_PAGE || a->outcome.sync_type != 0);
     const char *headers[3 + WEBHOOK_HEADERS_MAX + 1] = {id, timestamp, signature};
-    char lines[WEBHOOK_HEADERS_BYTES_MAX + 1], *rest = NULL;
+    char lines[WEBHOOK_HEADERS_BYTES_MAX + 1], *rest = nullptr;
     snprintf(lines, sizeof(lines), "%.*s", (int)settings->headers.len, settings->headers.at);
     memcpy(a->headers, lines, a->headers_len = strlen(lines));
     for (size_t i = 0; i < WEBHOOK_HEADERS_MAX; i++)
-        headers[3 + i] = strtok_r(i == 0 ? lines : NULL, "\n", &rest);
+        headers[3 + i] = strtok_r(i == 0 ? lines : nullptr, "\n", &rest);
     return post_begin(&a->post, url, headers, body);
 }
 
@@ -211,7 +211,7 @@ static void post_next(struct attempt *a, bool is_sync)
 static void append(struct attempt *a, struct bytes text)
 {
     uint8_t *body = realloc(a->body, a->len + text.len);
-    if (body == NULL)
+    if (body == nullptr)
         abort(); /* After a restart, delivery resumes from the last saved position. */
     memcpy(body + a->len, text.at, text.len);
     a->body = body;
@@ -264,7 +264,7 @@ static bool add_sync(struct attempt *a, struct reader items)
 
 static bool is_sync_next(struct reader in)
 {
-    return sync_type_name(get_event(&in).type) != NULL;
+    return sync_type_name(get_event(&in).type) != nullptr;
 }
 
 /* Adds as many events from the node's answer to the body as fit. Returns false if an event is
@@ -356,7 +356,7 @@ bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane 
 {
     const struct webhook_endpoint *settings = &receiver->settings;
     struct attempt *a = malloc(sizeof(*a));
-    if (a == NULL)
+    if (a == nullptr)
         abort();
     *a = (struct attempt){.all = all,
                           .receiver = receiver,

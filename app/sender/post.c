@@ -32,13 +32,13 @@ static struct {
 
 void post_cancel(struct post *post)
 {
-    if (post->easy != NULL) {
+    if (post->easy != nullptr) {
         (void)curl_multi_remove_handle(client.multi, post->easy);
         curl_easy_cleanup(post->easy);
     }
     curl_slist_free_all(post->headers);
-    post->easy = NULL;
-    post->headers = NULL;
+    post->easy = nullptr;
+    post->headers = nullptr;
 }
 
 /* Replaces each byte that is not part of a UTF-8 character. */
@@ -56,7 +56,7 @@ static struct bytes as_utf8(uint8_t *text, size_t len)
 
 static void finish(CURL *easy, CURLcode code)
 {
-    char *owner = NULL;
+    char *owner = nullptr;
     long status = 0, sent = 0, tunnel = 0;
     (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &owner);
     (void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
@@ -73,7 +73,7 @@ static void finish(CURL *easy, CURLcode code)
         snprintf(post->error, sizeof(post->error),
                  "%s is not a public address; to allow it, list it in ROLLCALL_WEBHOOK_NETWORKS",
                  post->refused);
-    else if (client.options->proxy != NULL && !post->has_socket && sent == 0)
+    else if (client.options->proxy != nullptr && !post->has_socket && sent == 0)
         /* A generic message is used, because the detailed one may quote the proxy's password. */
         snprintf(post->error, sizeof(post->error), "no connection to ROLLCALL_WEBHOOK_PROXY: %s",
                  curl_easy_strerror(code));
@@ -94,7 +94,7 @@ static void act(curl_socket_t fd, int events)
 {
     int count;
     (void)curl_multi_socket_action(client.multi, fd, events, &count);
-    for (const CURLMsg *message; (message = curl_multi_info_read(client.multi, &count)) != NULL;)
+    for (const CURLMsg *message; (message = curl_multi_info_read(client.multi, &count)) != nullptr;)
         if (message->msg == CURLMSG_DONE)
             finish(message->easy_handle, message->data.result);
 }
@@ -135,12 +135,12 @@ static int watch(CURL *easy, curl_socket_t fd, int what, void *context, void *as
     (void)easy;
     (void)context;
     if (what == CURL_POLL_REMOVE) {
-        if (poll != NULL)
+        if (poll != nullptr)
             uv_close((uv_handle_t *)poll, free_handle);
         return 0;
     }
-    if (poll == NULL && ((poll = malloc(sizeof(*poll))) == NULL ||
-                         uv_poll_init_socket(client.loop, poll, fd) != 0)) {
+    if (poll == nullptr && ((poll = malloc(sizeof(*poll))) == nullptr ||
+                            uv_poll_init_socket(client.loop, poll, fd) != 0)) {
         free(poll);
         return 0;
     }
@@ -157,12 +157,13 @@ bool post_open(uv_loop_t *loop, const struct sender_options *options)
     client.loop = loop;
     client.options = options;
     const char *bundle = curl_version_info(CURLVERSION_NOW)->cainfo;
-    if (bundle == NULL || access(SYSTEM_BUNDLE, F_OK) == 0)
+    if (bundle == nullptr || access(SYSTEM_BUNDLE, F_OK) == 0)
         bundle = SYSTEM_BUNDLE;
     client.authorities =
         (struct authorities){.folder = SYSTEM_AUTHORITIES, .bundle = bundle, .own = options->ca};
     return curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK &&
-           uv_timer_init(loop, &client.timer) == 0 && (client.multi = curl_multi_init()) != NULL &&
+           uv_timer_init(loop, &client.timer) == 0 &&
+           (client.multi = curl_multi_init()) != nullptr &&
            curl_multi_setopt(client.multi, CURLMOPT_SOCKETFUNCTION, watch) == CURLM_OK &&
            curl_multi_setopt(client.multi, CURLMOPT_TIMERFUNCTION, set_timer) == CURLM_OK &&
            curl_multi_setopt(client.multi, CURLMOPT_MAXCONNECTS,
@@ -177,11 +178,11 @@ static curl_socket_t open_socket(void *context, curlsocktype purpose, struct cur
 {
     struct post *post = context;
     (void)purpose;
-    if (client.options->proxy != NULL || networks_allow(&client.options->networks, &to->addr)) {
+    if (client.options->proxy != nullptr || networks_allow(&client.options->networks, &to->addr)) {
         post->has_socket = true;
         return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
     }
-    (void)getnameinfo(&to->addr, to->addrlen, post->refused, sizeof(post->refused), NULL, 0,
+    (void)getnameinfo(&to->addr, to->addrlen, post->refused, sizeof(post->refused), nullptr, 0,
                       NI_NUMERICHOST);
     return CURL_SOCKET_BAD;
 }
@@ -198,9 +199,9 @@ static uint64_t read_retry_after_ms(const char *value)
 {
     char *end;
     long long seconds = strtoll(value, &end, 10);
-    time_t date = *end != '\0' ? curl_getdate(value, NULL) : -1;
+    time_t date = *end != '\0' ? curl_getdate(value, nullptr) : -1;
     if (date != -1)
-        seconds = date - time(NULL);
+        seconds = date - time(nullptr);
     return seconds <= 0 ? 0 : 1000 * (uint64_t)(seconds < INT32_MAX ? seconds : INT32_MAX);
 }
 
@@ -211,7 +212,7 @@ static void read_header(struct post *post, long status, const char *line, size_t
         len--;
     snprintf(name, sizeof(name), "%.*s", (int)len, line);
     (void)strsep(&value, ":");
-    if (value == NULL)
+    if (value == nullptr)
         return;
     value += strspn(value, " \t");
     if (strcasecmp(name, "Retry-After") == 0)
@@ -248,8 +249,8 @@ static size_t on_body(const char *data, size_t size, size_t len, void *context)
 static bool add_header(struct post *post, const char *line)
 {
     struct curl_slist *longer = curl_slist_append(post->headers, line);
-    post->headers = longer != NULL ? longer : post->headers;
-    return longer != NULL;
+    post->headers = longer != nullptr ? longer : post->headers;
+    return longer != nullptr;
 }
 
 /* Returns the longest idle time after which a connection is still reused. `client.dead_ms` is when
@@ -276,7 +277,7 @@ static CURLcode on_tls(CURL *easy, void *tls, void *context)
  * callback, so it gets the path of the CA file instead. */
 static bool set_authorities(struct post *post)
 {
-    const char *file = SET(SSL_CTX_FUNCTION, on_tls) ? NULL : client.options->ca;
+    const char *file = SET(SSL_CTX_FUNCTION, on_tls) ? nullptr : client.options->ca;
     return SET(CAINFO, file) && SET(CAPATH, SYSTEM_AUTHORITIES) && SET(PROXY_CAINFO, file) &&
            SET(PROXY_CAPATH, SYSTEM_AUTHORITIES);
 }
@@ -299,9 +300,9 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
     *post = (struct post){
         .on_done = post->on_done, .is_fresh = post->is_fresh, .easy = curl_easy_init()};
     post->kept = writer_of(post->kept_bytes, sizeof(post->kept_bytes));
-    bool good = post->easy != NULL && add_header(post, "Content-Type: application/json") &&
+    bool good = post->easy != nullptr && add_header(post, "Content-Type: application/json") &&
                 add_header(post, "Expect:");
-    for (; good && *headers != NULL; headers++)
+    for (; good && *headers != nullptr; headers++)
         good = add_header(post, *headers);
 #if LIBCURL_VERSION_NUM >= 0x075000
     post->is_connecting = good && SET(PREREQDATA, post) && SET(PREREQFUNCTION, on_connected);
@@ -314,7 +315,7 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
            SET(FRESH_CONNECT, (long)post->is_fresh) && SET(MAXAGE_CONN, idle_max_s()) &&
            SET(NOSIGNAL, 1L) && SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
-           SET(PROXY, options->proxy != NULL ? options->proxy : "") && SET(NOPROXY, "") &&
+           SET(PROXY, options->proxy != nullptr ? options->proxy : "") && SET(NOPROXY, "") &&
            SET(SUPPRESS_CONNECT_HEADERS, 1L) && set_authorities(post) &&
            SET(OPENSOCKETFUNCTION, open_socket) && SET(OPENSOCKETDATA, post) &&
            SET(HEADERFUNCTION, on_header) && SET(HEADERDATA, post) && SET(WRITEFUNCTION, on_body) &&

@@ -39,7 +39,7 @@ struct post {
 /* Initializes libcurl. Call it once, with `options` that last as long as the process. */
 [[nodiscard]] bool post_open(uv_loop_t *loop, const struct sender_options *options);
 
-/* Starts a POST of JSON. `headers` is a NULL-terminated array of extra "Name: value" lines, whose
+/* Starts a POST of JSON. `headers` is a null-terminated array of extra "Name: value" lines, whose
  * values are not empty. The body is borrowed until on_done, which is never called before this
  * function returns. Returns false if there is no memory. */
 [[nodiscard]] bool post_begin(struct post *post, const char *url, const char *const *headers,

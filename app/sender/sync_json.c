@@ -16,7 +16,7 @@ static void change_stage(struct writer *out, unsigned from, unsigned to)
 
 static void put_head(struct writer *out, const struct event *first)
 {
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     json_add_string(out, "type", bytes_of_text(sync_type_name(first->type)));
     if (first->type != SYNC_DIRECTORIES) {
         json_add_string(out, "directory", first->directory);
@@ -31,11 +31,11 @@ static void put_head(struct writer *out, const struct event *first)
 static void put_item(struct writer *out, const struct event *item, unsigned stage)
 {
     if (item->type == SYNC_DIRECTORIES && item->name.len > 0)
-        json_add_string(out, NULL, item->name);
+        json_add_string(out, nullptr, item->name);
     if (item->type != SYNC_PAGE)
         return;
     change_stage(out, stage, (unsigned)item->step.kind);
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     if (item->step.kind == SYNC_MEMBERS) {
         event_json_add_ref(out, "group", item->group);
         event_json_add_ref(out, "member", item->subject.ref);

@@ -11,29 +11,29 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Loads a PEM file into the store. Returns an error message, or NULL on success. */
+/* Loads a PEM file into the store. Returns an error message, or nullptr on success. */
 static const char *load(X509_STORE *store, const char *path)
 {
     if (access(path, R_OK) != 0)
         return strerror(errno);
     bool good = X509_STORE_load_file(store, path) == 1;
     ERR_clear_error();
-    return good ? NULL
+    return good ? nullptr
                 : "expected a file of certificates in PEM; `openssl x509 -inform DER` converts DER";
 }
 
 const char *authorities_fault(const char *path)
 {
     X509_STORE *store = X509_STORE_new();
-    const char *fault = store != NULL ? load(store, path) : strerror(ENOMEM);
+    const char *fault = store != nullptr ? load(store, path) : strerror(ENOMEM);
     X509_STORE_free(store);
     return fault;
 }
 
 static void add_file(X509_STORE *store, const char *path)
 {
-    const char *fault = path != NULL ? load(store, path) : NULL;
-    if (fault != NULL)
+    const char *fault = path != nullptr ? load(store, path) : nullptr;
+    if (fault != nullptr)
         log_event("authorities_unusable", "path=%s text=\"%s\"", path, fault);
 }
 
@@ -41,7 +41,7 @@ static void add_file(X509_STORE *store, const char *path)
 static bool has_changed(const char *path, struct stat *seen)
 {
     struct stat old = *seen;
-    if (path == NULL || stat(path, seen) != 0)
+    if (path == nullptr || stat(path, seen) != 0)
         *seen = (struct stat){0};
     return seen->st_ino != old.st_ino || seen->st_size != old.st_size ||
            seen->st_ctim.tv_sec != old.st_ctim.tv_sec ||
@@ -51,18 +51,18 @@ static bool has_changed(const char *path, struct stat *seen)
 static X509_STORE *current_store(struct authorities *authorities)
 {
     const char *const paths[] = {authorities->folder, authorities->bundle, authorities->own};
-    bool is_stale = authorities->store == NULL;
+    bool is_stale = authorities->store == nullptr;
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
         is_stale |= has_changed(paths[i], &authorities->seen[i]);
     if (!is_stale)
         return authorities->store;
     X509_STORE_free(authorities->store);
     X509_STORE *store = authorities->store = X509_STORE_new();
-    if (store == NULL)
-        return NULL;
+    if (store == nullptr)
+        return nullptr;
     /* As in libcurl, a listed certificate is trusted even if it is no root. */
     (void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-    if (authorities->folder != NULL)
+    if (authorities->folder != nullptr)
         (void)X509_STORE_load_path(store, authorities->folder);
     add_file(store, authorities->bundle);
     add_file(store, authorities->own);
@@ -72,5 +72,5 @@ static X509_STORE *current_store(struct authorities *authorities)
 bool authorities_apply(struct authorities *authorities, void *tls)
 {
     X509_STORE *store = current_store(authorities);
-    return store != NULL && SSL_CTX_set1_verify_cert_store(tls, store) == 1;
+    return store != nullptr && SSL_CTX_set1_verify_cert_store(tls, store) == 1;
 }

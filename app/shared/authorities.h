@@ -8,7 +8,7 @@
 
 struct authorities {
     /* The caller sets these: a folder of hashed certificates, and two PEM files. Each may be
-     * NULL. */
+     * nullptr. */
     const char *folder, *bundle, *own;
 
     /* These are private to authorities.c, and must start zeroed. */
@@ -20,7 +20,8 @@ struct authorities {
  * the files has changed. An unusable file is logged. Returns false if there is no memory. */
 bool authorities_apply(struct authorities *authorities, void *tls);
 
-/* Returns an error message if `path` is not a readable PEM file of certificates, or else NULL. */
+/* Returns an error message if `path` is not a readable PEM file of certificates, or else nullptr.
+ */
 const char *authorities_fault(const char *path);
 
 #endif

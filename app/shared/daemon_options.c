@@ -5,11 +5,11 @@
 static const struct setting rows[] = {
     {"node", "PATH", "ROLLCALL_NODE", "/run/rollcall/raft.sock", SETTING_TEXT, AT(node), 1,
      SETTINGS_SOCKET_BYTES_MAX, "the node's unix socket"},
-    {"edge", "PATH", NULL, "/run/rollcall-edge/front.sock", SETTING_TEXT, AT(edge), 1,
+    {"edge", "PATH", nullptr, "/run/rollcall-edge/front.sock", SETTING_TEXT, AT(edge), 1,
      SETTINGS_SOCKET_BYTES_MAX, "the unix socket of this host's nginx"},
-    {"key-file", "FILE", "ROLLCALL_GOOGLE_KEY_FILE", NULL, SETTING_TEXT, AT(key_file), 1, 4000,
+    {"key-file", "FILE", "ROLLCALL_GOOGLE_KEY_FILE", nullptr, SETTING_TEXT, AT(key_file), 1, 4000,
      "the JSON key of the installation's service account"},
-    {"api", "URL", "ROLLCALL_GOOGLE_API", NULL, SETTING_TEXT, AT(api), 1, 200,
+    {"api", "URL", "ROLLCALL_GOOGLE_API", nullptr, SETTING_TEXT, AT(api), 1, 200,
      "replaces https://admin.googleapis.com"},
     {"runs", "N", "ROLLCALL_GOOGLE_RUNS", "64", SETTING_U32, AT(runs), 2, DAEMON_RUNS_MAX,
      "the most runs at once; scheduled runs take at most half"},
@@ -17,7 +17,7 @@ static const struct setting rows[] = {
      "a run fails if it takes longer"},
     {"run-mb", "MIB", "ROLLCALL_GOOGLE_RUN_MB", "1024", SETTING_U32, AT(run_mb), 16, 65536,
      "a run fails if it needs more memory"},
-    {"off", NULL, NULL, NULL, SETTING_YES_NO, AT(off), 0, 0,
+    {"off", nullptr, nullptr, nullptr, SETTING_YES_NO, AT(off), 0, 0,
      "only tell the cluster that its hosts have no key any more"},
 };
 

@@ -7,12 +7,12 @@ void digest_sha256(struct bytes bytes, uint8_t ret_digest[static DIGEST_BYTES])
 {
     static EVP_MD *sha256; /* With EVP_sha256(), OpenSSL 3 would look it up for every digest. */
     static EVP_MD_CTX *context;
-    if (context == NULL) {
-        sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
+    if (context == nullptr) {
+        sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
         context = EVP_MD_CTX_new();
     }
     unsigned len = 0;
-    bool good = context != NULL && EVP_DigestInit_ex(context, sha256, NULL) == 1 &&
+    bool good = context != nullptr && EVP_DigestInit_ex(context, sha256, nullptr) == 1 &&
                 EVP_DigestUpdate(context, bytes.at, bytes.len) == 1 &&
                 EVP_DigestFinal_ex(context, ret_digest, &len) == 1;
     assert(good && len == DIGEST_BYTES);
@@ -25,12 +25,12 @@ void digest_hmac(struct bytes key, struct bytes head, struct bytes body,
     static char sha256[] = "SHA256";
     const OSSL_PARAM parameters[] = {OSSL_PARAM_utf8_string("digest", sha256, sizeof(sha256) - 1),
                                      OSSL_PARAM_END};
-    bool is_new = hmac == NULL;
+    bool is_new = hmac == nullptr;
     if (is_new)
-        hmac = EVP_MAC_CTX_new(EVP_MAC_fetch(NULL, "HMAC", NULL));
+        hmac = EVP_MAC_CTX_new(EVP_MAC_fetch(nullptr, "HMAC", nullptr));
     size_t len = 0;
-    bool good = hmac != NULL &&
-                EVP_MAC_init(hmac, key.at, key.len, is_new ? parameters : NULL) == 1 &&
+    bool good = hmac != nullptr &&
+                EVP_MAC_init(hmac, key.at, key.len, is_new ? parameters : nullptr) == 1 &&
                 EVP_MAC_update(hmac, head.at, head.len) == 1 &&
                 EVP_MAC_update(hmac, body.at, body.len) == 1 &&
                 EVP_MAC_final(hmac, ret_digest, &len, DIGEST_BYTES) == 1;

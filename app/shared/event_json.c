@@ -147,7 +147,7 @@ static bool is_of_warning(const struct event *event)
 static void add_cause(struct writer *out, const struct event *event)
 {
     const char *name = event_cause_name(event->cause);
-    if (name == NULL)
+    if (name == nullptr)
         return;
     json_begin(out, "cause", '{');
     json_add_string(out, "type", bytes_of_text(name));
@@ -204,7 +204,7 @@ static bool is_document(struct bytes json)
 struct event event_json_put(struct writer *out, struct reader *packed)
 {
     struct event event = get_event(packed);
-    packed->bad |= event_type_name(event.type) == NULL || !is_document(event.subject.document) ||
+    packed->bad |= event_type_name(event.type) == nullptr || !is_document(event.subject.document) ||
                    !(is_of_warning(&event) ? warning_list_valid : is_document)(event.other);
     if (packed->bad)
         return event;

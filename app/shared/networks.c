@@ -27,7 +27,7 @@ static bool read_network(const char *word, size_t len, struct networks_range *ne
 {
     char text[INET6_ADDRSTRLEN];
     const char *slash = memchr(word, '/', len);
-    size_t address_len = slash != NULL ? (size_t)(slash - word) : len;
+    size_t address_len = slash != nullptr ? (size_t)(slash - word) : len;
     struct in_addr four;
     if (address_len >= sizeof(text))
         return false;
@@ -38,7 +38,7 @@ static bool read_network(const char *word, size_t len, struct networks_range *ne
     else if (inet_pton(AF_INET6, text, &network->address) != 1)
         return false;
     network->bits = 128;
-    if (slash == NULL)
+    if (slash == nullptr)
         return true;
     struct reader in = reader_of(bytes_of(slash + 1, len - address_len - 1));
     uint64_t bits = json_get_u64(&in);

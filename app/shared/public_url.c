@@ -4,7 +4,7 @@ static const char *base = "";
 
 void public_url_set(const char *url)
 {
-    base = url != NULL ? url : "";
+    base = url != nullptr ? url : "";
 }
 
 struct bytes public_url(void)

@@ -8,7 +8,7 @@
 
 #include "raft/base/bytes.h"
 
-/* Borrows `url` for the life of the process. NULL means that there is none. */
+/* Borrows `url` for the life of the process. nullptr means that there is none. */
 void public_url_set(const char *url);
 
 /* Returns the URL without a trailing slash; it is empty if there is none. */

@@ -31,7 +31,7 @@ static bool read_entry(const char *word, size_t len, struct resolvers_entry *ent
 
     bool has_brackets = text[0] == '[';
     char *end = has_brackets ? strchr(text, ']') : text + strcspn(text, ":");
-    if (end == NULL || !read_port(has_brackets ? end + 1 : end, entry))
+    if (end == nullptr || !read_port(has_brackets ? end + 1 : end, entry))
         return false;
     *end = '\0';
     entry->family = has_brackets ? AF_INET6 : AF_INET;
@@ -41,7 +41,7 @@ static bool read_entry(const char *word, size_t len, struct resolvers_entry *ent
 bool resolvers_read(const char *text, struct resolvers *ret_resolvers)
 {
     struct resolvers resolvers = {.count = 0};
-    for (size_t len; text != NULL && *(text += strspn(text, ", ")) != '\0'; text += len) {
+    for (size_t len; text != nullptr && *(text += strspn(text, ", ")) != '\0'; text += len) {
         len = strcspn(text, ", ");
         if (resolvers.count == RESOLVERS_MAX ||
             !read_entry(text, len, &resolvers.at[resolvers.count++]))

@@ -19,8 +19,8 @@ struct resolvers {
     } at[RESOLVERS_MAX];
 };
 
-/* Parses a list that is separated by commas or spaces. NULL counts as an empty list. Returns false
- * if the list is malformed or too long. */
+/* Parses a list that is separated by commas or spaces. nullptr counts as an empty list. Returns
+ * false if the list is malformed or too long. */
 [[nodiscard]] bool resolvers_read(const char *text, struct resolvers *ret_resolvers);
 
 #endif

@@ -18,7 +18,7 @@ static bool is_well_formed(const char *text)
     regex_t regex;
     if (regcomp(&regex, pattern, REG_EXTENDED | REG_NOSUB) != 0)
         return false;
-    bool matches = regexec(&regex, text, 0, NULL, 0) == 0;
+    bool matches = regexec(&regex, text, 0, nullptr, 0) == 0;
     regfree(&regex);
     return matches;
 }
@@ -32,13 +32,13 @@ bool timestamp_read(struct bytes text, uint64_t *ret_ms)
     if (strlen(upper) != text.len || !is_well_formed(upper))
         return false;
     const char *at = strptime(upper, "%Y-%m-%dT%H:%M:%S", &tm);
-    if (at == NULL)
+    if (at == nullptr)
         return false;
     uint64_t fraction_ms = 0;
     at += *at == '.';
     for (uint64_t unit = 100; isdigit((unsigned char)*at); unit /= 10)
         fraction_ms += unit * (uint64_t)(*at++ - '0');
-    if (strptime(at, "%z", &tm) == NULL)
+    if (strptime(at, "%z", &tm) == nullptr)
         return false;
     /* timegm normalizes an invalid date such as February 30, which is detected by the changed day.
      * The seconds are added separately, because a leap second could change the day too. */

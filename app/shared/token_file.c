@@ -25,7 +25,7 @@ static const char *find_double(const struct token *tokens, size_t count, const s
         if (strcmp(tokens[i].name, token->name) == 0)
             return "this name is also on an earlier line";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Parses all lines of `text`. `ret_tokens` has room for TOKEN_FILE_TOKENS_MAX. */
@@ -36,7 +36,7 @@ static int read_tokens(struct bytes text, struct token *ret_tokens, size_t *ret_
     struct reader in = reader_of(text);
     for (unsigned number = 1; reader_left(&in) > 0; number++) {
         const uint8_t *end = memchr(in.at, '\n', reader_left(&in));
-        if (end == NULL)
+        if (end == nullptr)
             return fault(ret_fault, number,
                          "the last line has no newline: the file may be cut off");
         struct bytes line = csv_trim(get_raw(&in, (size_t)(end - in.at)));
@@ -49,8 +49,8 @@ static int read_tokens(struct bytes text, struct token *ret_tokens, size_t *ret_
             return fault(ret_fault, number, "there are more than 1024 tokens");
         struct token token;
         const char *what = token_line_read(line, &token);
-        what = what != NULL ? what : find_double(ret_tokens, count, &token);
-        if (what != NULL)
+        what = what != nullptr ? what : find_double(ret_tokens, count, &token);
+        if (what != nullptr)
             return fault(ret_fault, number, what);
         ret_tokens[count++] = token;
     }
@@ -77,8 +77,8 @@ int token_file_read(const char *path, struct token **ret_tokens, size_t *ret_cou
     uint8_t *text = malloc(FILE_BYTES_MAX);
     struct token *tokens = calloc(TOKEN_FILE_TOKENS_MAX, sizeof(*tokens));
     size_t count = 0;
-    int error = text != NULL && tokens != NULL ? load(path, text, tokens, &count, ret_fault)
-                                               : fault(ret_fault, 0, "no memory");
+    int error = text != nullptr && tokens != nullptr ? load(path, text, tokens, &count, ret_fault)
+                                                     : fault(ret_fault, 0, "no memory");
     free(text);
     if (error != 0) {
         free(tokens);

@@ -1,7 +1,7 @@
 /*
  * Lets pure code run one job at a time beside its own work, without knowing of threads. The node
  * implements it with a thread (node/background_thread.h). Other programs and the simulator pass
- * NULL, and the job then runs at once.
+ * nullptr, and the job then runs at once.
  */
 #ifndef ROLLCALL_BASE_BACKGROUND_H
 #define ROLLCALL_BASE_BACKGROUND_H
@@ -16,7 +16,7 @@ struct background {
 /* Blocks until the last job has ended. Its data then belongs to the caller again. */
 static inline void background_wait(struct background *background)
 {
-    if (background != NULL)
+    if (background != nullptr)
         background->wait(background);
 }
 
@@ -24,7 +24,7 @@ static inline void background_wait(struct background *background)
 static inline void background_start(struct background *background, void (*job)(void *context),
                                     void *context)
 {
-    if (background != NULL)
+    if (background != nullptr)
         background->start(background, job, context);
     else
         job(context);

@@ -52,12 +52,12 @@ bool reader_done(const struct reader *in)
     return !in->bad && in->at == in->end;
 }
 
-/* The next `len` bytes, or NULL and a bad cursor. */
+/* The next `len` bytes, or nullptr and a bad cursor. */
 static const uint8_t *take(struct reader *in, size_t len)
 {
     if (in->bad || len > reader_left(in)) {
         in->bad = true;
-        return NULL;
+        return nullptr;
     }
     const uint8_t *at = in->at;
     in->at += len;
@@ -67,20 +67,20 @@ static const uint8_t *take(struct reader *in, size_t len)
 uint8_t get_u8(struct reader *in)
 {
     const uint8_t *at = take(in, 1);
-    return at != NULL ? at[0] : 0;
+    return at != nullptr ? at[0] : 0;
 }
 
 uint16_t get_u16(struct reader *in)
 {
     const uint8_t *at = take(in, 2);
-    return at != NULL ? (uint16_t)(at[0] + 256u * at[1]) : 0;
+    return at != nullptr ? (uint16_t)(at[0] + 256u * at[1]) : 0;
 }
 
 uint32_t get_u32(struct reader *in)
 {
     uint32_t value = 0;
     const uint8_t *at = take(in, sizeof(value));
-    if (at != NULL)
+    if (at != nullptr)
         memcpy(&value, at, sizeof(value));
     return le32toh(value);
 }
@@ -89,7 +89,7 @@ uint64_t get_u64(struct reader *in)
 {
     uint64_t value = 0;
     const uint8_t *at = take(in, sizeof(value));
-    if (at != NULL)
+    if (at != nullptr)
         memcpy(&value, at, sizeof(value));
     return le64toh(value);
 }
@@ -98,7 +98,7 @@ struct request_id get_request_id(struct reader *in)
 {
     struct request_id id = {{0}};
     const uint8_t *at = take(in, sizeof(id.at));
-    if (at != NULL)
+    if (at != nullptr)
         memcpy(id.at, at, sizeof(id.at));
     return id;
 }
@@ -106,7 +106,7 @@ struct request_id get_request_id(struct reader *in)
 struct bytes get_raw(struct reader *in, size_t len)
 {
     const uint8_t *at = take(in, len);
-    return at != NULL ? bytes_of(at, len) : bytes_of(NULL, 0);
+    return at != nullptr ? bytes_of(at, len) : bytes_of(nullptr, 0);
 }
 
 struct bytes get_bytes(struct reader *in)
@@ -152,7 +152,7 @@ inline uint8_t *writer_reserve(struct writer *out, size_t len)
 {
     if (out->bad || len > writer_room(out)) {
         out->bad = true;
-        return NULL;
+        return nullptr;
     }
     uint8_t *at = out->at;
     out->at += len;
@@ -239,7 +239,7 @@ void put_hex(struct writer *out, uint64_t value, uint32_t digits)
 void put_hex_bytes(struct writer *out, struct bytes value)
 {
     uint8_t *at = writer_reserve(out, 2 * value.len);
-    for (size_t i = 0; at != NULL && i < value.len; i++) {
+    for (size_t i = 0; at != nullptr && i < value.len; i++) {
         at[2 * i] = (uint8_t)"0123456789abcdef"[value.at[i] >> 4];
         at[2 * i + 1] = (uint8_t)"0123456789abcdef"[value.at[i] & 15];
     }

@@ -13,7 +13,7 @@
 #include "raft/base/attr.h"
 
 struct bytes {
-    const uint8_t *at; /* may be NULL when len is 0 */
+    const uint8_t *at; /* may be nullptr when len is 0 */
     size_t len;
 };
 
@@ -67,7 +67,7 @@ size_t writer_room(const struct writer *out);
 struct bytes writer_bytes(const struct writer *out);
 /* Returns what was written since the writer stood at `at`. */
 struct bytes writer_since(const struct writer *out, const uint8_t *at);
-/* Returns the next `len` bytes for the caller to fill in, or NULL and a bad cursor. */
+/* Returns the next `len` bytes for the caller to fill in, or nullptr and a bad cursor. */
 uint8_t *writer_reserve(struct writer *out, size_t len);
 
 void put_u8(struct writer *out, uint8_t value);

@@ -112,7 +112,7 @@ static bool needs_quotes(struct bytes text)
 {
     static const char special[] = {',', ';', '\t', '"', '\r', '\n'};
     for (size_t i = 0; i < text.len; i++) {
-        if (memchr(special, text.at[i], sizeof(special)) != NULL)
+        if (memchr(special, text.at[i], sizeof(special)) != nullptr)
             return true;
     }
     return csv_trim(text).len < text.len;
@@ -222,7 +222,7 @@ static struct bytes read_field(struct bytes text, char separator, struct writer 
         return field;
     /* A text such as `"Bob" Stone` only begins with a quotation. */
     *ret_quoted = false;
-    if (!within_plain || memchr(behind.at, '"', behind.len) != NULL)
+    if (!within_plain || memchr(behind.at, '"', behind.len) != nullptr)
         record->wrong = "text stands behind a quote that closes a field";
     return plain;
 }
@@ -232,14 +232,14 @@ void csv_read(struct bytes text, char separator, uint8_t store[static CSV_RECORD
 {
     struct writer copies = writer_of(store, CSV_RECORD_BYTES_MAX);
     ret_record->len = ret_record->fields = 0;
-    ret_record->wrong = NULL;
+    ret_record->wrong = nullptr;
     for (;; ret_record->len++) {
         bool quoted;
         struct bytes field = read_field(text, separator, &copies, ret_record, &quoted);
         if (ret_record->fields < CSV_FIELDS_MAX) {
             ret_record->quoted[ret_record->fields] = quoted;
             ret_record->field[ret_record->fields++] = field;
-        } else if (field.len > 0 && ret_record->wrong == NULL) {
+        } else if (field.len > 0 && ret_record->wrong == nullptr) {
             ret_record->wrong = "it has more than 512 fields";
         }
         if (ret_record->len == text.len || text.at[ret_record->len] != (uint8_t)separator)
@@ -247,7 +247,7 @@ void csv_read(struct bytes text, char separator, uint8_t store[static CSV_RECORD
     }
     struct bytes body = bytes_of(text.at, ret_record->len);
     ret_record->len += line_end(bytes_from(text, body.len));
-    if (ret_record->len > CSV_RECORD_BYTES_MAX && ret_record->wrong == NULL)
+    if (ret_record->len > CSV_RECORD_BYTES_MAX && ret_record->wrong == nullptr)
         ret_record->wrong = csv_count_line_ends(body) > 0
                                 ? "a quote is opened here and not closed within 65536 bytes"
                                 : "it is longer than 65536 bytes";

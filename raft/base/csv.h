@@ -52,7 +52,7 @@ uint64_t csv_count_line_ends(struct bytes text);
 
 struct csv_record {
     size_t len;        /* from its first byte to the next record's */
-    const char *wrong; /* NULL, or why it is none */
+    const char *wrong; /* nullptr, or why it is none */
     uint32_t fields;   /* at least 1; an empty line has an empty one */
     struct bytes field[CSV_FIELDS_MAX];
     bool quoted[CSV_FIELDS_MAX];

@@ -25,7 +25,7 @@ static size_t bucket_of(struct bytes name)
 static void free_idle(struct fair *fair, uint64_t now_ms)
 {
     struct fair_account *account = TAILQ_FIRST(&fair->idle), *next;
-    for (; account != NULL && account->kept_ms <= now_ms; account = next) {
+    for (; account != nullptr && account->kept_ms <= now_ms; account = next) {
         next = TAILQ_NEXT(account, link);
         TAILQ_REMOVE(&fair->idle, account, link);
         LIST_REMOVE(account, by_name);
@@ -51,7 +51,7 @@ void fair_done(struct fair *fair)
 struct fair_account *fair_find(const struct fair *fair, struct bytes name)
 {
     struct fair_account *account = LIST_FIRST(&fair->by_name[bucket_of(name)]);
-    while (account != NULL && !bytes_equal(account->name, name))
+    while (account != nullptr && !bytes_equal(account->name, name))
         account = LIST_NEXT(account, by_name);
     return account;
 }
@@ -59,9 +59,9 @@ struct fair_account *fair_find(const struct fair *fair, struct bytes name)
 struct fair_account *fair_open(struct fair *fair, struct bytes name, uint64_t now_ms)
 {
     struct fair_account *account = fair_find(fair, name);
-    if (account == NULL) {
-        if ((account = calloc(1, fair->account_bytes + name.len)) == NULL)
-            return NULL;
+    if (account == nullptr) {
+        if ((account = calloc(1, fair->account_bytes + name.len)) == nullptr)
+            return nullptr;
         struct writer copy = writer_of((uint8_t *)account + fair->account_bytes, name.len);
         put_raw(&copy, name);
         account->name = writer_bytes(&copy);
@@ -98,7 +98,7 @@ static uint64_t count(struct fair_rate *rate, uint64_t more, uint64_t now_ms)
 void fair_ask(struct fair *fair, struct fair_account *account, uint64_t now_ms)
 {
     (void)count(&fair->rate, 1, now_ms);
-    if (account == NULL)
+    if (account == nullptr)
         return;
     (void)count(&account->rate, 1, now_ms);
     account->kept_ms = now_ms + FAIR_HOLD_MS;
@@ -107,7 +107,7 @@ void fair_ask(struct fair *fair, struct fair_account *account, uint64_t now_ms)
 void fair_ask_as(struct fair *fair, struct bytes name, uint64_t now_ms)
 {
     struct fair_account *account = fair_open(fair, name, now_ms);
-    if (account == NULL)
+    if (account == nullptr)
         return;
     fair_ask(fair, account, now_ms);
     fair_close(fair, account);
@@ -156,9 +156,9 @@ uint64_t fair_held_ms(const struct fair_account *account, uint64_t now_ms)
 static void join_turns(struct fair *fair, struct fair_account *account)
 {
     struct fair_account *ahead = TAILQ_LAST(&fair->turns, fair_accounts);
-    while (ahead != NULL && ahead->last_turn > account->last_turn)
+    while (ahead != nullptr && ahead->last_turn > account->last_turn)
         ahead = TAILQ_PREV(ahead, fair_accounts, link);
-    if (ahead != NULL)
+    if (ahead != nullptr)
         TAILQ_INSERT_AFTER(&fair->turns, ahead, account, link);
     else
         TAILQ_INSERT_HEAD(&fair->turns, account, link);
@@ -167,13 +167,13 @@ static void join_turns(struct fair *fair, struct fair_account *account)
 void fair_push(struct fair *fair, struct fair_account *account, struct fair_item *item,
                uint64_t until_ms)
 {
-    assert(item->account == NULL && account->opened > 0);
+    assert(item->account == nullptr && account->opened > 0);
     item->account = account;
     item->until_ms = until_ms;
     struct fair_item *before = TAILQ_LAST(&account->items, fair_items);
-    while (before != NULL && before->since_ms > item->since_ms)
+    while (before != nullptr && before->since_ms > item->since_ms)
         before = TAILQ_PREV(before, fair_items, link);
-    if (before != NULL)
+    if (before != nullptr)
         TAILQ_INSERT_AFTER(&account->items, before, item, link);
     else
         TAILQ_INSERT_HEAD(&account->items, item, link);
@@ -185,9 +185,9 @@ void fair_push(struct fair *fair, struct fair_account *account, struct fair_item
 void fair_remove(struct fair *fair, struct fair_item *item)
 {
     struct fair_account *account = item->account;
-    if (account == NULL)
+    if (account == nullptr)
         return;
-    item->account = NULL;
+    item->account = nullptr;
     TAILQ_REMOVE(&account->items, item, link);
     if (--account->queued == 0)
         TAILQ_REMOVE(&fair->turns, account, link);
@@ -197,7 +197,8 @@ void fair_remove(struct fair *fair, struct fair_item *item)
 /* Returns the next item. If there is none, it lowers `wait_ms` to the time until there is one. */
 static struct fair_item *search(const struct fair *fair, uint64_t now_ms, uint64_t *wait_ms)
 {
-    for (struct fair_account *a = TAILQ_FIRST(&fair->turns); a != NULL; a = TAILQ_NEXT(a, link)) {
+    for (struct fair_account *a = TAILQ_FIRST(&fair->turns); a != nullptr;
+         a = TAILQ_NEXT(a, link)) {
         uint64_t held_ms = a->is_blocked ? UINT64_MAX : fair_held_ms(a, now_ms);
         for (struct fair_item *item = TAILQ_FIRST(&a->items); item; item = TAILQ_NEXT(item, link)) {
             if (held_ms == 0 || item->until_ms <= now_ms)
@@ -205,7 +206,7 @@ static struct fair_item *search(const struct fair *fair, uint64_t now_ms, uint64
             *wait_ms = least(*wait_ms, least(held_ms, item->until_ms - now_ms));
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 struct fair_item *fair_next(const struct fair *fair, uint64_t now_ms)
@@ -216,5 +217,5 @@ struct fair_item *fair_next(const struct fair *fair, uint64_t now_ms)
 uint64_t fair_wait_ms(const struct fair *fair, uint64_t now_ms)
 {
     uint64_t wait_ms = UINT64_MAX;
-    return search(fair, now_ms, &wait_ms) != NULL ? 0 : wait_ms;
+    return search(fair, now_ms, &wait_ms) != nullptr ? 0 : wait_ms;
 }

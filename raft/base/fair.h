@@ -42,7 +42,7 @@
 /* The caller embeds a zeroed item in each request that may wait. */
 struct fair_item {
     TAILQ_ENTRY(fair_item) link;
-    struct fair_account *account; /* the account that queues it, or NULL */
+    struct fair_account *account; /* the account that queues it, or nullptr */
     uint64_t until_ms;
     /* An account's items are served in the order of this time, which the caller may set before
      * fair_push. Items with equal times are served in the order in which they were pushed. */
@@ -88,14 +88,14 @@ void fair_init(struct fair *fair, size_t account_bytes);
 /* Frees the accounts. The caller must first close all accounts and remove all items. */
 void fair_done(struct fair *fair);
 
-/* Returns the account with this name, or NULL. This takes no reference, so the next fair_open of
+/* Returns the account with this name, or nullptr. This takes no reference, so the next fair_open of
  * any account may free the result, unless somebody has it open. */
 struct fair_account *fair_find(const struct fair *fair, struct bytes name);
-/* Finds or creates an account, which lasts until fair_close. Returns NULL without memory. */
+/* Finds or creates an account, which lasts until fair_close. Returns nullptr without memory. */
 struct fair_account *fair_open(struct fair *fair, struct bytes name, uint64_t now_ms);
 void fair_close(struct fair *fair, struct fair_account *account);
 
-/* Counts one authenticated request. If `account` is NULL, it counts only in the total. */
+/* Counts one authenticated request. If `account` is nullptr, it counts only in the total. */
 void fair_ask(struct fair *fair, struct fair_account *account, uint64_t now_ms);
 void fair_ask_as(struct fair *fair, struct bytes name, uint64_t now_ms);
 /* Charges the account for `work` that ended at `now_ms`. This may end the account's turn, and may
@@ -114,8 +114,8 @@ void fair_push(struct fair *fair, struct fair_account *account, struct fair_item
 /* Takes an item out of its queue, if it is in one. */
 void fair_remove(struct fair *fair, struct fair_item *item);
 /*
- * Returns the next item, or NULL. The caller removes the item and serves it, or refuses it if its
- * deadline has passed. While an account is held, only its overdue items are returned.
+ * Returns the next item, or nullptr. The caller removes the item and serves it, or refuses it if
+ * its deadline has passed. While an account is held, only its overdue items are returned.
  */
 struct fair_item *fair_next(const struct fair *fair, uint64_t now_ms);
 /* Returns the time until fair_next will return an item, or UINT64_MAX if none is queued. */

@@ -45,7 +45,7 @@ void frame_end(struct writer *out, size_t begin, uint16_t kind)
         return;
     }
     uint8_t *header = out->start + begin;
-    assert(header != NULL); /* gcc 14 cannot tell, and would warn of the writes below */
+    assert(header != nullptr); /* gcc 14 cannot tell, and would warn of the writes below */
     struct writer head = writer_of(header, FRAME_HEADER_BYTES);
     put_u32(&head, (uint32_t)length);
     put_u16(&head, kind);

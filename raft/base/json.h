@@ -58,7 +58,7 @@ void json_put_string(struct writer *out, struct bytes text);
 
 /*
  * Objects and arrays, piece by piece: commas and colons come by themselves. `name` is the member's
- * in an object, and NULL in an array. The outermost value is the first thing in its writer.
+ * in an object, and nullptr in an array. The outermost value is the first thing in its writer.
  */
 void json_begin(struct writer *out, const char *name, char bracket); /* '{' or '[' */
 void json_end(struct writer *out, char bracket);                     /* '}' or ']' */

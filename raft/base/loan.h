@@ -14,7 +14,7 @@
 /* This byte is invalid in UTF-8, and a length field filled with it exceeds every limit. */
 #define LOAN_PATTERN 0xfd
 
-/* Overwrites bytes that a borrower may no longer read. `at` may be NULL if `len` is 0. */
+/* Overwrites bytes that a borrower may no longer read. `at` may be nullptr if `len` is 0. */
 static inline void loan_end(void *at, size_t len)
 {
     if (len > 0)

@@ -54,7 +54,7 @@ static void put_seconds(struct writer *out, uint64_t ns)
     }
 }
 
-/* `bound_ns`: NULL where there is no `le`, UINT64_MAX for the infinite one. */
+/* `bound_ns`: nullptr where there is no `le`, UINT64_MAX for the infinite one. */
 static void put_line_head(struct writer *out, const char *name, const char *suffix,
                           const struct metric_label *labels, size_t count, const uint64_t *bound_ns)
 {
@@ -67,7 +67,7 @@ static void put_line_head(struct writer *out, const char *name, const char *suff
         put_escaped(out, labels[i].value);
         put_text(out, "\"");
     }
-    if (bound_ns != NULL) {
+    if (bound_ns != nullptr) {
         put_text(out, count == 0 ? "{le=\"" : ",le=\"");
         if (*bound_ns == UINT64_MAX)
             put_text(out, "+Inf");
@@ -75,13 +75,13 @@ static void put_line_head(struct writer *out, const char *name, const char *suff
             put_seconds(out, *bound_ns);
         put_text(out, "\"");
     }
-    put_text(out, count > 0 || bound_ns != NULL ? "} " : " ");
+    put_text(out, count > 0 || bound_ns != nullptr ? "} " : " ");
 }
 
 void metric_sample(struct writer *out, const char *name, const struct metric_label *labels,
                    size_t count, uint64_t value)
 {
-    put_line_head(out, name, "", labels, count, NULL);
+    put_line_head(out, name, "", labels, count, nullptr);
     put_decimal(out, value);
     put_text(out, "\n");
 }
@@ -89,7 +89,7 @@ void metric_sample(struct writer *out, const char *name, const struct metric_lab
 void metric_sample_ns(struct writer *out, const char *name, const struct metric_label *labels,
                       size_t count, uint64_t ns)
 {
-    put_line_head(out, name, "", labels, count, NULL);
+    put_line_head(out, name, "", labels, count, nullptr);
     put_seconds(out, ns);
     put_text(out, "\n");
 }
@@ -97,13 +97,13 @@ void metric_sample_ns(struct writer *out, const char *name, const struct metric_
 void metric_counter(struct writer *out, const char *name, const char *help, uint64_t value)
 {
     metric_family(out, name, METRIC_COUNTER, help);
-    metric_sample(out, name, NULL, 0, value);
+    metric_sample(out, name, nullptr, 0, value);
 }
 
 void metric_gauge(struct writer *out, const char *name, const char *help, uint64_t value)
 {
     metric_family(out, name, METRIC_GAUGE, help);
-    metric_sample(out, name, NULL, 0, value);
+    metric_sample(out, name, nullptr, 0, value);
 }
 
 /* --- histograms ------------------------------------------------------------------------------- */
@@ -138,10 +138,10 @@ void metric_histogram(struct writer *out, const char *name, const struct metric_
         put_decimal(out, so_far);
         put_text(out, "\n");
     }
-    put_line_head(out, name, "_sum", labels, count, NULL);
+    put_line_head(out, name, "_sum", labels, count, nullptr);
     put_seconds(out, histogram->sum_ns);
     put_text(out, "\n");
-    put_line_head(out, name, "_count", labels, count, NULL);
+    put_line_head(out, name, "_count", labels, count, nullptr);
     put_decimal(out, so_far);
     put_text(out, "\n");
 }

@@ -84,7 +84,7 @@ const char *token_line_read(struct bytes line, struct token *ret_token)
     if (token_word(&in).len > 0)
         return "there is more than a hash, a role and a name";
     *ret_token = token;
-    return NULL;
+    return nullptr;
 }
 
 void token_line_put(struct writer *out, const struct token *token)

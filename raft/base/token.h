@@ -45,7 +45,7 @@ const char *token_role_text(enum token_role role);
 [[nodiscard]] bool token_role_read(struct bytes text, enum token_role *ret_role);
 [[nodiscard]] bool token_name_read(struct bytes text, char ret_name[TOKEN_NAME_MAX + 1]);
 
-/* NULL, or what is wrong with the line; then nothing is set. */
+/* nullptr, or what is wrong with the line; then nothing is set. */
 [[nodiscard]] const char *token_line_read(struct bytes line, struct token *ret_token);
 /* Without the end of the line. */
 void token_line_put(struct writer *out, const struct token *token);

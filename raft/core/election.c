@@ -45,7 +45,7 @@ static bool is_alone(const struct raft *raft)
 void raft_become_follower(struct raft *raft, bool leader_known, raft_node_id leader,
                           struct raft_output *out)
 {
-    if (out != NULL)
+    if (out != nullptr)
         raft_refuse_reads(raft, out);
     raft->role = RAFT_FOLLOWER;
     memset(&raft->follower, 0, sizeof(raft->follower));

@@ -71,14 +71,14 @@ static bool take_entry(struct raft *raft, raft_index index, raft_term term, uint
     if (term_less(term, log_last_term(&raft->log)))
         return false; /* it was not compared at or below the commit index, and lies there */
     if (!log_has_room(&raft->log, term) ||
-        (configuration != NULL && !raft_configuration_room(raft)))
+        (configuration != nullptr && !raft_configuration_room(raft)))
         return false;
     if (out->persist.entries.runs == 0)
         out->persist.first = index;
     log_append(&raft->log, term, bytes);
     add_run(&out->persist.entries, term);
     out->persist.from = RAFT_FROM_MESSAGE;
-    if (configuration != NULL)
+    if (configuration != nullptr)
         raft_configuration_appended(raft, index, configuration);
     return true;
 }

@@ -43,14 +43,14 @@ void raft_leader_reconfigured(struct raft *raft)
     uint32_t count = raft_configuration_nodes(raft_configuration(raft), nodes);
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_progress *known = raft_find_progress(leader, nodes[i]);
-        peers[i] = known != NULL ? *known
-                                 : (struct raft_progress){
-                                       .id = nodes[i],
-                                       .kind = RAFT_PROBE,
-                                       .next = index_max(raft->log.last, (raft_index){1}),
-                                       .heard_ms = raft->now_ms,
-                                       .moved_ms = raft->now_ms,
-                                   };
+        peers[i] = known != nullptr ? *known
+                                    : (struct raft_progress){
+                                          .id = nodes[i],
+                                          .kind = RAFT_PROBE,
+                                          .next = index_max(raft->log.last, (raft_index){1}),
+                                          .heard_ms = raft->now_ms,
+                                          .moved_ms = raft->now_ms,
+                                      };
         if (node_id_equal(nodes[i], raft->options.self))
             peers[i].match = peers[i].counted = raft->durable;
     }
@@ -164,7 +164,7 @@ void raft_leader_persisted(struct raft *raft, struct raft_output *out)
 {
     struct raft_leader *leader = raft_as_leader(raft);
     struct raft_progress *self = raft_find_progress(leader, raft->options.self);
-    if (self != NULL)
+    if (self != nullptr)
         self->match = self->counted = raft->durable;
     advance_commit(raft, out);
 }
@@ -175,7 +175,7 @@ static void push_transfer(struct raft *raft, struct raft_output *out)
 {
     struct raft_leader *leader = raft_as_leader(raft);
     const struct raft_progress *to = raft_find_progress(leader, leader->transfer_to);
-    if (!leader->transferring || leader->transfer_sent || to == NULL ||
+    if (!leader->transferring || leader->transfer_sent || to == nullptr ||
         !index_equal(to->match, raft->log.last))
         return;
     leader->transfer_sent = true;
@@ -273,7 +273,7 @@ void raft_on_append_entries_response(struct raft *raft, const struct raft_messag
     struct raft_leader *leader = raft_as_leader(raft);
     const struct raft_append_entries_response *response = &m->append_entries_response;
     struct raft_progress *peer = raft_find_progress(leader, m->from);
-    if (peer == NULL || response->round > leader->round)
+    if (peer == nullptr || response->round > leader->round)
         return; /* nobody we know, or nothing we ever sent */
     bool is_fresh = response->round >= peer->believed_from;
     if (response->accepted && index_less(raft->log.last, response->match) && !peer->diverged) {
@@ -312,7 +312,7 @@ void raft_on_snapshot_sent(struct raft *raft, const struct raft_snapshot_sent *s
     if (raft->role != RAFT_LEADER)
         return;
     struct raft_progress *peer = raft_find_progress(raft_as_leader(raft), sent->to);
-    if (peer == NULL || peer->kind != RAFT_SNAPSHOT)
+    if (peer == nullptr || peer->kind != RAFT_SNAPSHOT)
         return;
     progress_probe(peer);
     if (!sent->installed) {
@@ -328,7 +328,7 @@ void raft_on_snapshot_sent(struct raft *raft, const struct raft_snapshot_sent *s
 void raft_leader_lost_peer(struct raft *raft, raft_node_id id)
 {
     struct raft_progress *peer = raft_find_progress(raft_as_leader(raft), id);
-    if (peer != NULL && peer->kind == RAFT_REPLICATE)
+    if (peer != nullptr && peer->kind == RAFT_REPLICATE)
         progress_probe(peer);
 }
 
@@ -336,7 +336,7 @@ void raft_leader_lost_peer(struct raft *raft, raft_node_id id)
 void raft_leader_rolled_back_peer(struct raft *raft, raft_node_id id, struct raft_output *out)
 {
     struct raft_progress *peer = raft_find_progress(raft_as_leader(raft), id);
-    if (peer == NULL || node_id_equal(id, raft->options.self) || peer->diverged)
+    if (peer == nullptr || node_id_equal(id, raft->options.self) || peer->diverged)
         return;
     if (!peer->forgot) {
         raft_index elected_with = {raft_as_leader(raft)->first.n - 1};
@@ -420,17 +420,17 @@ void raft_on_transfer_asked(struct raft *raft, const struct raft_transfer_asked 
     if (raft->role != RAFT_LEADER)
         return;
     struct raft_leader *leader = raft_as_leader(raft);
-    const struct raft_progress *best = NULL;
+    const struct raft_progress *best = nullptr;
     for (uint32_t i = 0; i < leader->peers; i++) {
         const struct raft_progress *peer = &leader->peer[i];
         bool wanted = asked->to_known ? node_id_equal(peer->id, asked->to)
                                       : raft->now_ms - peer->heard_ms < raft->options.election_ms;
         if (wanted && raft_is_voter(raft_configuration(raft), peer->id) &&
             !node_id_equal(peer->id, raft->options.self) && !peer->recovering &&
-            (best == NULL || index_less(best->match, peer->match)))
+            (best == nullptr || index_less(best->match, peer->match)))
             best = peer;
     }
-    if (best == NULL)
+    if (best == nullptr)
         return;
     leader->transferring = true;
     leader->transfer_sent = false;

@@ -15,7 +15,7 @@ struct raft_progress *raft_find_progress(struct raft_leader *leader, raft_node_i
         if (node_id_equal(leader->peer[i].id, id))
             return &leader->peer[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 void progress_probe(struct raft_progress *peer)

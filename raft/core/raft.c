@@ -64,7 +64,7 @@ int raft_init(void *memory, const struct raft_options *options, const struct raf
     raft_configuration_appended(raft, saved->log_start, &saved->configuration);
     raft->configured[0].implied = saved->implied;
     raft->configured[0].outdated = saved->outdated;
-    raft_become_follower(raft, false, (raft_node_id){0}, NULL);
+    raft_become_follower(raft, false, (raft_node_id){0}, nullptr);
     *ret_raft = raft;
     return 0;
 }
@@ -74,17 +74,17 @@ int raft_restore_entry(struct raft *raft, raft_term term, uint32_t bytes,
 {
     if (term_less(term, log_last_term(&raft->log)) || term_less(raft->term, term))
         return -EINVAL;
-    if (configuration != NULL && !raft_configuration_valid(configuration))
+    if (configuration != nullptr && !raft_configuration_valid(configuration))
         return -EINVAL;
     if (!log_has_room(&raft->log, term) ||
-        (configuration != NULL && !raft_configuration_room(raft)))
+        (configuration != nullptr && !raft_configuration_room(raft)))
         return -ENOBUFS;
     log_append(&raft->log, term, bytes);
     raft->durable = raft->log.last;
-    if (configuration != NULL) {
+    if (configuration != nullptr) {
         raft_configuration_appended(raft, raft->log.last, configuration);
         raft_become_follower(raft, false, (raft_node_id){0},
-                             NULL); /* the voters may be others now */
+                             nullptr); /* the voters may be others now */
     }
     return 0;
 }
@@ -226,7 +226,8 @@ static void on_received(struct raft *raft, const struct raft_received *received,
     bool leaps = raft->term.n > 0 && m->term.n > raft->term.n + RAFT_TERM_LEAP;
     bool for_us = node_id_equal(m->to, raft->options.self);
     if (!raft_message_valid(m) || !for_us || leaps ||
-        (received->configuration != NULL && !raft_configuration_valid(received->configuration))) {
+        (received->configuration != nullptr &&
+         !raft_configuration_valid(received->configuration))) {
         out->impossible = true;
         return;
     }

@@ -163,8 +163,8 @@ size_t raft_size(void);
                             const struct raft_saved *saved, struct raft **ret_raft);
 
 /*
- * `configuration` is NULL unless the entry is one. -EINVAL when the term goes back or is above the
- * saved one; -ENOBUFS over RAFT_TERM_RUNS_MAX or RAFT_CONFIGURATIONS_MAX.
+ * `configuration` is nullptr unless the entry is one. -EINVAL when the term goes back or is above
+ * the saved one; -ENOBUFS over RAFT_TERM_RUNS_MAX or RAFT_CONFIGURATIONS_MAX.
  */
 [[nodiscard]] int raft_restore_entry(struct raft *raft, raft_term term, uint32_t bytes,
                                      const struct raft_configuration *configuration);

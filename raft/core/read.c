@@ -19,7 +19,7 @@
 static bool is_marked_diverged(struct raft *raft, raft_node_id id)
 {
     const struct raft_progress *peer = raft_find_progress(raft_as_leader(raft), id);
-    return peer != NULL && peer->diverged;
+    return peer != nullptr && peer->diverged;
 }
 
 static void answer(struct raft *raft, const struct raft_round_waiter *waiter,

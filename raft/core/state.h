@@ -210,7 +210,7 @@ void raft_leader_configuration_committed(struct raft *raft, struct raft_output *
 
 /* --- election.c, §5.2, §5.4.1, thesis §3.10, §9.6 --------------------------------------------- */
 
-/* Whoever waits for a read is refused; `out` is NULL at start, when nobody can. */
+/* Whoever waits for a read is refused; `out` is nullptr at start, when nobody can. */
 void raft_become_follower(struct raft *raft, bool leader_known, raft_node_id leader,
                           struct raft_output *out);
 void raft_election_deadline_passed(struct raft *raft, struct raft_output *out);

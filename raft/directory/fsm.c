@@ -238,7 +238,7 @@ struct fsm *state_fsm(struct state *state, const struct fsm_legacy_ops *legacy)
     /* ops[1] has the readers of earlier formats, and ops[0] does not. The array is static, because
      * every state keeps a pointer into it. */
     static struct fsm_ops ops[2];
-    ops[legacy != NULL] = (struct fsm_ops){
+    ops[legacy != nullptr] = (struct fsm_ops){
         .create = create,
         .destroy = destroy,
         .status = status,
@@ -262,6 +262,6 @@ struct fsm *state_fsm(struct state *state, const struct fsm_legacy_ops *legacy)
         .load_slice = load_slice,
         .legacy = legacy,
     };
-    state->fsm.ops = &ops[legacy != NULL];
+    state->fsm.ops = &ops[legacy != nullptr];
     return &state->fsm;
 }

@@ -5,9 +5,9 @@
 #include "raft/directory/state.h"
 
 /* Returns the state as a state machine. `legacy` reads earlier formats (legacy/legacy.h); it may be
- * NULL. */
+ * nullptr. */
 struct fsm *state_fsm(struct state *state, const struct fsm_legacy_ops *legacy);
-/* Returns the state behind a result of state_fsm. It accepts NULL. */
+/* Returns the state behind a result of state_fsm. It accepts nullptr. */
 struct state *state_of(struct fsm *fsm);
 
 #endif

@@ -32,7 +32,7 @@ struct state *state_new(uint64_t answers_max)
 
 void state_free(struct state *state)
 {
-    if (state == NULL)
+    if (state == nullptr)
         return;
     view_unpin(&state->view);
     view_unpin(&state->aside);

@@ -34,7 +34,7 @@ struct fsm_legacy_load *legacy_load_begin(struct fsm *fsm, uint32_t format, uint
                                           const uint64_t numbers[FSM_LEGACY_NUMBERS])
 {
     if (format != LEGACY_FORMAT_FIRST && format != 4 && format != 5)
-        return NULL;
+        return nullptr;
     struct fsm_legacy_load *load = allocate(sizeof(*load));
     *load = (struct fsm_legacy_load){.state = state_of(fsm), .format = format, .index = index};
 #define TAKE_NUMBER(type, name) load->meta.name = *numbers++;
@@ -44,7 +44,7 @@ struct fsm_legacy_load *legacy_load_begin(struct fsm *fsm, uint32_t format, uint
 
 void legacy_load_close(struct fsm_legacy_load *load)
 {
-    if (load != NULL)
+    if (load != nullptr)
         map_drop(&load->versions);
     free(load);
 }

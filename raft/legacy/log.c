@@ -51,7 +51,7 @@ int legacy_log_begin(struct legacy_log *log, struct bytes hard_state)
 static struct bytes from(struct bytes segment, size_t offset)
 {
     return offset < segment.len ? bytes_of(segment.at + offset, segment.len - offset)
-                                : bytes_of(NULL, 0);
+                                : bytes_of(nullptr, 0);
 }
 
 /* Returns the undamaged header that `bytes` begin with, or zeros. The payload is not checked. */

@@ -32,9 +32,9 @@ static void insert_batch(void *context)
 static struct map_builder_job *next_job(struct map_builder *builder)
 {
     background_wait(builder->background);
-    if (builder->job == NULL) {
+    if (builder->job == nullptr) {
         builder->job = calloc(1, sizeof(*builder->job));
-        assert(builder->job != NULL && "out of memory");
+        assert(builder->job != nullptr && "out of memory");
         builder->job->map.unhashed = builder->unhashed;
     }
     assert(builder->job->batch.count == 0);
@@ -71,12 +71,12 @@ bool map_builder_finish(struct map_builder *builder, struct map *map)
 
 void map_builder_drop(struct map_builder *builder)
 {
-    if (builder->job != NULL) {
+    if (builder->job != nullptr) {
         background_wait(builder->background);
         map_drop(&builder->job->map);
     }
     free(builder->job);
-    builder->job = NULL;
+    builder->job = nullptr;
     builder->added = 0;
     map_batch_drop(&builder->filling);
 }

@@ -18,7 +18,7 @@ struct map_builder {
 
     uint64_t added;
     struct map_batch filling;
-    struct map_builder_job *job; /* NULL until the first batch is handed over */
+    struct map_builder_job *job; /* nullptr until the first batch is handed over */
 };
 
 /* Copies a row, which may be a repeated one. The call may wait for the insertion of one batch. */

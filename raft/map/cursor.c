@@ -83,7 +83,7 @@ void map_diff_seek(struct map_diff *diff, struct bytes key)
 static bool skip_shared(struct map_cursor *old, struct map_cursor *now)
 {
     uint32_t levels = 0;
-    while (levels < MAP_LEVELS_MAX && old->path[levels].page != NULL &&
+    while (levels < MAP_LEVELS_MAX && old->path[levels].page != nullptr &&
            old->path[levels].page == now->path[levels].page)
         levels++;
     if (levels == 0)

@@ -29,7 +29,7 @@ struct fsm_status fsm_status(const struct fsm *fsm)
 
 void fsm_destroy(struct fsm *fsm)
 {
-    if (fsm != NULL)
+    if (fsm != nullptr)
         fsm->ops->destroy(fsm);
 }
 

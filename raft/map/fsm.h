@@ -117,8 +117,8 @@ struct fsm_legacy_ops {
     const char *table_name[FSM_LEGACY_TABLES];   /* the Redis hashes, in reading order */
 
     /*
-     * Starts a load. `format` is the format of the snapshot or backup. Returns NULL if that format
-     * is not supported.
+     * Starts a load. `format` is the format of the snapshot or backup. Returns nullptr if that
+     * format is not supported.
      */
     struct fsm_legacy_load *(*begin)(struct fsm *fsm, uint32_t format, uint64_t index,
                                      const uint64_t numbers[FSM_LEGACY_NUMBERS]);
@@ -129,7 +129,7 @@ struct fsm_legacy_ops {
                   struct writer *why);
     /* Verifies the loaded rows against the `numbers` of `begin`. On success the state is ready. */
     int (*end)(struct fsm_legacy_load *load, struct writer *why);
-    /* Frees the load, whether it has ended or not. It accepts NULL. */
+    /* Frees the load, whether it has ended or not. It accepts nullptr. */
     void (*close)(struct fsm_legacy_load *load);
 };
 
@@ -145,7 +145,7 @@ struct fsm_ops {
      * -EPROTONOSUPPORT if it needs a later format, and -EBADMSG if it is invalid. */
     int (*check)(struct bytes command, uint32_t format);
     /*
-     * Estimates the work of a validated command in the current state. If this pointer is NULL,
+     * Estimates the work of a validated command in the current state. If this pointer is nullptr,
      * admission control never delays a command.
      */
     struct fsm_cost (*cost)(const struct fsm *fsm, struct bytes command);
@@ -190,9 +190,9 @@ struct fsm_ops {
 
     /*
      * These functions write rows as text for Redis, where each table is a hash. Tables are numbered
-     * without gaps, and `table_name` returns NULL after the last. A table's name must differ from
-     * the fields in redis/meta.c. `field_put` needs only the key, so that it also names a row that
-     * was removed.
+     * without gaps, and `table_name` returns nullptr after the last. A table's name must differ
+     * from the fields in redis/meta.c. `field_put` needs only the key, so that it also names a row
+     * that was removed.
      */
     const char *(*table_name)(unsigned table);
     void (*field_put)(struct writer *out, struct bytes key);
@@ -205,21 +205,21 @@ struct fsm_ops {
     /*
      * `is_packed` returns true if Redis stores the table in binary blocks (redis/blocks.h) in
      * cluster format `format`, which is 7 or later. Changing the result changes the
-     * snapshot format. `load_packed` loads one row of such a table. Both pointers may be NULL.
+     * snapshot format. `load_packed` loads one row of such a table. Both pointers may be nullptr.
      */
     bool (*is_packed)(unsigned table, uint64_t format);
     int (*load_packed)(struct fsm *fsm, struct map_row row);
     /*
      * Called after the last row is loaded, to do the work of `loaded` in bounded steps. Returns
-     * true if work remains. The pointer may be NULL.
+     * true if work remains. The pointer may be nullptr.
      */
     bool (*load_slice)(struct fsm *fsm);
 
-    const struct fsm_legacy_ops *legacy; /* NULL: the machine has no earlier formats */
+    const struct fsm_legacy_ops *legacy; /* nullptr: the machine has no earlier formats */
 };
 
 struct fsm_status fsm_status(const struct fsm *fsm);
-void fsm_destroy(struct fsm *fsm); /* Frees the state. `fsm` may be NULL. */
+void fsm_destroy(struct fsm *fsm); /* Frees the state. `fsm` may be nullptr. */
 struct fsm_summary fsm_summary_of(const struct fsm_version *version);
 
 /* A packed row is its key and its value, each with its length. */

@@ -7,7 +7,7 @@ static void *run(void *context)
 {
     const struct background_thread *thread = context;
     thread->job(thread->context);
-    return NULL;
+    return nullptr;
 }
 
 static void start_job(struct background *background, void (*job)(void *context), void *context)
@@ -21,8 +21,8 @@ static void start_job(struct background *background, void (*job)(void *context),
     sigset_t all, before;
     sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    thread->is_running = pthread_create(&thread->thread, NULL, run, thread) == 0;
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    thread->is_running = pthread_create(&thread->thread, nullptr, run, thread) == 0;
+    (void)pthread_sigmask(SIG_SETMASK, &before, nullptr);
     if (!thread->is_running)
         job(context); /* A limit on tasks only makes the load slower. */
 }
@@ -31,7 +31,7 @@ static void wait_for_job(struct background *background)
 {
     struct background_thread *thread =
         CONTAINER_OF(background, struct background_thread, background);
-    if (thread->is_running && pthread_join(thread->thread, NULL) != 0)
+    if (thread->is_running && pthread_join(thread->thread, nullptr) != 0)
         UNREACHABLE();
     thread->is_running = false;
 }

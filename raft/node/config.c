@@ -130,7 +130,7 @@ static const char *read_member(struct config *config, const char *text, size_t l
             return "two nodes have the same address";
     }
     config->member_count++;
-    return NULL;
+    return nullptr;
 }
 
 static bool read_members(struct config *config)
@@ -140,7 +140,7 @@ static bool read_members(struct config *config)
     while (*text != '\0') {
         size_t len = strcspn(text, ",");
         const char *why = read_member(config, text, len);
-        if (why != NULL)
+        if (why != nullptr)
             return refuse_members(config, why);
         self = self || config->member[config->member_count - 1].id == config->id;
         text += len;
@@ -228,9 +228,9 @@ static bool judge_redis(struct config *config)
     }
     const char *why = redis_judge(&config->redis, config->open_raft);
     /* The setting itself may be longer, so that it can hold any URL. */
-    if (why == NULL && strlen(config->redis.at) > SETTINGS_SOCKET_BYTES_MAX)
+    if (why == nullptr && strlen(config->redis.at) > SETTINGS_SOCKET_BYTES_MAX)
         why = "it must be 1 to 107 bytes";
-    return why == NULL || refuse("redis", config->redis.at, why);
+    return why == nullptr || refuse("redis", config->redis.at, why);
 }
 
 static bool read_ignored(struct config *config)
@@ -273,7 +273,7 @@ static bool judge(struct config *config)
 enum settings_result config_read(int argc, char **argv, struct config *ret_config)
 {
     struct config config = {.id = 0};
-    enum settings_result result = settings_read(&config_settings, argc, argv, &config, NULL);
+    enum settings_result result = settings_read(&config_settings, argc, argv, &config, nullptr);
     if (result == SETTINGS_RUN && !judge(&config))
         result = SETTINGS_REFUSED;
     if (result == SETTINGS_RUN)

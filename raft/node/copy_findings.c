@@ -35,11 +35,11 @@ struct copy_findings copy_findings_parse(struct bytes text)
     struct copy_findings findings = {0};
     while (text.len > 0) {
         const uint8_t *end = memchr(text.at, '\n', text.len);
-        struct bytes line = end != NULL ? bytes_of(text.at, (size_t)(end - text.at)) : text;
+        struct bytes line = end != nullptr ? bytes_of(text.at, (size_t)(end - text.at)) : text;
         take_sentence(line, "backup_uncopied ", findings.uncopied);
         take_sentence(line, "backup_foreign ", findings.foreign);
         take_sentence(line, "cluster_replaced ", findings.replaced);
-        text = bytes_from(text, line.len + (end != NULL));
+        text = bytes_from(text, line.len + (end != nullptr));
     }
     return findings;
 }

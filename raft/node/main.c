@@ -166,8 +166,8 @@ static void on_members(void *context)
     struct node *node = context;
     node->members_kept = false;
     log_members(node);
-    if (node->peers != NULL)
-        peers_update(node->peers, replica_known_members(node->replica, NULL));
+    if (node->peers != nullptr)
+        peers_update(node->peers, replica_known_members(node->replica, nullptr));
 }
 
 static const struct replica_hooks replica_hooks = {
@@ -244,9 +244,9 @@ static void on_check(uv_check_t *check)
         boot_without_redis(node);
     if (node->phase == NODE_RUNNING)
         boot_tick(node);
-    if (replica_fsm(node->replica) != NULL) {
+    if (replica_fsm(node->replica) != nullptr) {
         replica_turn(node->replica);
-        if (node->peers != NULL)
+        if (node->peers != nullptr)
             peers_resume(node->peers);
         workers_socket_flush(&node->socket);
         log_leader(node);
@@ -347,9 +347,10 @@ static int open_log(struct node *node)
         .drawn = drawn,
         .segment_bytes = WAL_SEGMENT_BYTES,
         .flush_here_while_quick = true,
-        .certificate_ends_s = node->security.keys != NULL ? tls_keys_end_s(node->security.keys) : 0,
+        .certificate_ends_s =
+            node->security.keys != nullptr ? tls_keys_end_s(node->security.keys) : 0,
         .members = config->member_count,
-        .network = node->peers != NULL ? peers_network(node->peers) : NULL,
+        .network = node->peers != nullptr ? peers_network(node->peers) : nullptr,
         .disk = &node->disk.disk,
         .runner = &node->runner.runner,
         .hooks = &replica_hooks,
@@ -401,7 +402,8 @@ static struct doctor_host host_facts(void *context)
         .uptime_s = (clock_ms() - node->started_ms) / 1000,
         .disk_free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize,
         .disk_size_bytes = (uint64_t)disk.f_blocks * disk.f_frsize,
-        .certificate_end_s = node->security.keys != NULL ? tls_keys_end_s(node->security.keys) : 0,
+        .certificate_end_s =
+            node->security.keys != nullptr ? tls_keys_end_s(node->security.keys) : 0,
         .certificate_refused = node->tls_refused,
         .backup_interval_s = plan.is_on ? node->config.backup_interval_s : 0,
         .backups_stay_with_data = plan.stays_with_data,
@@ -410,7 +412,7 @@ static struct doctor_host host_facts(void *context)
         .backed_up_s = backup_last_success_s(node->disk.directory),
         .uncopied_since_s = backup_uncopied_since_s(node->disk.directory),
         .copy = copy_findings_read(node->disk.directory),
-        .has_restore_key = key_is_set != NULL && strcmp(key_is_set, "yes") == 0,
+        .has_restore_key = key_is_set != nullptr && strcmp(key_is_set, "yes") == 0,
         .has_redis_url = redis_is_url(&node->config.redis),
     };
 }
@@ -431,7 +433,7 @@ static void put_metrics(void *context, struct writer *out)
         .saves = &node->saves,
         .started_wall_ms = node->started_wall_ms,
         .dir = node->config.dir,
-        .peers = node->peers != NULL ? peers_measures(node->peers) : (struct peers_measures){0},
+        .peers = node->peers != nullptr ? peers_measures(node->peers) : (struct peers_measures){0},
         .tls_end_s = host.certificate_end_s,
         .tls_refused = node->tls_refused,
         .links = node->peers,
@@ -507,7 +509,7 @@ static int start_rest(struct node *node)
     };
     if (getrandom(&workers.random, sizeof(workers.random), 0) < 0)
         return report_errno(-errno);
-    if ((node->workers = workers_new(&workers)) == NULL)
+    if ((node->workers = workers_new(&workers)) == nullptr)
         return report_errno(-ENOMEM);
     workers_socket_open(&node->socket, &node->loop, node->workers);
     return report_errno(boot_open(node));

@@ -35,7 +35,7 @@ static void put_duration(struct writer *out, const char *name, const char *help,
                          const struct histogram *histogram)
 {
     metric_family(out, name, METRIC_HISTOGRAM, help);
-    metric_histogram(out, name, NULL, 0, histogram);
+    metric_histogram(out, name, nullptr, 0, histogram);
 }
 
 /* One of a family in which the value that holds has 1 and all others 0. */
@@ -130,7 +130,7 @@ static void sample_peer(const struct metrics_source *source, raft_node_id id,
     const struct raft *raft = replica_raft(source->replica);
     uint64_t last = raft_status(raft).last.n;
     struct raft_peer_status status;
-    bool known = raft_peer_status(raft, id, &status), linked = source->links != NULL;
+    bool known = raft_peer_status(raft, id, &status), linked = source->links != nullptr;
     *ret_peer = (struct peer_sample){
         .id = id,
         .reachable = known ? status.reachable : linked && peers_connected(source->links, id),
@@ -222,7 +222,7 @@ static void put_peers(struct writer *out, const struct metrics_source *source)
 static void put_disk(struct writer *out, const char *dir)
 {
     struct statvfs disk;
-    if (dir == NULL || statvfs(dir, &disk) != 0)
+    if (dir == nullptr || statvfs(dir, &disk) != 0)
         return;
     metric_gauge(out, "rollcall_disk_free_bytes", "Free bytes on the disk of the log.",
                  (uint64_t)disk.f_bavail * disk.f_frsize);
@@ -268,7 +268,7 @@ static void put_snapshots(struct writer *out, const struct metrics_source *sourc
     metric_gauge(out, "rollcall_snapshot_index",
                  "Last entry that a durable snapshot in Redis covers.", status->snapshot_index);
     metric_family(out, states, METRIC_GAUGE, "1 for the current state of the snapshots.");
-    for (uint8_t i = CALL_SNAPSHOT_OK; call_snapshot_text(i) != NULL; i++)
+    for (uint8_t i = CALL_SNAPSHOT_OK; call_snapshot_text(i) != nullptr; i++)
         put_choice(out, states, label("state", call_snapshot_text(i)), source->snapshot_state == i);
     put_duration(out, "rollcall_snapshot_duration_seconds",
                  "Time of a save that became durable; its count is how many there were.",
@@ -278,7 +278,7 @@ static void put_snapshots(struct writer *out, const struct metrics_source *sourc
                    source->saves->failures);
     metric_family(out, last, METRIC_GAUGE, "When this process last saved a durable snapshot.");
     if (source->saves->last_wall_ms != 0)
-        metric_sample_ns(out, last, NULL, 0, source->saves->last_wall_ms * NS_PER_MS);
+        metric_sample_ns(out, last, nullptr, 0, source->saves->last_wall_ms * NS_PER_MS);
 
     static const char overdue[] = "rollcall_erasure_overdue_seconds";
     struct replica_erasure erasure = replica_erasure(source->replica);
@@ -287,7 +287,7 @@ static void put_snapshots(struct writer *out, const struct metrics_source *sourc
                  erasure.pending);
     metric_family(out, overdue, METRIC_GAUGE,
                   "How much longer than ROLLCALL_ERASE_S the oldest erasure has been pending.");
-    metric_sample_ns(out, overdue, NULL, 0, erasure.overdue_ms * NS_PER_MS);
+    metric_sample_ns(out, overdue, nullptr, 0, erasure.overdue_ms * NS_PER_MS);
 }
 
 static void put_backups(struct writer *out, const struct metrics_source *source)
@@ -312,7 +312,7 @@ static uint64_t count_garbage(const struct state_view *view)
     uint64_t count = 0;
     map_seek(&cursor, &view->rows, view_range(view, &row, 0));
     while (view_next(&cursor, &row))
-        for (unsigned table = 1; table_name(table) != NULL; table++) {
+        for (unsigned table = 1; table_name(table) != nullptr; table++) {
             row.table = (enum table)table; /* The directory is the first field of each such row. */
             if (!table_is_per_directory(table))
                 continue;
@@ -431,7 +431,7 @@ static uint64_t resident_pages(void)
 {
     unsigned long long size, resident = 0;
     FILE *file = fopen("/proc/self/statm", "re");
-    if (file == NULL)
+    if (file == nullptr)
         return 0;
     if (fscanf(file, "%llu %llu", &size, &resident) != 2)
         resident = 0;
@@ -443,9 +443,9 @@ static uint64_t open_descriptors(void)
 {
     uint64_t count = 0;
     DIR *directory = opendir("/proc/self/fd");
-    if (directory == NULL)
+    if (directory == nullptr)
         return 0;
-    while (readdir(directory) != NULL)
+    while (readdir(directory) != nullptr)
         count++;
     (void)closedir(directory);
     return count > 3 ? count - 3 : 0; /* ".", "..", and the one that reads them */
@@ -459,14 +459,15 @@ static void put_process(struct writer *out, const struct metrics_source *source)
     (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
     (void)getrlimit(RLIMIT_NOFILE, &limit);
     metric_family(out, cpu, METRIC_COUNTER, "Processor time used by the node.");
-    metric_sample_ns(out, cpu, NULL, 0, (uint64_t)used.tv_sec * NS_PER_S + (uint64_t)used.tv_nsec);
+    metric_sample_ns(out, cpu, nullptr, 0,
+                     (uint64_t)used.tv_sec * NS_PER_S + (uint64_t)used.tv_nsec);
     metric_gauge(out, "process_resident_memory_bytes", "Resident memory of the node.",
                  resident_pages() * (uint64_t)sysconf(_SC_PAGESIZE));
     metric_gauge(out, "process_open_fds", "Open descriptors of the node.", open_descriptors());
     metric_gauge(out, "process_max_fds", "Maximum number of open descriptors.",
                  (uint64_t)limit.rlim_cur);
     metric_family(out, start, METRIC_GAUGE, "When the node was started.");
-    metric_sample_ns(out, start, NULL, 0, source->started_wall_ms * NS_PER_MS);
+    metric_sample_ns(out, start, nullptr, 0, source->started_wall_ms * NS_PER_MS);
 }
 
 static void put_cluster_id(struct writer *out, struct raft_cluster_id cluster)

@@ -29,11 +29,11 @@ struct metrics_source {
     enum call_snapshot snapshot_state;
     const struct metrics_saves *saves;
     uint64_t started_wall_ms;
-    const char *dir;             /* of the log, whose disk is looked at; NULL: not */
+    const char *dir;             /* of the log, whose disk is looked at; nullptr: not */
     struct peers_measures peers; /* zeros when alone */
     uint64_t tls_end_s;          /* see tls_keys_end_s; 0: no TLS between nodes */
     bool tls_refused;            /* at the last reload */
-    struct peers *links;         /* NULL when alone */
+    struct peers *links;         /* nullptr when alone */
     uint32_t backup_interval_s;  /* 0: scheduled backups are off */
     uint64_t backed_up_s;        /* when the last one succeeded; 0: never */
     uint64_t uncopied_since_s;   /* since when backups wait for their copy; 0: none waits */

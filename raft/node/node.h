@@ -24,8 +24,8 @@ enum node_record { NODE_RECORD_UNTOUCHED, NODE_RECORD_WRITTEN, NODE_RECORD_REMOV
 
 /* A first start from a backup: boot_restore.c. */
 struct restore {
-    struct fsm *fsm;          /* what the file holds; NULL: there is none, or Redis holds it too */
-    bool held;                /* Redis holds it. The log begins when a save of it has counted. */
+    struct fsm *fsm; /* what the file holds; nullptr: there is none, or Redis holds it too */
+    bool held;       /* Redis holds it. The log begins when a save of it has counted. */
     struct fsm_status status; /* of that state */
     uint64_t users;
     raft_term term;
@@ -65,8 +65,8 @@ struct node {
     struct peers_security security;
     raft_term leader_term; /* the last whose leader was logged */
     bool tls_refused;      /* what the last reload found was no good */
-    struct peers *peers;   /* NULL: others cannot call it */
-    struct join *join;     /* NULL unless this start began with --join */
+    struct peers *peers;   /* nullptr: others cannot call it */
+    struct join *join;     /* nullptr unless this start began with --join */
     bool joining;          /* It waits for a cluster to take it; then it goes on with: */
     int (*start_rest)(struct node *node);
     struct wal_recovered recovered;

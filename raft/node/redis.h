@@ -30,7 +30,7 @@ struct redis_server {
 bool redis_is_url(const struct redis_server *server);
 
 /* Why it cannot be used, or may not: the whole directory goes there. `open_network`: only nodes can
- * reach the network. NULL: it can. */
+ * reach the network. nullptr: it can. */
 const char *redis_judge(const struct redis_server *server, bool open_network);
 
 struct redis;
@@ -42,7 +42,7 @@ struct redis_hooks {
     void (*disconnected)(void *context, const char *why);
 };
 
-/* The texts are borrowed for the redis's life. NULL: no memory. */
+/* The texts are borrowed for the redis's life. nullptr: no memory. */
 struct redis *redis_open(uv_loop_t *loop, const struct redis_server *server,
                          const struct redis_hooks *hooks, void *context);
 struct store *redis_store(struct redis *redis);

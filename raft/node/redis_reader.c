@@ -23,11 +23,11 @@ struct reply_pool {
 static redisReply *take_cells(struct reply_pool *pool, size_t count)
 {
     struct reply_chunk *chunk = pool->newest;
-    if (chunk == NULL || chunk->capacity - chunk->used < count) {
+    if (chunk == nullptr || chunk->capacity - chunk->used < count) {
         size_t capacity = count > CHUNK_CELLS ? count : CHUNK_CELLS;
         chunk = malloc(sizeof(*chunk) + capacity * sizeof(redisReply));
-        if (chunk == NULL)
-            return NULL;
+        if (chunk == nullptr)
+            return nullptr;
         *chunk = (struct reply_chunk){.older = pool->newest, .capacity = capacity};
         pool->newest = chunk;
     }
@@ -37,7 +37,7 @@ static redisReply *take_cells(struct reply_pool *pool, size_t count)
 
 static void empty_pool(struct reply_pool *pool)
 {
-    while (pool->newest != NULL) {
+    while (pool->newest != nullptr) {
         struct reply_chunk *chunk = pool->newest;
         pool->newest = chunk->older;
         free(chunk);
@@ -47,11 +47,11 @@ static void empty_pool(struct reply_pool *pool)
 static void *create_string(const redisReadTask *task, char *text, size_t len)
 {
     struct reply_pool *pool = task->privdata;
-    if (task->parent == NULL || task->type != REDIS_REPLY_STRING)
+    if (task->parent == nullptr || task->type != REDIS_REPLY_STRING)
         return pool->defaults->createString(task, text, len);
     redisReply *reply = take_cells(pool, 2 + len / sizeof(redisReply));
-    if (reply == NULL)
-        return NULL;
+    if (reply == nullptr)
+        return nullptr;
     *reply = (redisReply){.type = task->type, .len = len, .str = memcpy(reply + 1, text, len)};
     reply->str[len] = '\0';
     redisReply *list = task->parent->obj;
@@ -64,8 +64,8 @@ static void *create_string(const redisReadTask *task, char *text, size_t len)
 static void detach_strings(redisReply *reply)
 {
     for (size_t i = 0; i < reply->elements; i++) {
-        if (reply->element[i] == NULL || reply->element[i]->type == REDIS_REPLY_STRING)
-            reply->element[i] = NULL;
+        if (reply->element[i] == nullptr || reply->element[i]->type == REDIS_REPLY_STRING)
+            reply->element[i] = nullptr;
         else
             detach_strings(reply->element[i]);
     }
@@ -80,10 +80,10 @@ static void free_reply(void *reply)
 redisReader *redis_reader_new(void)
 {
     struct reply_pool *pool = malloc(sizeof(*pool));
-    redisReader *reader = pool != NULL ? redisReaderCreate() : NULL;
-    if (reader == NULL) {
+    redisReader *reader = pool != nullptr ? redisReaderCreate() : nullptr;
+    if (reader == nullptr) {
         free(pool);
-        return NULL;
+        return nullptr;
     }
     *pool = (struct reply_pool){.defaults = reader->fn, .functions = *reader->fn};
     pool->functions.createString = create_string;
@@ -101,7 +101,7 @@ void redis_reader_release(redisReader *reader, redisReply *reply)
 
 void redis_reader_free(redisReader *reader)
 {
-    if (reader == NULL)
+    if (reader == nullptr)
         return;
     struct reply_pool *pool = reader->privdata;
     redisReaderFree(reader);

@@ -8,11 +8,11 @@
 
 #include <hiredis/hiredis.h>
 
-/* Returns NULL without memory. Use the result with redisReaderFeed and redisReaderGetReply. */
+/* Returns nullptr without memory. Use the result with redisReaderFeed and redisReaderGetReply. */
 redisReader *redis_reader_new(void);
 /* Frees a reply, in place of freeReplyObject. Call it before you ask for the next reply. */
 void redis_reader_release(redisReader *reader, redisReply *reply);
-/* `reader` may be NULL. */
+/* `reader` may be nullptr. */
 void redis_reader_free(redisReader *reader);
 
 #endif

@@ -8,7 +8,7 @@
 static struct job *pop(struct runner_queue *queue)
 {
     struct job *job = STAILQ_FIRST(queue);
-    if (job != NULL)
+    if (job != nullptr)
         STAILQ_REMOVE_HEAD(queue, link);
     return job;
 }
@@ -34,9 +34,9 @@ static void *run(void *context)
     lock(lane);
     for (;;) {
         struct job *job = pop(&lane->waiting);
-        if (job == NULL && lane->stop)
+        if (job == nullptr && lane->stop)
             break;
-        if (job == NULL) {
+        if (job == nullptr) {
             (void)pthread_cond_wait(&lane->wanted, &lane->mutex);
             continue;
         }
@@ -48,7 +48,7 @@ static void *run(void *context)
             UNREACHABLE(); /* an eventfd takes 2^64 - 2 of them */
     }
     unlock(lane);
-    return NULL;
+    return nullptr;
 }
 
 /* --- on it ------------------------------------------------------------------------------------ */
@@ -70,7 +70,7 @@ static void finish(struct runner_threads *runner, struct runner_lane_thread *lan
         lock(lane);
         struct job *job = pop(&lane->finished);
         unlock(lane);
-        if (job == NULL)
+        if (job == nullptr)
             return;
         runner->open--;
         job->done(job);
@@ -95,8 +95,8 @@ static int start_thread(struct runner_lane_thread *lane)
     sigfillset(&all);
     int result = pthread_sigmask(SIG_SETMASK, &all, &before);
     if (result == 0)
-        result = pthread_create(&lane->thread, NULL, run, lane);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+        result = pthread_create(&lane->thread, nullptr, run, lane);
+    (void)pthread_sigmask(SIG_SETMASK, &before, nullptr);
     return -result;
 }
 
@@ -114,8 +114,8 @@ int runner_threads_init(struct runner_threads *runner, uv_loop_t *loop)
         lane->runner = runner;
         STAILQ_INIT(&lane->waiting);
         STAILQ_INIT(&lane->finished);
-        if (pthread_mutex_init(&lane->mutex, NULL) != 0 ||
-            pthread_cond_init(&lane->wanted, NULL) != 0)
+        if (pthread_mutex_init(&lane->mutex, nullptr) != 0 ||
+            pthread_cond_init(&lane->wanted, nullptr) != 0)
             return -ENOMEM;
         result = start_thread(lane);
     }
@@ -129,7 +129,7 @@ bool runner_threads_busy(const struct runner_threads *runner)
 
 void runner_threads_close(struct runner_threads *runner)
 {
-    uv_close((uv_handle_t *)&runner->poll, NULL);
+    uv_close((uv_handle_t *)&runner->poll, nullptr);
 }
 
 void runner_threads_join(struct runner_threads *runner)
@@ -141,7 +141,7 @@ void runner_threads_join(struct runner_threads *runner)
         lane->stop = true;
         unlock(lane);
         (void)pthread_cond_signal(&lane->wanted);
-        (void)pthread_join(lane->thread, NULL);
+        (void)pthread_join(lane->thread, nullptr);
         (void)pthread_mutex_destroy(&lane->mutex);
         (void)pthread_cond_destroy(&lane->wanted);
     }

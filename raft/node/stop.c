@@ -31,36 +31,36 @@ void node_stop(struct node *node, int status)
     node->phase = NODE_STOPPING;
     node->exit_code = status;
     node->stop_ms = clock_ms();
-    if (node->workers != NULL)
+    if (node->workers != nullptr)
         workers_socket_stop(&node->socket);
-    if (node->replica != NULL)
+    if (node->replica != nullptr)
         replica_stop(node->replica);
 }
 
 static void close_handles(struct node *node)
 {
-    if (node->workers != NULL)
+    if (node->workers != nullptr)
         workers_socket_close(&node->socket);
     peers_close(node->peers);
     join_stop(node->join);
-    if (node->redis != NULL)
+    if (node->redis != nullptr)
         redis_close(node->redis);
     runner_threads_close(&node->runner);
-    uv_close((uv_handle_t *)&node->prepare, NULL);
-    uv_close((uv_handle_t *)&node->check, NULL);
-    uv_close((uv_handle_t *)&node->timer, NULL);
+    uv_close((uv_handle_t *)&node->prepare, nullptr);
+    uv_close((uv_handle_t *)&node->check, nullptr);
+    uv_close((uv_handle_t *)&node->timer, nullptr);
     for (int number = 1; number < SIGNALS_MAX; number++) {
-        if (node->signals[number].data != NULL)
-            uv_close((uv_handle_t *)&node->signals[number], NULL);
+        if (node->signals[number].data != nullptr)
+            uv_close((uv_handle_t *)&node->signals[number], nullptr);
     }
 }
 
 void node_stop_when_idle(struct node *node)
 {
-    bool started = node->replica != NULL && replica_fsm(node->replica) != NULL;
+    bool started = node->replica != nullptr && replica_fsm(node->replica) != nullptr;
     uint64_t waited_ms = clock_ms() - node->stop_ms;
     bool busy = runner_threads_busy(&node->runner) || (started && replica_busy(node->replica)) ||
-                (node->workers != NULL && !workers_socket_idle(&node->socket) &&
+                (node->workers != nullptr && !workers_socket_idle(&node->socket) &&
                  waited_ms < STOP_READERS_MS);
     bool saving = started && replica_awaits_save(node->replica) && redis_connected(node->redis) &&
                   waited_ms < STOP_SAVE_MS;

@@ -115,7 +115,7 @@ void snapshots_ask_settings(struct snapshots *snapshots, void (*then)(struct sna
 
 static bool info_says(struct bytes info, const char *text)
 {
-    return memmem(info.at, info.len, text, strlen(text)) != NULL;
+    return memmem(info.at, info.len, text, strlen(text)) != nullptr;
 }
 
 /*
@@ -136,7 +136,7 @@ static void go_on(struct snapshots *snapshots, void (*poll)(void *context))
 {
     if (snapshots->failed)
         snapshots_end_save(snapshots);
-    else if (poll != NULL)
+    else if (poll != nullptr)
         snapshots->store->later(snapshots->store, POLL_MS, poll, snapshots);
     else
         snapshots_ask_meta(snapshots, on_still_held);
@@ -163,7 +163,7 @@ static void check_dump(struct snapshots *snapshots, struct bytes info)
         snapshots_fail(snapshots, "BGSAVE wrote no file: it was cancelled, see the log of Redis");
     save->dumped_again = true;
     if (proved || snapshots->failed)
-        go_on(snapshots, NULL);
+        go_on(snapshots, nullptr);
     else
         snapshots->store->later(snapshots->store, 1000, confirm_again, snapshots);
 }
@@ -201,7 +201,7 @@ static void ask_background_save(void *context)
 static void on_background_save(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
-    if (reply != NULL && reply->kind == STORE_ERROR && info_says(reply->text, "in progress")) {
+    if (reply != nullptr && reply->kind == STORE_ERROR && info_says(reply->text, "in progress")) {
         snapshots->open--;
         await_dump(snapshots, confirm_again);
     } else if (snapshots_take(snapshots, reply)) {
@@ -248,7 +248,7 @@ static void check_append_only_file(struct snapshots *snapshots, struct bytes inf
                                   "to load: see its log, remove the cause, and run BGREWRITEAOF");
     else if (rewrites && ++save->polls > POLLS_MAX)
         snapshots_fail(snapshots, "Redis takes too long to rewrite its append-only file");
-    go_on(snapshots, rewrites ? confirm_again : NULL);
+    go_on(snapshots, rewrites ? confirm_again : nullptr);
 }
 
 /* A server with an append-only file starts from that and never looks at a dump. */
@@ -279,7 +279,7 @@ static void on_waitaof(void *context, const struct store_reply *reply)
                            "Redis did not sync its append-only file in time: its disk is slow, or "
                            "it has appendfsync no; set that to everysec or always");
     }
-    go_on(snapshots, NULL);
+    go_on(snapshots, nullptr);
 }
 
 static void on_confirming(struct snapshots *snapshots)

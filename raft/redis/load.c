@@ -76,8 +76,8 @@ static void compare_with_meta(struct snapshots *snapshots)
 {
     struct snapshots_load *load = &snapshots->load;
     struct writer why = writer_of(load->meta.why, sizeof(load->meta.why));
-    int result = load->legacy != NULL ? snapshots->ops.legacy->end(load->legacy, &why)
-                                      : snapshots->ops.loaded(load->fsm, &load->meta.summary);
+    int result = load->legacy != nullptr ? snapshots->ops.legacy->end(load->legacy, &why)
+                                         : snapshots->ops.loaded(load->fsm, &load->meta.summary);
     if (writer_len(&why) == 0)
         put_text(&why, "their digest or counts differ");
     if (result != 0 || !has_expected_blocks(snapshots))
@@ -114,7 +114,7 @@ static void load_row(struct snapshots *snapshots, struct bytes field, struct byt
     struct snapshots_load *load = &snapshots->load;
     struct writer why = writer_of(load->meta.why, sizeof(load->meta.why));
     bool is_block = snapshots_is_packed(snapshots, &load->meta, load->key);
-    int result = load->legacy != NULL
+    int result = load->legacy != nullptr
                      ? snapshots->ops.legacy->text(load->legacy, load->key - snapshots->tables - 1,
                                                    field, value, &why)
                  : is_block ? load_block(snapshots, field, value)
@@ -167,7 +167,7 @@ static void load_rows(struct snapshots *snapshots, const struct store_reply *rep
     if (cursor != 0) {
         adapt_scan_rows(&snapshots->load, &rows);
         ask_rows(snapshots, cursor);
-        if (snapshots->store->flush != NULL)
+        if (snapshots->store->flush != nullptr)
             snapshots->store->flush(snapshots->store);
     }
     for (size_t i = 0; !snapshots->failed && i + 1 < rows.count; i += 2)
@@ -178,7 +178,7 @@ static void load_rows(struct snapshots *snapshots, const struct store_reply *rep
  * each slice has a turn of its own, which the reply to any command brings. */
 static void finish_rows(struct snapshots *snapshots)
 {
-    if (!snapshots->failed && snapshots->ops.load_slice != NULL &&
+    if (!snapshots->failed && snapshots->ops.load_slice != nullptr &&
         snapshots->ops.load_slice(snapshots->load.fsm)) {
         struct bytes words[] = {bytes_of_text("HLEN"), snapshots_key(snapshots, KEY_META)};
         snapshots_send(snapshots, ARRAY_LEN(words), words, on_next_slice);
@@ -199,7 +199,7 @@ static void on_rows(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
     struct snapshots_load *load = &snapshots->load;
-    unsigned last = load->legacy != NULL ? snapshots->hashes : snapshots->tables;
+    unsigned last = load->legacy != nullptr ? snapshots->hashes : snapshots->tables;
     if (snapshots_take_kind(snapshots, reply, STORE_LIST)) {
         assert(!load->in_reply);
         load->in_reply = true;
@@ -245,7 +245,7 @@ static void read_meta(struct snapshots *snapshots, const struct store_reply *rep
     } else if (meta->format < SNAPSHOTS_FORMAT_TEXT) {
         load->legacy = snapshots->ops.legacy->begin(load->fsm, (uint32_t)meta->format,
                                                     meta->summary.index, meta->number);
-        if (load->legacy == NULL)
+        if (load->legacy == nullptr)
             snapshots_fail(snapshots, "%s has impossible numbers", snapshots->key[KEY_META]);
     }
 }
@@ -266,8 +266,8 @@ static void on_meta(void *context, const struct store_reply *reply)
         end_load(snapshots);
         return;
     }
-    load->key = load->legacy != NULL ? snapshots->tables + 1 : 1;
-    if (load->legacy == NULL)
+    load->key = load->legacy != nullptr ? snapshots->tables + 1 : 1;
+    if (load->legacy == nullptr)
         snapshots_ask_sizes(snapshots, 0, on_size);
     ask_rows(snapshots, 0);
 }

@@ -216,7 +216,7 @@ static int read_numbers(const struct snapshots *snapshots, const struct store_re
         return -EBADMSG;
     if (meta->format >= SNAPSHOTS_FORMAT_TEXT)
         return read_tables(snapshots, hash, meta);
-    assert(snapshots->ops.legacy != NULL);
+    assert(snapshots->ops.legacy != nullptr);
     if (meta->members.format >= ENTRIES_WITH_ROWS)
         return refuse(meta, -EBADMSG,
                       "was written by an earlier release after the format had risen");
@@ -237,7 +237,7 @@ int snapshots_meta_read(const struct snapshots *snapshots, const struct store_re
         return -ENOENT;
     (void)number_field(hash, "format", 0, &meta->format);
     bool first = meta->format == FORMAT_FIRST;
-    bool old = legacy != NULL && (first || meta->format == 4 || meta->format == 5);
+    bool old = legacy != nullptr && (first || meta->format == 4 || meta->format == 5);
     /*
      * The checksum guards `index` above all. The log is replayed from that index, so a damaged
      * value could skip entries.

@@ -20,8 +20,10 @@ static bool take(struct snapshots *snapshots, const struct store_reply *reply)
     struct snapshots_poll *poll = &snapshots->poll;
     assert(poll->open > 0);
     poll->open--;
-    bool is_error = reply != NULL && reply->kind == STORE_ERROR && !snapshots_is_wrong_type(reply);
-    if (reply == NULL || is_error || snapshots->phase != SNAPSHOTS_IDLE || !snapshots->base_durable)
+    bool is_error =
+        reply != nullptr && reply->kind == STORE_ERROR && !snapshots_is_wrong_type(reply);
+    if (reply == nullptr || is_error || snapshots->phase != SNAPSHOTS_IDLE ||
+        !snapshots->base_durable)
         poll->bad = true; /* A save that has begun meanwhile makes its own checks. */
     return !poll->bad;
 }

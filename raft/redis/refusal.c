@@ -76,5 +76,5 @@ void snapshots_explain(struct bytes error, char *ret_text, size_t text_bytes)
 
 bool snapshots_is_wrong_type(const struct store_reply *reply)
 {
-    return reply != NULL && reply->kind == STORE_ERROR && bytes_begin(reply->text, "WRONGTYPE");
+    return reply != nullptr && reply->kind == STORE_ERROR && bytes_begin(reply->text, "WRONGTYPE");
 }

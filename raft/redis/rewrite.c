@@ -24,7 +24,7 @@ static void fail(struct snapshots_rewrite *rewrite, const char *text)
 static void warn(struct snapshots_rewrite *rewrite, const char *text)
 {
     size_t len = strlen(rewrite->text);
-    if (strstr(rewrite->text, text) == NULL && len + 2 + strlen(text) < sizeof(rewrite->text))
+    if (strstr(rewrite->text, text) == nullptr && len + 2 + strlen(text) < sizeof(rewrite->text))
         snprintf(rewrite->text + len, sizeof(rewrite->text) - len, "%s%s", len > 0 ? "; " : "",
                  text);
 }
@@ -34,7 +34,7 @@ static void on_reply(void *context, const struct store_reply *reply)
     struct snapshots_rewrite *rewrite = &((struct snapshots *)context)->rewrite;
     assert(rewrite->open > 0);
     rewrite->open--;
-    if (reply == NULL) {
+    if (reply == nullptr) {
         fail(rewrite, "the connection to Redis ended");
     } else if (reply->kind == STORE_ERROR) {
         snapshots_explain(reply->text, rewrite->text, sizeof(rewrite->text));
@@ -71,7 +71,7 @@ static bool differs(struct bytes info, const char *name, const char *value)
 static bool is_forbidden(struct snapshots_rewrite *rewrite, const struct store_reply *reply,
                          const char *warning)
 {
-    if (reply == NULL || reply->kind != STORE_ERROR ||
+    if (reply == nullptr || reply->kind != STORE_ERROR ||
         !(bytes_begin(reply->text, "NOPERM") || bytes_begin(reply->text, "ERR unknown command")))
         return false;
     warn(rewrite, warning);
@@ -96,9 +96,9 @@ static void check_key(struct snapshots *snapshots, struct bytes key)
     snprintf(name, sizeof(name), "%.*s", (int)key.len, (const char *)key.at);
     if (sscanf(name, "rollcall:%127[A-Za-z0-9._-]:%20[0-9]", cluster, id) != 2)
         return;
-    raft_node_id node = {strtoull(id, NULL, 10)};
+    raft_node_id node = {strtoull(id, nullptr, 10)};
     if (strcmp(cluster, snapshots->cluster) == 0 &&
-        (node.n == snapshots->node || members_find(&snapshots->held.members, node) != NULL))
+        (node.n == snapshots->node || members_find(&snapshots->held.members, node) != nullptr))
         return;
     snprintf(warning, sizeof(warning), "delete rollcall:%s:%s:* unless that node still runs",
              cluster, id);
@@ -112,7 +112,7 @@ static void on_keys(void *context, const struct store_reply *reply)
     if (is_forbidden(rewrite, reply, "Redis refuses SCAN: allow it, or look for old keys yourself"))
         return;
     on_reply(context, reply);
-    if (reply == NULL || reply->kind != STORE_LIST || reply->count != 2)
+    if (reply == nullptr || reply->kind != STORE_LIST || reply->count != 2)
         return;
     struct store_reply cursor = store_reply_at(reply, 0), keys = store_reply_at(reply, 1);
     for (size_t i = 0; keys.kind == STORE_LIST && i < keys.count; i++)
@@ -168,7 +168,7 @@ static void on_info(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
     on_reply(snapshots, reply);
-    if (reply == NULL || reply->kind != STORE_TEXT || snapshots->phase != SNAPSHOTS_IDLE ||
+    if (reply == nullptr || reply->kind != STORE_TEXT || snapshots->phase != SNAPSHOTS_IDLE ||
         snapshots->held.format == 0)
         return;
     if (!differs(reply->text, "aof_rewrite_in_progress:", "0") &&

@@ -30,7 +30,7 @@ static inline struct store_reply store_reply_at(const struct store_reply *list, 
     return reply;
 }
 
-/* `reply` is NULL when the connection ended before it came, and borrowed for the call. */
+/* `reply` is nullptr when the connection ended before it came, and borrowed for the call. */
 typedef void store_on_reply(void *context, const struct store_reply *reply);
 
 struct store {
@@ -44,7 +44,8 @@ struct store {
     void (*later)(struct store *store, uint32_t ms, void (*call)(void *context), void *context);
     /*
      * Sends the commands now, instead of at the end of the loop's turn. If the connection breaks,
-     * it calls back before it returns. The pointer is NULL if the store does not buffer commands.
+     * it calls back before it returns. The pointer is nullptr if the store does not buffer
+     * commands.
      */
     void (*flush)(struct store *store);
 };

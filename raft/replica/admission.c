@@ -46,7 +46,7 @@ uint64_t admission_due_ms(const struct admission *admission, const struct fsm_co
         return UINT64_MAX;
     const struct log_account *account =
         (struct log_account *)fair_find(&admission->fair, bytes_of_text(cost->account));
-    if (account == NULL)
+    if (account == nullptr)
         return 0;
     /* A small write waits while its account has too much unapplied work (admission.h, rule 2). */
     if (account->expected >= ADMISSION_WORK && !admission_is_large(admission, cost))
@@ -64,12 +64,12 @@ bool admission_queue(struct admission *admission, const struct fsm_cost *cost,
                      struct fair_item *item, uint64_t now_ms)
 {
     bool is_large = admission_is_large(admission, cost);
-    struct log_account *account = is_large ? open_account(admission, cost, now_ms) : NULL;
-    if (account == NULL || item->account != &account->fair)
+    struct log_account *account = is_large ? open_account(admission, cost, now_ms) : nullptr;
+    if (account == nullptr || item->account != &account->fair)
         fair_remove(&admission->fair, item);
-    if (account == NULL)
+    if (account == nullptr)
         return is_large;
-    if (item->account == NULL)
+    if (item->account == nullptr)
         fair_push(&admission->fair, &account->fair, item, UINT64_MAX);
     fair_close(&admission->fair, &account->fair);
     return true;
@@ -77,7 +77,7 @@ bool admission_queue(struct admission *admission, const struct fsm_cost *cost,
 
 struct fair_item *admission_next(const struct admission *admission, uint64_t now_ms)
 {
-    return admission->has_large ? NULL : fair_next(&admission->fair, now_ms);
+    return admission->has_large ? nullptr : fair_next(&admission->fair, now_ms);
 }
 
 bool admission_add(struct admission *admission, const struct fsm_cost *cost, uint64_t index,
@@ -85,8 +85,9 @@ bool admission_add(struct admission *admission, const struct fsm_cost *cost, uin
 {
     assert(!admission->has_large);
     struct admitted *entry = malloc(sizeof(*entry));
-    struct log_account *account = entry != NULL ? open_account(admission, cost, now_ms) : NULL;
-    if (account == NULL) {
+    struct log_account *account =
+        entry != nullptr ? open_account(admission, cost, now_ms) : nullptr;
+    if (account == nullptr) {
         free(entry);
         return false;
     }
@@ -116,7 +117,7 @@ static void release(struct admission *admission, struct admitted *entry)
 void admission_cancel(struct admission *admission, uint64_t index)
 {
     struct admitted *last = TAILQ_LAST(&admission->entries, admitted_list), *before;
-    for (; last != NULL && last->index >= index; last = before) {
+    for (; last != nullptr && last->index >= index; last = before) {
         before = TAILQ_PREV(last, admitted_list, link);
         release(admission, last);
     }
@@ -125,7 +126,7 @@ void admission_cancel(struct admission *admission, uint64_t index)
 void admission_applied(struct admission *admission, uint64_t index, uint64_t work, uint64_t now_ms)
 {
     struct admitted *first = TAILQ_FIRST(&admission->entries);
-    if (first == NULL || first->index > index)
+    if (first == nullptr || first->index > index)
         return;
     fair_hold(&admission->fair, &first->account->fair, work, now_ms);
     /* A large write uses up its account's whole turn (admission.h, rule 3). */
@@ -151,8 +152,8 @@ void admission_count_reads(struct admission *admission, const struct peer_reads 
 void admission_count_wait(struct admission *admission, const struct fsm_cost *cost, uint64_t now_ms)
 {
     struct log_account *account =
-        admission->has_large ? open_account(admission, cost, now_ms) : NULL;
-    if (account == NULL)
+        admission->has_large ? open_account(admission, cost, now_ms) : nullptr;
+    if (account == nullptr)
         return;
     if (account->waited_ms != now_ms)
         fair_ask(&admission->fair, &account->fair, now_ms);

@@ -54,7 +54,7 @@ uint64_t admission_due_ms(const struct admission *admission, const struct fsm_co
  */
 bool admission_queue(struct admission *admission, const struct fsm_cost *cost,
                      struct fair_item *item, uint64_t now_ms);
-/* Returns the large write that is admitted now, or NULL. */
+/* Returns the large write that is admitted now, or nullptr. */
 struct fair_item *admission_next(const struct admission *admission, uint64_t now_ms);
 
 /* Counts an admitted write as entry `index`. Returns false if there is no memory. */

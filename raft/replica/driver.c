@@ -22,7 +22,7 @@ uint64_t driver_now_ms(const struct driver *driver)
 
 uint64_t driver_measure_ns(const struct driver *driver)
 {
-    return driver->options.measure_ns != NULL ? driver->options.measure_ns() : 0;
+    return driver->options.measure_ns != nullptr ? driver->options.measure_ns() : 0;
 }
 
 bool driver_alone(const struct driver *driver)
@@ -109,7 +109,7 @@ void driver_send(const struct driver *driver, raft_node_id to, const struct peer
     LENT struct writer out = writer_of(driver->frame, DRIVER_FRAME_BYTES);
     peer_control_frame(&out, control);
     assert(!out.bad);
-    if (network != NULL)
+    if (network != nullptr)
         network->send(network, to, writer_bytes(&out));
 }
 

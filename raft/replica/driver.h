@@ -26,7 +26,7 @@ struct driver {
     struct replica_options options;
     const struct raft *raft; /* to look into; the turn steps it */
     struct wal *wal;
-    struct fsm *fsm; /* NULL before replica_start */
+    struct fsm *fsm; /* nullptr before replica_start */
     struct entries *entries;
     struct membership *membership;
     struct flush *flush;

@@ -12,7 +12,7 @@ int entries_init(struct entries *entries, uint32_t count_max, uint64_t bytes_max
     assert(count_max > 0 && (count_max & (count_max - 1)) == 0);
     struct entry *entry = calloc(count_max, sizeof(*entry));
     uint8_t *bytes = malloc(bytes_max);
-    if (entry == NULL || bytes == NULL) {
+    if (entry == nullptr || bytes == nullptr) {
         free(entry);
         free(bytes);
         return -ENOMEM;

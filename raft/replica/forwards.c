@@ -13,7 +13,7 @@ struct forward_sender {
 
 void forwards_done(struct forwards *forwards)
 {
-    while (forwards->senders != NULL) {
+    while (forwards->senders != nullptr) {
         struct forward_sender *sender = forwards->senders;
         forwards->senders = sender->next;
         free(sender);
@@ -28,14 +28,14 @@ void forwards_lead(struct forwards *forwards, raft_term term)
     forwards->term = term;
 }
 
-/* Finds or adds the record of a process that forwards writes. Returns NULL if malloc fails. */
+/* Finds or adds the record of a process that forwards writes. Returns nullptr if malloc fails. */
 static struct forward_sender *sender_of(struct forwards *forwards, raft_node_id node,
                                         uint64_t process)
 {
     struct forward_sender *sender = forwards->senders;
-    while (sender != NULL && (!node_id_equal(sender->node, node) || sender->process != process))
+    while (sender != nullptr && (!node_id_equal(sender->node, node) || sender->process != process))
         sender = sender->next;
-    if (sender == NULL && (sender = malloc(sizeof(*sender))) != NULL) {
+    if (sender == nullptr && (sender = malloc(sizeof(*sender))) != nullptr) {
         *sender =
             (struct forward_sender){.next = forwards->senders, .node = node, .process = process};
         forwards->senders = sender;
@@ -48,7 +48,7 @@ bool forwards_take(struct forwards *forwards, raft_node_id from, const struct pe
     if (forward->term != forwards->term.n)
         return false;
     struct forward_sender *sender = sender_of(forwards, from, forward->ticket.process);
-    if (sender == NULL)
+    if (sender == nullptr)
         return false;
     uint64_t serial = forward->ticket.serial;
     if (serial > sender->highest) {

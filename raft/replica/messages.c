@@ -159,7 +159,7 @@ static int receive_append(struct messages *messages, const struct driver *driver
         .message = &messages->inbound.message,
         .bytes = messages->sizes,
         .cut = !whole,
-        .configuration = load.is_configuration ? &messages->configuration : NULL,
+        .configuration = load.is_configuration ? &messages->configuration : nullptr,
     };
     return 0;
 }
@@ -168,7 +168,7 @@ int messages_receive(struct messages *messages, const struct driver *driver, raf
                      struct frame frame, struct raft_received *ret_received)
 {
     const struct raft_message *message = &messages->inbound.message;
-    *ret_received = (struct raft_received){.message = NULL};
+    *ret_received = (struct raft_received){.message = nullptr};
     if (peer_message_decode(frame, &messages->inbound) != 0 ||
         !node_id_equal(message->from, from) || message->to.n != driver->options.node)
         return -EBADMSG;

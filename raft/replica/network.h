@@ -16,7 +16,7 @@ struct network {
     void (*send)(struct network *network, raft_node_id to, struct bytes frames);
     /* What was given to send shall go out now; called a few times a turn. */
     void (*flush)(struct network *network);
-    /* Returns false while a running cluster may count this node as its member. May be NULL. */
+    /* Returns false while a running cluster may count this node as its member. May be nullptr. */
     bool (*may_found)(struct network *network);
 };
 

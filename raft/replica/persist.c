@@ -62,7 +62,7 @@ static void push_new(struct replica *replica, const struct raft_persist *persist
         if (count > 0 && persist->kind == RAFT_CONFIGURATION)
             push_configuration(replica, persist);
         else if (count > 0)
-            push_entry(&replica->driver, persist->first, persist->kind, bytes_of(NULL, 0));
+            push_entry(&replica->driver, persist->first, persist->kind, bytes_of(nullptr, 0));
         return;
     }
     UNREACHABLE();

@@ -49,7 +49,7 @@ void reads_done(struct reads *reads);
 /* replica_read. */
 void reads_ask(struct reads *reads, const struct driver *driver, struct replica_client client,
                bool stale, uint64_t min_index);
-/* Drops the read of this call, or with NULL all reads of the connection. */
+/* Drops the read of this call, or with nullptr all reads of the connection. */
 void reads_forget(struct reads *reads, uint64_t connection, const uint64_t *call);
 
 /* The next round, when one is wanted and there is a leader to ask. */

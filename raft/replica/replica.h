@@ -54,10 +54,11 @@ struct replica_hooks {
     uint64_t (*wall_ms)(void *context); /* since 1970, for the entries */
     void (*written)(void *context, struct replica_client client, uint64_t index,
                     struct bytes answer);
-    /* The state has applied this entry. `request` is NULL if it has no command. May be NULL. */
+    /* The state has applied this entry. `request` is nullptr if it has no command. May be nullptr.
+     */
     void (*applied)(void *context, uint64_t index, const struct fsm_request *request,
                     struct bytes answer);
-    /* Another node has counted these reads with replica_count_read. May be NULL. */
+    /* Another node has counted these reads with replica_count_read. May be nullptr. */
     void (*read_elsewhere)(void *context, struct bytes account, uint32_t count);
     /* Certainly not executed. */
     void (*refused)(void *context, struct replica_client client, enum call_reason reason);
@@ -66,7 +67,7 @@ struct replica_hooks {
     /* The state is as fresh as the read asked for: read it now, with replica_fsm. */
     void (*readable)(void *context, struct replica_client client);
     /* Returns false only if this command cannot change the answer to that read, in the state as it
-     * is now (reads.h). May be NULL: then every command may. */
+     * is now (reads.h). May be nullptr: then every command may. */
     bool (*concerns)(void *context, struct replica_client client, struct bytes command);
     /* Save this version; then replica_saved. The hook drops the version. */
     void (*save)(void *context, struct fsm_version take_version, raft_term term,
@@ -75,7 +76,7 @@ struct replica_hooks {
     void (*ready)(void *context);
     /* The result of replica_change: a struct change_response, encoded. */
     void (*changed)(void *context, struct replica_client client, struct bytes response);
-    /* The other nodes, or their addresses, changed: see replica_known_members. May be NULL. */
+    /* The other nodes, or their addresses, changed: see replica_known_members. May be nullptr. */
     void (*members)(void *context);
     /* An event for the log. */
     void (*log_event)(void *context, const char *fact, const char *text);
@@ -92,7 +93,7 @@ struct replica_options {
      * directory knows its cluster, because then it knows the members, too. */
     uint32_t members;
     raft_node_id member[RAFT_PEERS_MAX];
-    const char *address[RAFT_PEERS_MAX]; /* of each, kept by the caller; NULL: not known */
+    const char *address[RAFT_PEERS_MAX]; /* of each, kept by the caller; nullptr: not known */
     uint32_t election_ms, heartbeat_ms;  /* see raft_options */
     uint64_t snapshot_entries;           /* log entries between snapshots */
     uint64_t snapshot_bytes;             /* and at most so many bytes of them; 0: no such limit */
@@ -110,10 +111,10 @@ struct replica_options {
     uint32_t turn_work;   /* what entries may do in one turn (base/work.h); 0: the default */
     struct disk *disk;
     struct runner *runner;
-    struct network *network; /* NULL for a single node */
+    struct network *network; /* nullptr for a single node */
     const struct replica_hooks *hooks;
     void *context;
-    /* A clock for measurements only, also called off the loop. NULL: all durations are 0. */
+    /* A clock for measurements only, also called off the loop. nullptr: all durations are 0. */
     uint64_t (*measure_ns)(void);
 };
 
@@ -141,7 +142,7 @@ void replica_identify(struct replica *replica, struct raft_cluster_id cluster);
  * `index`, including this node, as one of them sent them. */
 void replica_join(struct replica *replica, const struct members *members, raft_index index);
 
-void replica_close(struct replica *replica); /* not while replica_busy; NULL is fine */
+void replica_close(struct replica *replica); /* not while replica_busy; nullptr is fine */
 
 /*
  * Takes the state from the snapshot (or a new one, of index 0), and starts to take part. If it
@@ -287,11 +288,11 @@ struct replica_measures replica_measures(const struct replica *replica);
 
 /* The newest list in the log, committed or not; of no cluster before one is founded. */
 const struct members *replica_members(const struct replica *replica);
-/* The newest list known here, perhaps from another node, and its entry (unless NULL). Use it for
+/* The newest list known here, perhaps from another node, and its entry (unless nullptr). Use it for
  * addresses, not for votes. */
 const struct members *replica_known_members(const struct replica *replica, raft_index *ret_index);
 /*
- * The newest list known to be committed, and its entry (unless NULL). Nodes that it removed are
+ * The newest list known to be committed, and its entry (unless nullptr). Nodes that it removed are
  * removed for good; a newer list may still be undone.
  */
 const struct members *replica_committed_members(const struct replica *replica,

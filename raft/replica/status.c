@@ -3,7 +3,7 @@
 
 void replica_close_network(struct replica *replica)
 {
-    replica->driver.options.network = NULL;
+    replica->driver.options.network = nullptr;
 }
 
 void replica_move(struct replica *replica, const struct members *moved)
@@ -38,7 +38,7 @@ const struct members *replica_committed_members(const struct replica *replica,
     uint64_t index;
     const struct members *members = membership_committed(membership, &replica->driver, &index);
     bool told = index < membership->told_index.n;
-    if (ret_index != NULL)
+    if (ret_index != nullptr)
         ret_index->n = told ? membership->told_index.n : index;
     return told ? &membership->told : members;
 }
@@ -46,7 +46,7 @@ const struct members *replica_committed_members(const struct replica *replica,
 uint8_t replica_member_state(const struct replica *replica, raft_node_id id)
 {
     const struct member *member = members_find(membership_newest(&replica->membership), id);
-    if (member == NULL)
+    if (member == nullptr)
         return 0;
     enum change_state state = changes_state(&replica->changes, &replica->driver, member);
     bool needs_leader = state == CHANGE_CATCHING_UP || state == CHANGE_READY;

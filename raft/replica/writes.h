@@ -88,7 +88,8 @@ void writes_forward_refused(struct writes *writes, const struct driver *driver, 
 bool writes_next(struct writes *writes, const struct driver *driver, struct raft_event *ret_event);
 void writes_proposed(struct writes *writes, const struct driver *driver, bool accepted);
 
-/* What was sent to this node may be lost. NULL: to any, because the leader or the term changed. */
+/* What was sent to this node may be lost. nullptr: to any, because the leader or the term changed.
+ */
 void writes_unsend(struct writes *writes, const raft_node_id *to);
 void writes_applied(struct writes *writes, const struct driver *driver,
                     const struct fsm_request *request, uint64_t index, uint64_t work,

@@ -76,7 +76,7 @@ static void put_fields(struct writer *out, const char *format, va_list arguments
 {
     char text[LINE_BYTES];
     size_t done = 0;
-    for (const char *at = strchr(format, '='); at != NULL; at = strchr(at, '=')) {
+    for (const char *at = strchr(format, '='); at != nullptr; at = strchr(at, '=')) {
         bool quoted = *++at == '"';
         size_t key_end = print_until(text, format, at, arguments);
         at += quoted;

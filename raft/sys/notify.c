@@ -30,7 +30,7 @@ void notify_manager(const char *format, ...)
 {
     char text[512];
     const char *path = getenv("NOTIFY_SOCKET");
-    if (path == NULL)
+    if (path == nullptr)
         return;
     va_list arguments;
     va_start(arguments, format);
@@ -43,9 +43,10 @@ void notify_manager(const char *format, ...)
 uint64_t notify_alive_every_ms(void)
 {
     const char *pid = getenv("WATCHDOG_PID"), *usec = getenv("WATCHDOG_USEC");
-    if (usec == NULL || (pid != NULL && strtoull(pid, NULL, 10) != (unsigned long long)getpid()))
+    if (usec == nullptr ||
+        (pid != nullptr && strtoull(pid, nullptr, 10) != (unsigned long long)getpid()))
         return 0;
-    return strtoull(usec, NULL, 10) / 3000;
+    return strtoull(usec, nullptr, 10) / 3000;
 }
 
 void notify_alive(void)

@@ -8,11 +8,11 @@ static const char *find_tail(const char *value)
 {
     const char *tail = value + strlen(value);
     const char *url = strstr(value, "://");
-    const char *query = url != NULL ? strpbrk(url, "?#") : NULL;
+    const char *query = url != nullptr ? strpbrk(url, "?#") : nullptr;
     const char *option = strcasestr(value, "password=");
-    if (query != NULL)
+    if (query != nullptr)
         tail = query + 1;
-    return option != NULL && option < tail ? option + strlen("password=") : tail;
+    return option != nullptr && option < tail ? option + strlen("password=") : tail;
 }
 
 struct redacted redact(const char *value)
@@ -20,7 +20,7 @@ struct redacted redact(const char *value)
     struct redacted shown;
     const char *colon = strchrnul(value, ':'), *at = strrchr(value, '@');
     const char *user = value, *host = value, *tail = find_tail(value);
-    if (at != NULL && *colon != '\0') {
+    if (at != nullptr && *colon != '\0') {
         if (colon < at && colon < tail && strncmp(colon, "://", 3) == 0)
             user = colon + 3;
         host = at;

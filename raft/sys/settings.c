@@ -43,12 +43,13 @@ static void show_help(const struct settings *settings)
     putchar('\n');
     for (uint32_t i = 0; i < settings->rows; i++) {
         const struct setting *s = &settings->row[i];
-        snprintf(text, sizeof(text), "--%s %s", s->option, s->argument != NULL ? s->argument : "");
+        snprintf(text, sizeof(text), "--%s %s", s->option,
+                 s->argument != nullptr ? s->argument : "");
         printf("  %-28s %s\n", text, s->help);
-        if (s->environment != NULL)
+        if (s->environment != nullptr)
             printf("  %-28s   (%s%s%s, default \"%s\")\n", "", s->environment,
                    is_number(s) ? ", " : "", is_number(s) ? wanted(s, text) : "",
-                   s->standard != NULL ? s->standard : "");
+                   s->standard != nullptr ? s->standard : "");
     }
     printf("  %-28s show this\n  %-28s show the version\n\n%s", "--help", "--version",
            settings->notes);
@@ -91,13 +92,13 @@ static bool set_choice(const struct setting *s, const char *value, void *member)
 {
     size_t len = strcspn(value, "|");
     uint32_t choice = 0;
-    for (const char *at = value[len] == '\0' ? s->argument : NULL; at != NULL; choice++) {
+    for (const char *at = value[len] == '\0' ? s->argument : nullptr; at != nullptr; choice++) {
         const char *end = strchr(at, '|');
         if (strncmp(at, value, len) == 0 && (at[len] == '|' || at[len] == '\0')) {
             *(uint32_t *)member = choice;
             return true;
         }
-        at = end != NULL ? end + 1 : NULL;
+        at = end != nullptr ? end + 1 : nullptr;
     }
     return false;
 }
@@ -126,7 +127,7 @@ static void set_standards(const struct settings *settings, void *values)
 {
     for (uint32_t i = 0; i < settings->rows; i++) {
         const struct setting *s = &settings->row[i];
-        if (s->standard != NULL && !set(s, s->standard, values))
+        if (s->standard != nullptr && !set(s, s->standard, values))
             UNREACHABLE();
     }
 }
@@ -137,8 +138,8 @@ static bool set_from_environment(const struct settings *settings, uint64_t given
 {
     for (uint32_t i = 0; i < settings->rows; i++) {
         const struct setting *s = &settings->row[i];
-        const char *value = s->environment != NULL ? getenv(s->environment) : NULL;
-        bool none = value == NULL || (*value == '\0' && s->standard == NULL);
+        const char *value = s->environment != nullptr ? getenv(s->environment) : nullptr;
+        bool none = value == nullptr || (*value == '\0' && s->standard == nullptr);
         if (none || (given & UINT64_C(1) << i) != 0)
             continue;
         if (!set(s, value, values)) {
@@ -168,7 +169,7 @@ static enum settings_result refuse_option(char **argv, const struct option *opti
         return SETTINGS_REFUSED;
     }
     optind = 0;
-    (void)getopt_long(2, (char *[]){argv[0], word, NULL}, "", options, NULL);
+    (void)getopt_long(2, (char *[]){argv[0], word, nullptr}, "", options, nullptr);
     return SETTINGS_REFUSED;
 }
 
@@ -181,7 +182,7 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
     assert(settings->rows <= SETTINGS_ROWS_MAX);
     for (int i = 0; i < help; i++)
         options[i] = (struct option){.name = settings->row[i].option,
-                                     .has_arg = settings->row[i].argument != NULL};
+                                     .has_arg = settings->row[i].argument != nullptr};
     options[help].name = "help";
     options[version].name = "version";
     set_standards(settings, values);
@@ -189,7 +190,7 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
     while ((got = getopt_long(argc, argv, ":", options, &row)) != -1) {
         if (got != 0)
             return refuse_option(argv, options);
-        if (row == help && settings->show_help != NULL) {
+        if (row == help && settings->show_help != nullptr) {
             /* Only at its end has getopt_long moved all other words behind the options. */
             while (getopt_long(argc, argv, ":", options, &row) != -1)
                 continue;
@@ -201,21 +202,21 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
             printf("%s %s\n", settings->program, ROLLCALL_VERSION);
         if (row >= help)
             return SETTINGS_SHOWN;
-        const char *value = optarg != NULL ? optarg : "yes";
+        const char *value = optarg != nullptr ? optarg : "yes";
         if (!set(&settings->row[row], value, values)) {
             refuse(settings, &settings->row[row], true, value);
             return SETTINGS_REFUSED;
         }
         given |= UINT64_C(1) << row;
     }
-    if (ret_given == NULL && optind < argc) {
+    if (ret_given == nullptr && optind < argc) {
         message_error("%s: \"%s\" is not an option; see --help\n", settings->program,
                       redact(argv[optind]).text);
         return SETTINGS_REFUSED;
     }
     if (!set_from_environment(settings, given, values))
         return SETTINGS_REFUSED;
-    if (ret_given != NULL)
+    if (ret_given != nullptr)
         *ret_given = given;
     return SETTINGS_RUN;
 }

@@ -22,9 +22,9 @@ enum setting_kind {
 
 struct setting {
     const char *option;      /* without its dashes */
-    const char *argument;    /* what --help calls its value; NULL: it has none, and means yes */
-    const char *environment; /* NULL: no variable */
-    const char *standard;    /* the default; NULL: the member stays as it is */
+    const char *argument;    /* what --help calls its value; nullptr: it has none, and means yes */
+    const char *environment; /* nullptr: no variable */
+    const char *standard;    /* the default; nullptr: the member stays as it is */
     enum setting_kind kind;
     size_t offset; /* of the member, in the program's struct */
     uint64_t min, max;
@@ -53,7 +53,7 @@ struct settings {
  * are borrowed from argv and the environment.
  *
  * A program that takes words besides options finds them at argv + optind, and in ret_given the rows
- * whose options were typed: bit 0 for the first. With NULL for it, a word is refused.
+ * whose options were typed: bit 0 for the first. With nullptr for it, a word is refused.
  */
 [[nodiscard]] enum settings_result settings_read(const struct settings *settings, int argc,
                                                  char **argv, void *values, uint64_t *ret_given);

@@ -131,14 +131,14 @@ static int posix_list(struct disk *disk, int (*each)(void *context, const char *
     if (copy < 0)
         return -errno;
     DIR *directory = fdopendir(copy);
-    if (directory == NULL) {
+    if (directory == nullptr) {
         int error = -errno;
         close(copy);
         return error;
     }
     int result = 0;
     struct dirent *entry;
-    for (errno = 0; result == 0 && (entry = readdir(directory)) != NULL; errno = 0) {
+    for (errno = 0; result == 0 && (entry = readdir(directory)) != nullptr; errno = 0) {
         if (entry->d_name[0] != '.')
             result = each(context, entry->d_name);
     }
@@ -175,8 +175,8 @@ static int sync_directory_at(const char *path)
 static int sync_parent(char *path)
 {
     char *slash = strrchr(path, '/');
-    if (slash == NULL || slash == path)
-        return sync_directory_at(slash == NULL ? "." : "/");
+    if (slash == nullptr || slash == path)
+        return sync_directory_at(slash == nullptr ? "." : "/");
     *slash = '\0';
     int result = sync_directory_at(path);
     *slash = '/';
@@ -268,7 +268,7 @@ static bool replace_with_copy(int directory, const char *name, int file)
         return false;
     ssize_t sent;
     do
-        sent = sendfile(copy, file, NULL, 1u << 30);
+        sent = sendfile(copy, file, nullptr, 1u << 30);
     while (sent > 0);
     bool replaced =
         sent == 0 && fsync(copy) == 0 && renameat(directory, COPY_NAME, directory, name) == 0;
@@ -283,7 +283,7 @@ static int give_nocow(void *context, const char *name)
 {
     struct disk_posix *disk = context;
     const char *suffix = strrchr(name, '.');
-    if (strcmp(name, HARD_STATE_FILE) != 0 && (suffix == NULL || strcmp(suffix, ".wal") != 0))
+    if (strcmp(name, HARD_STATE_FILE) != 0 && (suffix == nullptr || strcmp(suffix, ".wal") != 0))
         return 0;
     int file = openat(disk->directory, name, O_RDONLY | O_CLOEXEC);
     if (file < 0)

@@ -548,7 +548,7 @@ int wal_judge(struct wal_judge *judge)
 {
     struct wal_known *known = &judge->known;
     known->walk.heads = malloc(WAL_HEADS_BYTES_MAX);
-    if (known->walk.heads == NULL)
+    if (known->walk.heads == nullptr)
         return -ENOMEM;
     if (judge->hard_state->health == HARD_STATE_KNOWN)
         judge->pending_cut = judge->hard_state->now.cut;

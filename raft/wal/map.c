@@ -12,7 +12,8 @@ bool wal_map_init(struct wal_map *ret_map)
         .truncation = malloc(WAL_TRUNCATIONS_MAX * sizeof(struct wal_truncation)),
         .lost_payload = malloc(WAL_LOST_PAYLOADS_MAX * sizeof(struct wal_lost_payload)),
     };
-    return ret_map->segment != NULL && ret_map->truncation != NULL && ret_map->lost_payload != NULL;
+    return ret_map->segment != nullptr && ret_map->truncation != nullptr &&
+           ret_map->lost_payload != nullptr;
 }
 
 void wal_map_done(struct wal_map *map)

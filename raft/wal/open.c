@@ -514,8 +514,8 @@ static int get_ready(struct wal *wal)
 static struct wal *new_wal(const struct wal_options *options)
 {
     struct wal *wal = calloc(1, sizeof(*wal));
-    if (wal == NULL)
-        return NULL;
+    if (wal == nullptr)
+        return nullptr;
     wal->options = *options;
     wal->disk = options->disk;
     wal->file = WAL_NO_FILE;
@@ -527,10 +527,10 @@ static struct wal *new_wal(const struct wal_options *options)
     wal->batch[0].buffer = aligned_alloc(4096, WAL_BATCH_BYTES_MAX);
     wal->batch[1].buffer = aligned_alloc(4096, WAL_BATCH_BYTES_MAX);
     wal->tail_page = aligned_alloc(4096, WAL_TAIL_COPIES_BYTES);
-    if (!wal_map_init(&wal->map) || wal->batch[0].buffer == NULL || wal->batch[1].buffer == NULL ||
-        wal->tail_page == NULL) {
+    if (!wal_map_init(&wal->map) || wal->batch[0].buffer == nullptr ||
+        wal->batch[1].buffer == nullptr || wal->tail_page == nullptr) {
         wal_close(wal);
-        return NULL;
+        return nullptr;
     }
     return wal;
 }
@@ -544,7 +544,7 @@ int wal_open(const struct wal_options *options, struct wal **ret_wal,
     struct opening *opening = malloc(sizeof(*opening));
     struct wal *wal = new_wal(options);
     int result = -ENOMEM;
-    if (opening != NULL && wal != NULL) {
+    if (opening != nullptr && wal != nullptr) {
         opening->wal = wal;
         opening->recovered = ret_recovered;
         opening->hard = (struct record_hard_state){.sequence = 0};
@@ -563,7 +563,7 @@ int wal_open(const struct wal_options *options, struct wal **ret_wal,
     free(opening);
     if (result != 0) {
         /* Where a job makes the next segment the memory is its own: the process is about to end. */
-        if (wal == NULL || wal->next_state != WAL_NEXT_BEING_MADE)
+        if (wal == nullptr || wal->next_state != WAL_NEXT_BEING_MADE)
             wal_close(wal);
         return result;
     }

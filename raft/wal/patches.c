@@ -48,7 +48,7 @@ void wal_patches_add(struct wal_patches *patches, uint64_t segment, uint64_t off
     if (patches->count == patches->capacity) {
         size_t capacity = patches->capacity == 0 ? 16 : 2 * patches->capacity;
         struct wal_patch *larger = realloc(patches->at, capacity * sizeof(*larger));
-        if (larger == NULL) {
+        if (larger == nullptr) {
             patches->out_of_memory = true;
             return;
         }

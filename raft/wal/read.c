@@ -107,13 +107,13 @@ static struct wal_cursor *find_cursor(struct wal *wal, raft_index next, uint64_t
         if (cursor->number == number && index_equal(cursor->next, next))
             return cursor;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void keep_cursor(struct wal *wal, struct wal_cursor *cursor, const struct walk *walk,
                         uint64_t number)
 {
-    if (cursor == NULL)
+    if (cursor == nullptr)
         cursor = &wal->cursor[wal->cursor_turn++ % WAL_CURSORS];
     *cursor = (struct wal_cursor){
         .number = number, .next = walk->next, .offset = walk->offset, .sequence = walk->sequence};
@@ -123,8 +123,8 @@ static int read_segment(struct wal *wal, uint32_t i, uint8_t *bytes, struct walk
 {
     const struct wal_segment *segment = &wal->map.segment[i];
     struct wal_cursor *cursor = find_cursor(wal, walk->next, segment->number);
-    walk->offset = cursor != NULL ? cursor->offset : 0;
-    walk->sequence = cursor != NULL ? cursor->sequence : segment->before.sequence;
+    walk->offset = cursor != nullptr ? cursor->offset : 0;
+    walk->sequence = cursor != nullptr ? cursor->sequence : segment->before.sequence;
     struct window window = {.disk = wal->disk, .segment = segment, .bytes = bytes};
     int result = wal_segment_open(wal->disk, segment->number, &window.file);
     if (result != 0)
@@ -154,7 +154,7 @@ int wal_read(struct wal *wal, raft_index first, raft_index last, wal_each *each,
 {
     struct walk walk = {.next = first, .last = last, .each = each, .context = context};
     uint8_t *bytes = malloc(WINDOW_BYTES);
-    int result = bytes != NULL ? 0 : -ENOMEM;
+    int result = bytes != nullptr ? 0 : -ENOMEM;
     for (uint32_t i = 0; result == 0 && i < wal->map.segments && !index_less(last, walk.next);
          i++) {
         if (!index_less(wal_map_after(&wal->map, i)->highest, walk.next))

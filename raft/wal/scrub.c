@@ -46,7 +46,7 @@ static void add_lost(struct stretch *stretch, const struct wal_found *found)
     if (stretch->lost == stretch->lost_room) {
         size_t room = stretch->lost_room == 0 ? 16 : 2 * stretch->lost_room;
         struct wal_lost_payload *larger = realloc(stretch->lost_payload, room * sizeof(*larger));
-        if (larger == NULL) {
+        if (larger == nullptr) {
             stretch->found.error = -ENOMEM;
             return;
         }
@@ -125,12 +125,12 @@ static void run_stretch(struct stretch *stretch)
     struct wal_walk *walk = &stretch->walk;
     uint64_t first = walk->offset;
     walk->heads = malloc(WAL_HEADS_BYTES_MAX);
-    void *memory = NULL;
+    void *memory = nullptr;
     walk->base = walk->offset;
     uint64_t left = walk->size - walk->base;
     uint64_t most = wal_sector_after(stretch->wanted) + WAL_BATCH_BYTES_MAX;
     stretch->room = (size_t)(left < most ? left : most);
-    if (walk->heads == NULL || posix_memalign(&memory, 4096, stretch->room) != 0) {
+    if (walk->heads == nullptr || posix_memalign(&memory, 4096, stretch->room) != 0) {
         stretch->found.error = -ENOMEM;
         return;
     }
@@ -190,7 +190,7 @@ static bool still_damaged(const struct wal *wal, const struct wal_lost_payload *
     uint64_t offset = lost->offset + RECORD_HEADER_BYTES, before = offset % DISK_SECTOR_BYTES;
     size_t len = (size_t)wal_sector_after(before + record.length);
     uint8_t *bytes = aligned_alloc(DISK_SECTOR_BYTES, len + DISK_SECTOR_BYTES);
-    int file, result = bytes != NULL ? wal_patch_open(wal->disk, lost->segment, &file) : -ENOMEM;
+    int file, result = bytes != nullptr ? wal_patch_open(wal->disk, lost->segment, &file) : -ENOMEM;
     if (result == 0) {
         result = wal->disk->ops->read(wal->disk, file, offset - before, bytes, len);
         (void)!wal->disk->ops->close(wal->disk, file);
@@ -276,19 +276,20 @@ static void scrub_done(struct job *job)
     found.ends_pass = next.offset == 0 && next.segment <= stretch->walk.segment;
     if (found.ends_pass) /* The next pass begins with the oldest, even if the log grows first. */
         wal->scrub_segment = 0;
-    wal->scrub = NULL;
+    wal->scrub = nullptr;
     stretch_done(stretch);
     free(scrub);
-    if (wal->options.on_scrubbed != NULL && !wal->failed)
+    if (wal->options.on_scrubbed != nullptr && !wal->failed)
         wal->options.on_scrubbed(wal->options.context, &found);
 }
 
 void wal_scrub(struct wal *wal, size_t bytes)
 {
-    if (wal->scrub != NULL || wal->failed || wal->map.synced <= wal->map.segment[0].before.sequence)
+    if (wal->scrub != nullptr || wal->failed ||
+        wal->map.synced <= wal->map.segment[0].before.sequence)
         return;
     struct wal_scrub_job *scrub = calloc(1, sizeof(*scrub));
-    if (scrub == NULL)
+    if (scrub == nullptr)
         return;
     scrub->job = (struct job){.run = scrub_run, .done = scrub_done};
     scrub->wal = wal;

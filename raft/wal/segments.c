@@ -20,7 +20,7 @@ static int add_name(void *context, const char *name)
 {
     struct wal_listing *listing = context;
     char same[WAL_NAME_BYTES];
-    uint64_t number = strtoull(name, NULL, 16);
+    uint64_t number = strtoull(name, nullptr, 16);
     wal_segment_name(number, same);
     if (strcmp(name, same) != 0)
         return 0;

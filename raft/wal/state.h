@@ -101,7 +101,7 @@ struct wal {
     struct wal_cursor cursor[WAL_CURSORS];
     uint64_t repair_segment; /* wal_repair has this file open; 0: none */
     int repair_file;
-    struct wal_scrub_job *scrub; /* NULL: none is under way */
+    struct wal_scrub_job *scrub; /* nullptr: none is under way */
     uint64_t scrub_segment;      /* where the next begins; not there: with the oldest */
     uint64_t scrub_offset;
     struct wal_tail scrub_tail;

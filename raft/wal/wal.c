@@ -28,12 +28,12 @@ static uint64_t records_end(const struct wal *wal)
     return wal_records_end(wal, last_segment(wal)->size);
 }
 
-/* What was gathered for the last segment, or NULL. */
+/* What was gathered for the last segment, or nullptr. */
 static struct wal_block *open_block(const struct wal *wal)
 {
     struct wal_batch *batch = wal->gathered;
     if (batch->blocks == 0 || batch->block[batch->blocks - 1].file != wal->file)
-        return NULL;
+        return nullptr;
     return &batch->block[batch->blocks - 1];
 }
 
@@ -41,7 +41,7 @@ static struct wal_block *open_block(const struct wal *wal)
 static size_t bytes_left(uint64_t total, const struct wal_block *block)
 {
     uint64_t used = CLOSING_BYTES;
-    if (block != NULL)
+    if (block != nullptr)
         used += writer_len(&block->bytes) + (uint64_t)block->count * RECORD_HEADER_BYTES;
     return total > used ? (size_t)(total - used) : 0;
 }
@@ -55,7 +55,7 @@ size_t wal_room(const struct wal *wal)
     if (wal->failed || wal->map.truncations == WAL_TRUNCATIONS_MAX)
         return 0;
     const struct wal_block *block = open_block(wal);
-    uint64_t offset = block != NULL ? block->offset : wal->offset;
+    uint64_t offset = block != nullptr ? block->offset : wal->offset;
     /* A log that was written without tail copies may end where they would be. */
     size_t room = offset < records_end(wal) ? bytes_left(records_end(wal) - offset, block) : 0;
     size_t used = wal->gathered->blocks < 2 ? 0 : writer_len(&wal->gathered->block[0].bytes);
@@ -63,7 +63,7 @@ size_t wal_room(const struct wal *wal)
     if (wal->next_state == WAL_NEXT_READY && wal->gathered->blocks < 2) {
         size_t record_max = wal_entry_bytes(RAFT_ENTRY_BYTES_MAX);
         size_t next =
-            bytes_left(wal_records_end(wal, wal->options.segment_bytes) - OPENING_BYTES, NULL);
+            bytes_left(wal_records_end(wal, wal->options.segment_bytes) - OPENING_BYTES, nullptr);
         room = next + (room > record_max ? room - record_max : 0);
         batch -= batch < CLOSING_BYTES + OPENING_BYTES ? batch : CLOSING_BYTES + OPENING_BYTES;
     }
@@ -105,7 +105,7 @@ static uint32_t copy_heads(struct bytes records, uint8_t *heads)
 static void close_block(struct wal *wal)
 {
     struct wal_block *block = open_block(wal);
-    if (block == NULL || block->count == 0)
+    if (block == nullptr || block->count == 0)
         return;
     struct bytes records = writer_bytes(&block->bytes);
     pad(&block->bytes);
@@ -147,7 +147,7 @@ static struct wal_block *begin_block(struct wal *wal)
 static void put_record(struct wal *wal, struct record *record)
 {
     struct wal_block *block = open_block(wal);
-    if (block == NULL)
+    if (block == nullptr)
         block = begin_block(wal);
     record->generation = wal->map.tail.generation;
     record->sequence = wal->map.tail.sequence + 1;
@@ -188,8 +188,8 @@ static bool fits_segment(const struct wal *wal, size_t bytes)
 {
     const struct wal_block *block = open_block(wal);
     uint64_t end =
-        (block != NULL ? block->offset + writer_len(&block->bytes) : wal->offset) + bytes;
-    size_t count = (block != NULL ? block->count : 0) + 1u;
+        (block != nullptr ? block->offset + writer_len(&block->bytes) : wal->offset) + bytes;
+    size_t count = (block != nullptr ? block->count : 0) + 1u;
     return wal_sector_after(end) + wal_sector_after(record_bytes(count * RECORD_HEADER_BYTES)) <=
            records_end(wal);
 }
@@ -198,7 +198,7 @@ static void end_segment(struct wal *wal)
 {
     close_block(wal);
     struct wal_block *block = open_block(wal);
-    if (block == NULL)
+    if (block == nullptr)
         block = begin_block(wal); /* empty: so that the flush closes the full file */
     block->close_file = true;
     wal_next_segment(wal);
@@ -298,7 +298,7 @@ void wal_mark(struct wal *wal, struct raft_mark mark)
 
 static uint64_t measure_ns(const struct wal *wal)
 {
-    return wal->options.measure_ns != NULL ? wal->options.measure_ns() : 0;
+    return wal->options.measure_ns != nullptr ? wal->options.measure_ns() : 0;
 }
 
 /* (17) Overwrites the older tail copy with the page in which this block ends. */
@@ -441,7 +441,7 @@ void wal_reset(struct wal *wal, raft_index start, raft_term term)
 
 void wal_close(struct wal *wal)
 {
-    if (wal == NULL)
+    if (wal == nullptr)
         return;
     assert(!wal->flushing);
     if (wal->repair_segment != 0)

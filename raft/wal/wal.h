@@ -113,10 +113,10 @@ struct wal_options {
     void (*on_durable)(void *context, struct raft_mark mark);
     /* A write failed: the process must end. `what` is static text. */
     void (*on_failed)(void *context, const char *what, int error);
-    /* A wal_scrub has ended; may be NULL. */
+    /* A wal_scrub has ended; may be nullptr. */
     void (*on_scrubbed)(void *context, const struct wal_scrubbed *scrubbed);
     void *context;
-    /* A clock for measurements, also called off the loop. NULL: all durations are 0. */
+    /* A clock for measurements, also called off the loop. nullptr: all durations are 0. */
     uint64_t (*measure_ns)(void);
 };
 
@@ -148,7 +148,7 @@ typedef int wal_each(void *context, raft_index index, raft_term term, enum raft_
  */
 [[nodiscard]] int wal_open(const struct wal_options *options, struct wal **ret_wal,
                            struct wal_recovered *ret_recovered);
-/* Not while a flush or a scrub is under way. NULL is fine. */
+/* Not while a flush or a scrub is under way. nullptr is fine. */
 void wal_close(struct wal *wal);
 
 /*

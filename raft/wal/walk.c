@@ -4,12 +4,12 @@
 
 /* --- what is at an offset --------------------------------------------------------------------- */
 
-/* Bytes of the segment that are in memory, or NULL. */
+/* Bytes of the segment that are in memory, or nullptr. */
 static const uint8_t *at_offset(const struct wal_walk *walk, uint64_t offset, size_t len)
 {
     if (offset < walk->base || offset - walk->base > walk->len ||
         len > walk->len - (size_t)(offset - walk->base))
-        return NULL;
+        return nullptr;
     return walk->bytes + (offset - walk->base);
 }
 
@@ -17,7 +17,7 @@ static enum record_verdict head_at(const struct wal_walk *walk, uint64_t offset,
                                    struct record *ret_record)
 {
     const uint8_t *at = at_offset(walk, offset, RECORD_HEADER_BYTES);
-    if (at == NULL)
+    if (at == nullptr)
         return RECORD_END;
     return record_head_get(bytes_of(at, RECORD_HEADER_BYTES), ret_record);
 }
@@ -25,8 +25,8 @@ static enum record_verdict head_at(const struct wal_walk *walk, uint64_t offset,
 bool wal_walk_is_unused(const struct wal_walk *walk, uint64_t offset)
 {
     const uint8_t *at = at_offset(walk, offset, RECORD_HEADER_BYTES);
-    return at != NULL && record_is_unused(bytes_of(at, RECORD_HEADER_BYTES), walk->tail.generation,
-                                          walk->segment, offset);
+    return at != nullptr && record_is_unused(bytes_of(at, RECORD_HEADER_BYTES),
+                                             walk->tail.generation, walk->segment, offset);
 }
 
 /* --- which record comes next ------------------------------------------------------------------ */
@@ -77,7 +77,7 @@ static bool is_next(const struct wal_walk *walk, const struct record *record)
     if ((walk->offset == 0) != (record->type == RECORD_SEGMENT) || !makes_sense(walk, record))
         return false;
     uint64_t offset = offset_of(walk, record->type);
-    return at_offset(walk, offset, record_bytes(record->length)) != NULL &&
+    return at_offset(walk, offset, record_bytes(record->length)) != nullptr &&
            (record->type == RECORD_HEADER_MIRROR ||
             leaves_room(walk, offset + record_bytes(record->length)));
 }
@@ -99,7 +99,7 @@ static bool find_copy(const struct wal_walk *walk, struct record *ret_record)
 {
     uint64_t from = wal_sector_after(walk->offset + 1) + RECORD_HEADER_BYTES;
     uint64_t to = walk->offset + WAL_BATCH_BYTES_MAX;
-    for (uint64_t at = from; at < to && at_offset(walk, at, RECORD_HEADER_BYTES) != NULL;
+    for (uint64_t at = from; at < to && at_offset(walk, at, RECORD_HEADER_BYTES) != nullptr;
          at += RECORD_HEADER_BYTES) {
         if (next_at(walk, at, false, ret_record))
             return true;
@@ -137,7 +137,7 @@ static struct bytes make_owner(const struct wal_walk *walk, const struct record 
         if (record_is_payload(record, writer_bytes(&out)))
             return writer_bytes(&out);
     }
-    return bytes_of(NULL, 0);
+    return bytes_of(nullptr, 0);
 }
 
 static void judge(const struct wal_walk *walk, const struct record *record, struct wal_found *ret)
@@ -167,7 +167,7 @@ bool wal_walk_assume_mirror(const struct wal_walk *walk, struct wal_found *ret_f
     record_head_put(&out, &record);
     if (walk->count == 0 || !is_next(walk, &record))
         return false;
-    record.payload = bytes_of(NULL, 0);
+    record.payload = bytes_of(nullptr, 0);
     judge(walk, &record, ret_found);
     return true;
 }
@@ -183,8 +183,8 @@ static bool mirror_stands(const struct wal_walk *walk, const struct wal_found *m
     size_t fill = (size_t)(wal_sector_after(end) - end);
     size_t gap = (size_t)(mirror->offset - walk->offset);
     const uint8_t *after = at_offset(walk, end, fill), *before = at_offset(walk, walk->offset, gap);
-    if (heads == NULL || after == NULL || !record_is_zero(bytes_of(after, fill)) ||
-        before == NULL || !record_is_zero(bytes_of(before, gap)))
+    if (heads == nullptr || after == nullptr || !record_is_zero(bytes_of(after, fill)) ||
+        before == nullptr || !record_is_zero(bytes_of(before, gap)))
         return false;
     for (uint32_t i = 0; i < walk->count; i++) {
         size_t at = (size_t)i * RECORD_HEADER_BYTES;
@@ -199,7 +199,7 @@ static bool mirror_is_followed(const struct wal_walk *walk, const struct wal_fou
 {
     struct wal_walk after = *walk;
     struct record record;
-    wal_walk_take(&after, mirror, NULL);
+    wal_walk_take(&after, mirror, nullptr);
     return find_next(&after, &record) == WAL_STEP_RECORD;
 }
 
@@ -252,11 +252,11 @@ void wal_walk_take(struct wal_walk *walk, const struct wal_found *found,
     struct writer out = writer_of(head, sizeof(head));
     record_head_put(&out, &record);
     bool is_mirror = record.type == RECORD_HEADER_MIRROR;
-    if (patches != NULL && found->head_damaged && is_mirror)
+    if (patches != nullptr && found->head_damaged && is_mirror)
         patch_mirror(walk, found, head, patches);
-    else if (patches != NULL && found->head_damaged)
+    else if (patches != nullptr && found->head_damaged)
         wal_patches_add(patches, walk->segment, found->offset, bytes_of(head, sizeof(head)));
-    if (patches != NULL && found->payload_damaged && record.type == RECORD_SEGMENT)
+    if (patches != nullptr && found->payload_damaged && record.type == RECORD_SEGMENT)
         patch_owner(walk, found, patches);
     uint64_t end = found->offset + record_bytes(record.length);
     if (!is_mirror)

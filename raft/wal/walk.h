@@ -43,7 +43,7 @@ enum wal_step {
 enum wal_step wal_walk_peek(const struct wal_walk *walk, struct wal_found *ret_found);
 /*
  * Goes on behind it. What is damaged and can be made again is added to `patches`, which may be
- * NULL.
+ * nullptr.
  */
 void wal_walk_take(struct wal_walk *walk, const struct wal_found *found,
                    struct wal_patches *patches);

@@ -252,19 +252,19 @@ SCHEMA_CODEC(call_member, CALL_MEMBER_FIELDS)
 const char *call_reason_text(uint8_t reason)
 {
     static const char *const texts[] = {CALL_REASONS(TEXT_ROW)};
-    return reason < ARRAY_LEN(texts) ? texts[reason] : NULL;
+    return reason < ARRAY_LEN(texts) ? texts[reason] : nullptr;
 }
 
 const char *call_role_text(uint8_t role)
 {
     static const char *const texts[] = {CALL_ROLES(TEXT_ROW)};
-    return role < ARRAY_LEN(texts) ? texts[role] : NULL;
+    return role < ARRAY_LEN(texts) ? texts[role] : nullptr;
 }
 
 const char *call_snapshot_text(uint8_t state)
 {
     static const char *const texts[] = {CALL_SNAPSHOTS(TEXT_ROW)};
-    return state < ARRAY_LEN(texts) ? texts[state] : NULL;
+    return state < ARRAY_LEN(texts) ? texts[state] : nullptr;
 }
 
 static void put_fields(struct writer *out, const struct call *value)

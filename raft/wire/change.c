@@ -11,7 +11,7 @@ SCHEMA_CODEC(change_member, CHANGE_MEMBER_FIELDS)
 const char *change_state_text(uint8_t state)
 {
     static const char *const texts[] = {CHANGE_STATES(TEXT_ROW)};
-    return state < ARRAY_LEN(texts) ? texts[state] : NULL;
+    return state < ARRAY_LEN(texts) ? texts[state] : nullptr;
 }
 
 void change_encode(struct writer *out, const struct change *change)

@@ -57,7 +57,7 @@ enum change_kind {
 
 #define CHANGE_STATE_VALUE(name, number, text) name = number,
 enum change_state { CHANGE_STATES(CHANGE_STATE_VALUE) };
-/* NULL: it is none. */
+/* nullptr: it is none. */
 const char *change_state_text(uint8_t state);
 
 enum change_outcome {

@@ -26,7 +26,7 @@ int member_address_read(struct bytes text, struct bytes *ret_host, uint16_t *ret
     while (colon > 0 && text.at[colon - 1] != ':')
         colon--;
     if (colon < 2 || colon == text.len || !member_address_valid(text) ||
-        memchr(text.at, ',', text.len) != NULL)
+        memchr(text.at, ',', text.len) != nullptr)
         return -EINVAL;
     for (size_t i = colon; i < text.len; i++) {
         if (text.at[i] < '0' || text.at[i] > '9' || port > UINT16_MAX)
@@ -36,7 +36,7 @@ int member_address_read(struct bytes text, struct bytes *ret_host, uint16_t *ret
     struct bytes host = bytes_of(text.at, colon - 1);
     if (host.len >= 2 && host.at[0] == '[' && host.at[host.len - 1] == ']')
         host = bytes_of(host.at + 1, host.len - 2);
-    else if (memchr(host.at, ':', host.len) != NULL)
+    else if (memchr(host.at, ':', host.len) != nullptr)
         return -EINVAL; /* an IPv6 address without brackets */
     if (host.len == 0 || port == 0 || port > UINT16_MAX)
         return -EINVAL;
@@ -58,7 +58,7 @@ bool members_is_retired(const struct members *members, raft_node_id id)
 {
     return is_listed(members, id) ||
            (members->retired == MEMBERS_RETIRED_MAX && id.n < members->retired_id[0] &&
-            members_find(members, id) == NULL);
+            members_find(members, id) == nullptr);
 }
 
 /* Only a learner joins, only who joins replaces somebody, and that one is a member. */
@@ -68,7 +68,7 @@ static bool are_intentions(const struct members *members, const struct member *m
     bool replaces = (member->roles & MEMBER_REPLACES) != 0;
     return (!joins || (member->roles & MEMBER_ROLES_OF_CORE) == MEMBER_LEARNER) &&
            (!replaces || joins) && replaces == (member->replaces.n != 0) &&
-           (!replaces || members_find(members, member->replaces) != NULL);
+           (!replaces || members_find(members, member->replaces) != nullptr);
 }
 
 static bool is_valid(const struct members *members)
@@ -353,7 +353,8 @@ static void keep_intentions(const struct members *members, struct member *member
     if (member->roles == MEMBER_LEARNER)
         member->roles |= before & (MEMBER_JOINING | MEMBER_REPLACES);
     member->roles |= before & MEMBER_LEAVING;
-    if ((member->roles & MEMBER_REPLACES) != 0 && members_find(members, member->replaces) == NULL)
+    if ((member->roles & MEMBER_REPLACES) != 0 &&
+        members_find(members, member->replaces) == nullptr)
         member->roles &= (uint8_t)~MEMBER_REPLACES;
     if ((member->roles & MEMBER_REPLACES) == 0)
         member->replaces.n = 0;
@@ -366,7 +367,7 @@ void members_change(struct members *members, const struct raft_configuration *co
     members->count = 0;
     for (uint32_t i = 0; i < before.count; i++) {
         const struct member *now = members_find(&wanted, before.member[i].id);
-        if (now != NULL) {
+        if (now != nullptr) {
             members->member[members->count] = before.member[i];
             members->member[members->count++].roles = 0;
         } else {
@@ -376,7 +377,7 @@ void members_change(struct members *members, const struct raft_configuration *co
     give_roles(members, configuration);
     for (uint32_t i = 0; i < members->count; i++) {
         const struct member *was = members_find(&before, members->member[i].id);
-        keep_intentions(members, &members->member[i], was != NULL ? was->roles : 0);
+        keep_intentions(members, &members->member[i], was != nullptr ? was->roles : 0);
     }
 }
 
@@ -386,7 +387,7 @@ bool members_move(struct members *members, const struct members *moved)
     for (uint32_t i = 0; i < members->count; i++) {
         struct member *member = &members->member[i];
         const struct member *there = members_find(moved, member->id);
-        if (there == NULL ||
+        if (there == nullptr ||
             bytes_equal(bytes_of_text(there->address), bytes_of_text(member->address)))
             continue;
         memcpy(member->address, there->address, sizeof(member->address));
@@ -401,5 +402,5 @@ const struct member *members_find(const struct members *members, raft_node_id id
         if (node_id_equal(members->member[i].id, id))
             return &members->member[i];
     }
-    return NULL;
+    return nullptr;
 }

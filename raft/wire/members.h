@@ -108,7 +108,7 @@ void members_change(struct members *members, const struct raft_configuration *co
 /* Members that `moved` names get the address that it gives. Returns true if one of them changed. */
 bool members_move(struct members *members, const struct members *moved);
 
-/* NULL: it is none. */
+/* nullptr: it is none. */
 const struct member *members_find(const struct members *members, raft_node_id id);
 /* It was removed: no other node is ever given its id. */
 bool members_is_retired(const struct members *members, raft_node_id id);

@@ -29,7 +29,7 @@
 #define CALL_ENUM_VALUE(name, number, text) name = number,
 enum call_reason { CALL_REASONS(CALL_ENUM_VALUE) };
 
-/* Returns the message for an enum call_reason, or NULL for an unknown number. */
+/* Returns the message for an enum call_reason, or nullptr for an unknown number. */
 const char *call_reason_text(uint8_t reason);
 
 #endif

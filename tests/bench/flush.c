@@ -40,15 +40,15 @@ static int open_filled(const char *path)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"file", required_argument, NULL, 'f'},
-        {"bytes", required_argument, NULL, 'b'},
-        {"ms", required_argument, NULL, 'm'},
+        {"file", required_argument, nullptr, 'f'},
+        {"bytes", required_argument, nullptr, 'b'},
+        {"ms", required_argument, nullptr, 'm'},
         {0},
     };
-    const char *path = NULL;
+    const char *path = nullptr;
     size_t write_bytes = 128;
     uint64_t run_ms = 1000;
-    for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
+    for (int option; (option = getopt_long(argc, argv, "", options, nullptr)) != -1;) {
         if (option == 'f')
             path = optarg;
         else if (option == 'b')
@@ -58,14 +58,14 @@ int main(int argc, char **argv)
         else
             return 2;
     }
-    if (path == NULL) {
+    if (path == nullptr) {
         fputs("flush: --file is missing\n", stderr);
         return 2;
     }
 
     int fd = open_filled(path);
     uint8_t *payload = malloc(write_bytes);
-    if (payload == NULL)
+    if (payload == nullptr)
         die("malloc");
     memset(payload, 0x5a, write_bytes);
     struct samples samples = {0};

@@ -10,7 +10,7 @@ int sigaction(int number, const struct sigaction *restrict action, struct sigact
 {
     int (*next)(int, const struct sigaction *, struct sigaction *);
     *(void **)&next = dlsym(RTLD_NEXT, "sigaction");
-    return next(number, number == SIGRTMAX ? NULL : action, old);
+    return next(number, number == SIGRTMAX ? nullptr : action, old);
 }
 
 /* deploy/node knows its processes by their names, and valgrind gives them its own. */

@@ -47,7 +47,7 @@ struct program {
 static struct answer answer_read(const char *path)
 {
     FILE *file = fopen(path, "rb");
-    if (file == NULL)
+    if (file == nullptr)
         die(path);
     static char buffer[1u << 20];
     size_t len = fread(buffer, 1, sizeof(buffer), file);
@@ -55,7 +55,7 @@ static struct answer answer_read(const char *path)
         die(path);
     fclose(file);
     struct answer answer = {.at = malloc(len), .len = (int)len};
-    if (answer.at == NULL)
+    if (answer.at == nullptr)
         die("malloc");
     memcpy(answer.at, buffer, len);
     return answer;
@@ -80,14 +80,14 @@ static int listen_on(const char *path)
 static void accept_all(struct program *program)
 {
     for (;;) {
-        int fd = accept4(program->listen_fd, NULL, NULL, SOCK_CLOEXEC);
+        int fd = accept4(program->listen_fd, nullptr, nullptr, SOCK_CLOEXEC);
         if (fd < 0) {
             if (errno == EAGAIN || errno == ECONNABORTED)
                 return;
             die("accept");
         }
         FCGX_Request *request = malloc(sizeof(*request));
-        if (request == NULL || FCGX_InitRequest(request, -1, 0) != 0)
+        if (request == nullptr || FCGX_InitRequest(request, -1, 0) != 0)
             die("FCGX_InitRequest");
         request->ipcFd = fd;
         request->keepConnection = 1; /* else FCGX_Accept_r begins by closing it */
@@ -105,7 +105,7 @@ static void serve(const struct program *program, FCGX_Request *request)
         return;
     }
     const char *method = FCGX_GetParam("REQUEST_METHOD", request->envp);
-    bool post = method != NULL && strcmp(method, "POST") == 0;
+    bool post = method != nullptr && strcmp(method, "POST") == 0;
     char body[4096];
     while (FCGX_GetStr(body, sizeof(body), request->in) == (int)sizeof(body))
         ;
@@ -119,7 +119,7 @@ static void serve(const struct program *program, FCGX_Request *request)
 [[noreturn]] static void loop(struct program *program)
 {
     program->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-    struct epoll_event listening = {.events = EPOLLIN | EPOLLEXCLUSIVE, .data.ptr = NULL};
+    struct epoll_event listening = {.events = EPOLLIN | EPOLLEXCLUSIVE, .data.ptr = nullptr};
     if (program->epoll_fd < 0 ||
         epoll_ctl(program->epoll_fd, EPOLL_CTL_ADD, program->listen_fd, &listening) != 0)
         die("epoll");
@@ -129,7 +129,7 @@ static void serve(const struct program *program, FCGX_Request *request)
         if (count < 0 && errno != EINTR)
             die("epoll_wait");
         for (int i = 0; i < count; i++) {
-            if (events[i].data.ptr == NULL)
+            if (events[i].data.ptr == nullptr)
                 accept_all(program);
             else
                 serve(program, events[i].data.ptr);
@@ -140,17 +140,17 @@ static void serve(const struct program *program, FCGX_Request *request)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"socket", required_argument, NULL, 's'},
-        {"post", required_argument, NULL, 'p'},
-        {"get", required_argument, NULL, 'g'},
-        {"processes", required_argument, NULL, 'n'},
+        {"socket", required_argument, nullptr, 's'},
+        {"post", required_argument, nullptr, 'p'},
+        {"get", required_argument, nullptr, 'g'},
+        {"processes", required_argument, nullptr, 'n'},
         {0},
     };
-    const char *socket_path = NULL;
-    const char *post_path = NULL;
-    const char *get_path = NULL;
+    const char *socket_path = nullptr;
+    const char *post_path = nullptr;
+    const char *get_path = nullptr;
     uint64_t processes = 1;
-    for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
+    for (int option; (option = getopt_long(argc, argv, "", options, nullptr)) != -1;) {
         if (option == 's')
             socket_path = optarg;
         else if (option == 'p')
@@ -162,7 +162,7 @@ int main(int argc, char **argv)
         else
             return 2;
     }
-    if (socket_path == NULL || post_path == NULL || get_path == NULL) {
+    if (socket_path == nullptr || post_path == nullptr || get_path == nullptr) {
         fputs("noop_fastcgi: --socket, --post and --get are needed\n", stderr);
         return 2;
     }

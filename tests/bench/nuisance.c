@@ -86,7 +86,7 @@ static void tend(struct connection *c, const struct kind *kind, const struct soc
 
 static const struct kind *kind_of(const char *name)
 {
-    for (size_t i = 0; name != NULL && i < sizeof(kinds) / sizeof(kinds[0]); i++)
+    for (size_t i = 0; name != nullptr && i < sizeof(kinds) / sizeof(kinds[0]); i++)
         if (strcmp(kinds[i].name, name) == 0)
             return &kinds[i];
     fprintf(stderr, "nuisance: say slow-bodies, half-heads, waits or hang-ups\n");
@@ -95,15 +95,15 @@ static const struct kind *kind_of(const char *name)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"port", required_argument, NULL, 'p'},
-                                            {"from", required_argument, NULL, 'f'},
-                                            {"connections", required_argument, NULL, 'c'},
-                                            {"ms", required_argument, NULL, 'm'},
-                                            {NULL, 0, NULL, 0}};
+    static const struct option options[] = {{"port", required_argument, nullptr, 'p'},
+                                            {"from", required_argument, nullptr, 'f'},
+                                            {"connections", required_argument, nullptr, 'c'},
+                                            {"ms", required_argument, nullptr, 'm'},
+                                            {nullptr, 0, nullptr, 0}};
     struct sockaddr_in from = {.sin_family = AF_INET}, to = {.sin_family = AF_INET};
     uint64_t count = 1, run_ms = 1000;
     from.sin_addr.s_addr = to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
+    for (int option; (option = getopt_long(argc, argv, "", options, nullptr)) != -1;) {
         if (option == 'p')
             to.sin_port = htons((uint16_t)number_option("--port", optarg, 1, 65535));
         else if (option == 'f')
@@ -119,7 +119,7 @@ int main(int argc, char **argv)
     struct connection *connections = calloc(count, sizeof(*connections));
     struct rlimit limit = {count + 64, count + 64};
     (void)setrlimit(RLIMIT_NOFILE, &limit);
-    if (connections == NULL)
+    if (connections == nullptr)
         die("calloc");
     for (uint64_t i = 0; i < count; i++)
         connections[i] = (struct connection){.fd = -1, .next_ns = now_ns()};
@@ -127,7 +127,7 @@ int main(int argc, char **argv)
         for (uint64_t i = 0; i < count; i++)
             if (connections[i].next_ns <= now_ns())
                 tend(&connections[i], kind, &from, &to);
-        nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = 5000000}, nullptr);
     }
     printf("begun=%llu\n", (unsigned long long)begun);
     free(connections);

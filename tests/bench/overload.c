@@ -115,8 +115,8 @@ static ssize_t receive(int fd, char *at, size_t size, uint64_t *ret_ns)
                              .msg_controllen = sizeof(control.bytes)};
     ssize_t got = recvmsg(fd, &message, MSG_DONTWAIT);
     *ret_ns = wall_ns();
-    struct cmsghdr *header = got > 0 ? CMSG_FIRSTHDR(&message) : NULL;
-    if (header != NULL && header->cmsg_type == SCM_TIMESTAMPNS) {
+    struct cmsghdr *header = got > 0 ? CMSG_FIRSTHDR(&message) : nullptr;
+    if (header != nullptr && header->cmsg_type == SCM_TIMESTAMPNS) {
         struct timespec time;
         memcpy(&time, CMSG_DATA(header), sizeof(time));
         *ret_ns = ns_of(time);
@@ -138,8 +138,8 @@ static void on_answer(struct bench *b, struct connection *c)
     }
     answer[got] = '\0';
     uint64_t took_ns = arrived_ns - c->sent_ns;
-    int status = (int)strtol(answer + 9, NULL, 10);
-    bool closes = strstr(answer, "\r\nConnection: close") != NULL;
+    int status = (int)strtol(answer + 9, nullptr, 10);
+    bool closes = strstr(answer, "\r\nConnection: close") != nullptr;
     c->sent_ns = 0;
     if (status == 201) {
         samples_add(&b->accepted, took_ns);
@@ -184,13 +184,13 @@ static void run(struct bench *b)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"port", required_argument, NULL, 'p'},
-                                            {"connections", required_argument, NULL, 'c'},
-                                            {"ms", required_argument, NULL, 'm'},
-                                            {"back-off-ms", required_argument, NULL, 'b'},
-                                            {NULL, 0, NULL, 0}};
+    static const struct option options[] = {{"port", required_argument, nullptr, 'p'},
+                                            {"connections", required_argument, nullptr, 'c'},
+                                            {"ms", required_argument, nullptr, 'm'},
+                                            {"back-off-ms", required_argument, nullptr, 'b'},
+                                            {nullptr, 0, nullptr, 0}};
     struct bench b = {.count = 1, .run_ms = 1000, .back_off_ms = 1000, .random = now_ns()};
-    for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
+    for (int option; (option = getopt_long(argc, argv, "", options, nullptr)) != -1;) {
         if (option == 'p')
             b.port = (uint16_t)number_option("--port", optarg, 1, 65535);
         else if (option == 'c')
@@ -206,7 +206,7 @@ int main(int argc, char **argv)
     (void)setrlimit(RLIMIT_NOFILE, &limit);
     b.epoll = epoll_create1(EPOLL_CLOEXEC);
     b.connections = calloc(b.count, sizeof(*b.connections));
-    if (b.epoll < 0 || b.connections == NULL)
+    if (b.epoll < 0 || b.connections == nullptr)
         die("epoll_create1");
     for (uint64_t i = 0; i < b.count; i++)
         open_connection(&b, &b.connections[i]);

@@ -18,7 +18,7 @@ void samples_add(struct samples *samples, uint64_t latency_ns)
     if (samples->len == samples->capacity) {
         size_t capacity = samples->capacity > 0 ? samples->capacity * 2 : 4096;
         uint64_t *at_ns = realloc(samples->at_ns, capacity * sizeof(*at_ns));
-        if (at_ns == NULL)
+        if (at_ns == nullptr)
             die("samples");
         samples->at_ns = at_ns;
         samples->capacity = capacity;
@@ -72,7 +72,7 @@ void die(const char *what)
 
 uint64_t number_option(const char *name, const char *text, uint64_t min, uint64_t max)
 {
-    char *end = NULL;
+    char *end = nullptr;
     errno = 0;
     unsigned long long value = strtoull(text, &end, 10);
     if (errno != 0 || end == text || *end != '\0' || value < min || value > max) {

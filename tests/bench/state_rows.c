@@ -81,7 +81,7 @@ static int unpack_text(struct fsm *fsm, struct bytes packed)
 
 static void save_and_load(const struct fsm_version *version, bool as_text)
 {
-    struct fsm *fsm = state_fsm(state_new(64), NULL);
+    struct fsm *fsm = state_fsm(state_new(64), nullptr);
     double began = processor_ns(), saving = 0;
     for (uint64_t rank = 0; rank < version->rows.count;) {
         struct writer out = writer_of(piece, sizeof(piece));
@@ -116,7 +116,7 @@ int main(int argc, char **argv)
     report("memory", heap_bytes() - heap, "bytes");
     list(state_view(state), SEARCH_ALL, "list by id");
     list(state_view(state), SEARCH_PREFIX, "list by name");
-    struct fsm *fsm = state_fsm(state, NULL);
+    struct fsm *fsm = state_fsm(state, nullptr);
     struct fsm_version version = fsm->ops->pin(fsm);
     fsm_destroy(fsm);
     save_and_load(&version, false);

@@ -208,7 +208,7 @@ static bool judge_doubt(const struct promise *promise, const struct found *found
                         char ret_why[HISTORY_WHY_BYTES])
 {
     const struct raft_hard_state *hard = &found->recovered.hard;
-    const char *wrong = NULL;
+    const char *wrong = nullptr;
     if (promise->recovering && !hard->recovering)
         wrong = "the log is sure of itself again";
     else if (promise->recovering && is_below(hard->floor, promise->floor))
@@ -220,9 +220,9 @@ static bool judge_doubt(const struct promise *promise, const struct found *found
         wrong = "the floor is below what was acknowledged";
     else if (found->recovered.lost_payloads > 0)
         wrong = "payloads are lost";
-    if (wrong != NULL)
+    if (wrong != nullptr)
         snprintf(ret_why, HISTORY_WHY_BYTES, "%s", wrong);
-    return wrong == NULL;
+    return wrong == nullptr;
 }
 
 bool history_judge(const struct promise *promise, const struct found *found, uint32_t *ret_facts,

@@ -8,24 +8,24 @@ static struct image_name *find(const struct image *image, const char *name)
         if (strcmp(image->name[i].text, name) == 0)
             return (struct image_name *)&image->name[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 int image_find(const struct image *image, const char *name)
 {
     const struct image_name *found = find(image, name);
-    return found != NULL ? found->file : -1;
+    return found != nullptr ? found->file : -1;
 }
 
 void image_name(struct image *image, const char *name, int file)
 {
     struct image_name *found = find(image, name);
     if (file < 0) {
-        if (found != NULL)
+        if (found != nullptr)
             *found = image->name[--image->names];
         return;
     }
-    if (found == NULL) {
+    if (found == nullptr) {
         assert(image->names < IMAGE_FILES && strlen(name) < IMAGE_NAME_BYTES);
         found = &image->name[image->names++];
         memset(found, 0, sizeof(*found));

@@ -77,7 +77,7 @@ static void tell(const char *why)
 
 static void on_death(int number)
 {
-    if (run_now != NULL)
+    if (run_now != nullptr)
         tell(number == SIGABRT ? "an assertion" : "a signal");
     signal(number, SIG_DFL);
     raise(number);
@@ -143,14 +143,14 @@ static bool perform(struct run *run, uint32_t *ret_from)
 {
     const struct scenario *scenario = run->scenario;
     history_start(run->history);
-    trace_start(run->trace, NULL, true);
+    trace_start(run->trace, nullptr, true);
     run->trace->promise = (struct promise){.history = run->history};
     *ret_from = 0;
     if (stage_open(&run->stage, run->trace, run->history, run->segment_bytes, false) != 0) {
         fprintf(stderr, "%s: %s\n", scenario->name, run->stage.recovered.text);
         return false;
     }
-    if (scenario->before != NULL) {
+    if (scenario->before != nullptr) {
         scenario->before(&run->stage);
         trace_finish_all(run->trace);
         *ret_from = run->trace->operations;
@@ -165,7 +165,7 @@ static bool run_once(const struct scenario *scenario, uint64_t draw, const struc
                      struct set *images, struct counts *counts)
 {
     struct run *run = calloc(1, sizeof(*run));
-    assert(run != NULL);
+    assert(run != nullptr);
     *run = (struct run){
         .scenario = scenario,
         .options = options,
@@ -176,7 +176,7 @@ static bool run_once(const struct scenario *scenario, uint64_t draw, const struc
         .trace = calloc(1, sizeof(*run->trace)),
         .history = calloc(1, sizeof(*run->history)),
     };
-    assert(run->trace != NULL && run->history != NULL);
+    assert(run->trace != nullptr && run->history != nullptr);
     run->trace->disk.tears_pages = options->tears_pages;
     run->recovery->trace->disk.tears_pages = options->tears_pages;
     run->recovery_2->trace->disk.tears_pages = options->tears_pages;
@@ -187,7 +187,7 @@ static bool run_once(const struct scenario *scenario, uint64_t draw, const struc
     run_now = run;
     uint32_t from = 0;
     bool passed = perform(run, &from) && states_each(run->states, run->trace, from, visit, run);
-    run_now = NULL;
+    run_now = nullptr;
     counts->operations += run->trace->operations - from;
     counts->built += run->states->built + run->again->built;
     counts->recovered += run->states->checked + run->again->checked;
@@ -244,7 +244,7 @@ static bool is_quick(const struct scenario *scenario)
 
 static int run_all(struct options *options, char **names, int count)
 {
-    struct set images = {.slot = NULL};
+    struct set images = {.slot = nullptr};
     struct counts sum = {.operations = 0};
     uint64_t passed = 0, failed = 0;
     double before = seconds_now();
@@ -296,7 +296,7 @@ static bool take_number(int argc, char **argv, int *i, const char *name, uint32_
 {
     if (strcmp(argv[*i], name) != 0 || *i + 1 >= argc)
         return false;
-    *ret_number = (uint32_t)strtoul(argv[++*i], NULL, 10);
+    *ret_number = (uint32_t)strtoul(argv[++*i], nullptr, 10);
     return *ret_number > 0;
 }
 

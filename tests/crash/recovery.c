@@ -9,9 +9,9 @@
 struct recovery *recovery_new(void)
 {
     struct recovery *recovery = calloc(1, sizeof(*recovery));
-    assert(recovery != NULL);
+    assert(recovery != nullptr);
     recovery->trace = calloc(1, sizeof(*recovery->trace));
-    assert(recovery->trace != NULL);
+    assert(recovery->trace != nullptr);
     return recovery;
 }
 

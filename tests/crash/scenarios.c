@@ -301,7 +301,7 @@ static void any_steps(struct stage *stage)
 }
 
 const struct scenario scenarios[] = {
-    {"first-start", 8192, NULL, first_start, false},
+    {"first-start", 8192, nullptr, first_start, false},
     {"append", 16384, a_few_entries, append, false},
     {"append-much", 16384, a_few_entries, append_much, false},
     {"append-behind", 8192, a_few_entries, append_behind, false},

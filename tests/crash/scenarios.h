@@ -7,7 +7,7 @@
 struct scenario {
     const char *name;
     uint32_t segment_bytes;
-    /* Crashes come after what `before` does (NULL: also while the log is first opened). */
+    /* Crashes come after what `before` does (nullptr: also while the log is first opened). */
     void (*before)(struct stage *stage);
     void (*run)(struct stage *stage);
     bool drawn; /* by stage->random: another story each time */

@@ -17,7 +17,7 @@ static void grow(struct set *set)
 {
     struct set larger = {.slots = set->slots == 0 ? 1024 : 2 * set->slots};
     larger.slot = calloc(larger.slots, sizeof(*larger.slot));
-    assert(larger.slot != NULL);
+    assert(larger.slot != nullptr);
     for (uint64_t i = 0; i < set->slots; i++) {
         if (set->slot[i] != 0)
             put(&larger, set->slot[i]);
@@ -46,5 +46,5 @@ void set_empty(struct set *set)
 void set_done(struct set *set)
 {
     free(set->slot);
-    *set = (struct set){.slot = NULL};
+    *set = (struct set){.slot = nullptr};
 }

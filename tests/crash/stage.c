@@ -58,9 +58,9 @@ int stage_open(struct stage *stage, struct trace *trace, struct history *history
 void stage_close(struct stage *stage)
 {
     trace_finish_all(stage->trace);
-    if (stage->wal != NULL)
+    if (stage->wal != nullptr)
         wal_close(stage->wal);
-    stage->wal = NULL;
+    stage->wal = nullptr;
 }
 
 /* --- gathering -------------------------------------------------------------------------------- */

@@ -10,7 +10,7 @@
 struct states *states_new(uint32_t all, uint32_t samples, struct set *images)
 {
     struct states *states = calloc(1, sizeof(*states));
-    assert(states != NULL && all < 32);
+    assert(states != nullptr && all < 32);
     states->all = all;
     states->samples = samples;
     states->images = images;
@@ -258,7 +258,7 @@ static void restore(struct states *states)
 
 static bool is_sector_of(const struct unit *unit, const char *name)
 {
-    return unit->kind == UNIT_SECTOR && strstr(unit->name, name) != NULL;
+    return unit->kind == UNIT_SECTOR && strstr(unit->name, name) != nullptr;
 }
 
 static bool covers(const struct unit *unit, const struct unit *other)

@@ -22,15 +22,15 @@ static void set_name(char to[IMAGE_NAME_BYTES], const char *name)
     memcpy(to, name, strlen(name) + 1);
 }
 
-/* NULL while nobody wants to know. */
+/* nullptr while nobody wants to know. */
 static struct operation *record(struct trace *trace, enum operation_kind kind, int file)
 {
     if (!trace->recording)
-        return NULL;
+        return nullptr;
     if (trace->operations == trace->room) {
         trace->room = trace->room == 0 ? 256 : 2 * trace->room;
         trace->operation = realloc(trace->operation, trace->room * sizeof(*trace->operation));
-        assert(trace->operation != NULL);
+        assert(trace->operation != nullptr);
     }
     struct operation *operation = &trace->operation[trace->operations++];
     *operation = (struct operation){
@@ -98,11 +98,11 @@ static int trace_write(struct disk *disk, int file, uint64_t offset, const void 
     if (is_dead(trace))
         return -EIO;
     struct operation *operation = record(trace, OPERATION_WRITE, file);
-    if (operation != NULL) {
+    if (operation != nullptr) {
         operation->offset = offset;
         operation->len = len;
         operation->bytes = malloc(len + 1);
-        assert(operation->bytes != NULL);
+        assert(operation->bytes != nullptr);
         memcpy(operation->bytes, bytes, len);
     }
     image_write(&trace->now, file, offset, bytes, len);
@@ -128,7 +128,7 @@ static int trace_rename(struct disk *disk, const char *from, const char *to)
     if (image_find(&trace->now, to) == file)
         return 0; /* two names of one file: POSIX leaves both */
     struct operation *operation = record(trace, OPERATION_RENAME, file);
-    if (operation != NULL) {
+    if (operation != nullptr) {
         set_name(operation->name, from);
         set_name(operation->to, to);
     }
@@ -145,7 +145,7 @@ static int trace_remove(struct disk *disk, const char *name)
     if (image_find(&trace->now, name) < 0)
         return -ENOENT;
     struct operation *operation = record(trace, OPERATION_REMOVE, -1);
-    if (operation != NULL)
+    if (operation != nullptr)
         set_name(operation->name, name);
     image_name(&trace->now, name, -1);
     return 0;
@@ -203,7 +203,7 @@ bool trace_finish(struct trace *trace, enum runner_lane lane)
 {
     for (uint32_t i = 1; i <= trace->jobs; i++) {
         struct trace_job *job = &trace->job[i];
-        if (job->job == NULL || job->lane != lane)
+        if (job->job == nullptr || job->lane != lane)
             continue;
         job->done_at = trace->operations;
         uint32_t before = trace->running;
@@ -211,7 +211,7 @@ bool trace_finish(struct trace *trace, enum runner_lane lane)
         (void)record(trace, OPERATION_DONE, -1);
         trace->running = before;
         struct job *ended = job->job;
-        job->job = NULL;
+        job->job = nullptr;
         ended->done(ended);
         return true;
     }
@@ -238,11 +238,11 @@ void trace_start(struct trace *trace, const struct image *from, bool recording)
     forget_operations(trace);
     trace->disk.ops = &trace_ops;
     trace->runner.submit = trace_submit;
-    trace->promise = (struct promise){.history = NULL};
+    trace->promise = (struct promise){.history = nullptr};
     trace->recording = recording;
     trace->dies_at = TRACE_LATE;
     trace->now.files = trace->now.names = 0;
-    if (from != NULL)
+    if (from != nullptr)
         image_copy_named(&trace->now, from);
     if (recording)
         image_copy(&trace->base, &trace->now);

@@ -65,7 +65,7 @@ struct trace {
     uint32_t running; /* the job whose operations these are */
 };
 
-/* Begins anew; with NULL from an empty directory. */
+/* Begins anew; with nullptr from an empty directory. */
 void trace_start(struct trace *trace, const struct image *from, bool recording);
 void trace_free(struct trace *trace);
 

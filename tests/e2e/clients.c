@@ -138,7 +138,7 @@ static void add_listed(void *context, uint64_t id, const char *name)
     if (list->count == list->room) {
         list->room = 2 * list->room + 256;
         list->at = realloc(list->at, list->room * sizeof *list->at);
-        assert(list->at != NULL);
+        assert(list->at != nullptr);
     }
     if (sscanf(name, "u%u", &number) != 1)
         number = HISTORY_STRANGER;
@@ -189,7 +189,7 @@ static void *call(void *context)
         sleep_ms(PAUSE_MS);
     }
     client_close(client);
-    return NULL;
+    return nullptr;
 }
 
 static void add_caller(struct clients *clients, int node, int list_every)
@@ -198,7 +198,7 @@ static void add_caller(struct clients *clients, int node, int list_every)
 
     cr_assert_leq(clients->callers_count, (int)ARRAY_LEN(clients->callers));
     *caller = (struct caller){.clients = clients, .node = node, .list_every = list_every};
-    cr_assert_eq(pthread_create(&caller->thread, NULL, call, caller), 0);
+    cr_assert_eq(pthread_create(&caller->thread, nullptr, call, caller), 0);
 }
 
 struct clients *clients_start(struct cluster *cluster, int a_node)
@@ -209,7 +209,7 @@ struct clients *clients_start(struct cluster *cluster, int a_node)
     clients->cluster = cluster;
     clients->operations = calloc(OPERATIONS_MAX, sizeof *clients->operations);
     cr_assert_not_null(clients->operations);
-    pthread_mutex_init(&clients->mutex, NULL);
+    pthread_mutex_init(&clients->mutex, nullptr);
     /* The first at each node mostly writes, the second mostly reads: whatever happens to the node
      * then happens to a list as well. */
     for (int i = 0; i < cluster->founders * a_node; i++)
@@ -288,7 +288,7 @@ static void stop(struct clients *clients)
 {
     clients->stop = true;
     for (int i = 0; i < clients->callers_count; i++)
-        pthread_join(clients->callers[i].thread, NULL);
+        pthread_join(clients->callers[i].thread, nullptr);
     clients->callers_count = 0;
 }
 

@@ -49,7 +49,7 @@ static void *up(void *context)
     upping->status =
         stack_shell(&upping->cluster->stack, command, upping->output, sizeof upping->output);
     net_enter(upping->cluster->net, 0);
-    return NULL;
+    return nullptr;
 }
 
 void cluster_up(struct cluster *cluster, int node)
@@ -67,10 +67,10 @@ void cluster_up_all(struct cluster *cluster)
 
     for (int i = 0; i < cluster->founders; i++) {
         upping[i] = (struct upping){.cluster = cluster, .node = i + 1};
-        cr_assert_eq(pthread_create(&threads[i], NULL, up, &upping[i]), 0);
+        cr_assert_eq(pthread_create(&threads[i], nullptr, up, &upping[i]), 0);
     }
     for (int i = 0; i < cluster->founders; i++)
-        pthread_join(threads[i], NULL);
+        pthread_join(threads[i], nullptr);
     for (int i = 0; i < cluster->founders; i++)
         cr_assert_eq(upping[i].status, 0, "node %d does not come up:\n%s", i + 1, upping[i].output);
 }
@@ -81,12 +81,12 @@ void cluster_replace(struct cluster *cluster, int node, int replaced, int asked)
     pthread_t thread;
     char command[256];
 
-    cr_assert_eq(pthread_create(&thread, NULL, up, &upping), 0);
+    cr_assert_eq(pthread_create(&thread, nullptr, up, &upping), 0);
     snprintf(command, sizeof command,
              CTL "member replace %d %d %s:7000 --socket $D/node-%d/raft.sock", replaced, node,
              net_address(node), asked);
-    operator_does(&cluster->stack, 0, NULL, command);
-    pthread_join(thread, NULL);
+    operator_does(&cluster->stack, 0, nullptr, command);
+    pthread_join(thread, nullptr);
     cr_assert_eq(upping.status, 0, "node %d does not come up:\n%s", node, upping.output);
     cluster->there[node] = true;
     cluster->there[replaced] = false;
@@ -116,10 +116,10 @@ struct cluster cluster_start(void)
 
 struct cluster cluster_start_nodes(int nodes)
 {
-    const char *why = NULL;
+    const char *why = nullptr;
     struct cluster cluster = {.net = net_open(&why), .founders = nodes};
 
-    if (cluster.net == NULL) {
+    if (cluster.net == nullptr) {
         fprintf(stderr, "skipped: %s\n", why);
         cr_skip_test("%s", why);
     }
@@ -193,7 +193,7 @@ static uint64_t number_after(const char *text, const char *name)
 {
     const char *at = strstr(text, name);
 
-    return at != NULL ? strtoull(at + strlen(name), NULL, 10) : 0;
+    return at != nullptr ? strtoull(at + strlen(name), nullptr, 10) : 0;
 }
 
 bool cluster_view(const struct cluster *cluster, int node, struct view *ret_view)
@@ -207,7 +207,7 @@ bool cluster_view(const struct cluster *cluster, int node, struct view *ret_view
     answered = answer.status == 200;
     if (answered)
         *ret_view = (struct view){
-            .leads = strstr(answer.body, "\"role\":\"leader\"") != NULL,
+            .leads = strstr(answer.body, "\"role\":\"leader\"") != nullptr,
             .leader = (int)number_after(answer.body, "\"leader\":"),
             .term = number_after(answer.body, "\"term\":"),
             .commit = number_after(answer.body, "\"commit\":"),

@@ -146,15 +146,15 @@ static const char *name_of(const struct judge *judge, uint32_t operation)
 static void judge_order(struct judge *judge)
 {
     struct placed *placed = calloc(judge->count, sizeof *placed);
-    const struct placed *latest = NULL; /* of all earlier places, what began last */
+    const struct placed *latest = nullptr; /* of all earlier places, what began last */
     size_t count;
 
-    assert(placed != NULL);
+    assert(placed != nullptr);
     count = give_places(judge, placed);
     qsort(placed, count, sizeof *placed, by_place);
     for (size_t first = 0, end; first < count; first = end) {
         for (end = first; end < count && placed[end].place == placed[first].place; end++) {
-            if (latest != NULL && placed[end].end_ns < latest->begin_ns)
+            if (latest != nullptr && placed[end].end_ns < latest->begin_ns)
                 breach(judge,
                        "%s %" PRIu32 " (place %.1f) had ended %.3f ms before %s %" PRIu32
                        " (place %.1f) began\n",
@@ -165,7 +165,7 @@ static void judge_order(struct judge *judge)
                        (double)latest->place / 2);
         }
         for (size_t i = first; i < end; i++)
-            if (latest == NULL || placed[i].begin_ns > latest->begin_ns)
+            if (latest == nullptr || placed[i].begin_ns > latest->begin_ns)
                 latest = &placed[i];
     }
     free(placed);
@@ -183,7 +183,7 @@ long history_judge(const struct operation *operations, uint32_t count, char *ret
     }
     judge.final = &operations[count - 1];
     judge.place = calloc(count, sizeof *judge.place);
-    assert(judge.place != NULL);
+    assert(judge.place != nullptr);
     judge_final(&judge);
     judge_enrolments(&judge);
     judge_lists(&judge);

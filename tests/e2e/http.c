@@ -30,7 +30,7 @@ static void text_put(struct text *text, const char *at, size_t len)
     if (text->room - text->len <= len) {
         text->room = 2 * (text->room + len) + 1;
         text->at = realloc(text->at, text->room);
-        assert(text->at != NULL);
+        assert(text->at != nullptr);
     }
     memcpy(text->at + text->len, at, len);
     text->len += len;
@@ -56,8 +56,8 @@ const char *answer_header(const struct answer *answer, const char *name)
     size_t len = strlen(name);
 
     value[0] = '\0';
-    for (const char *line = answer->head; line != NULL && *line != '\0';
-         line = strchr(line, '\n') ? strchr(line, '\n') + 1 : NULL) {
+    for (const char *line = answer->head; line != nullptr && *line != '\0';
+         line = strchr(line, '\n') ? strchr(line, '\n') + 1 : nullptr) {
         if (strncasecmp(line, name, len) == 0 && line[len] == ':') {
             line += len + 1;
             line += strspn(line, " ");
@@ -72,9 +72,9 @@ struct client *client_open(int port, bool keep)
 {
     struct client *client = malloc(sizeof *client);
 
-    assert(client != NULL);
+    assert(client != nullptr);
     client->curl = curl_easy_init();
-    assert(client->curl != NULL);
+    assert(client->curl != nullptr);
     client->port = port;
     client->keep = keep;
     return client;
@@ -89,7 +89,7 @@ void client_close(struct client *client)
 struct answer client_send(struct client *client, const struct request *request)
 {
     struct text body = {0}, head = {0};
-    struct curl_slist *headers = NULL;
+    struct curl_slist *headers = nullptr;
     struct answer answer = {0};
     char url[20000];
     CURL *curl = client->curl;
@@ -102,7 +102,7 @@ struct answer client_send(struct client *client, const struct request *request)
     headers = curl_slist_append(headers, "Accept:");
     if (request->body.len > 0 || strcmp(request->method, "POST") == 0)
         headers = curl_slist_append(headers, "Content-Type:");
-    for (size_t i = 0; i < ARRAY_LEN(request->headers) && request->headers[i] != NULL; i++)
+    for (size_t i = 0; i < ARRAY_LEN(request->headers) && request->headers[i] != nullptr; i++)
         headers = curl_slist_append(headers, request->headers[i]);
 
     curl_easy_reset(curl);
@@ -180,15 +180,15 @@ static bool is_last_and_whole(const char *text)
     const char *close_line = strstr(text, "\r\nConnection: close\r\n"), *begin = text, *end,
                *length;
 
-    if (close_line == NULL)
+    if (close_line == nullptr)
         return false;
     end = strstr(close_line, "\r\n\r\n");
-    for (const char *at = text; (at = strstr(at, "HTTP/1.")) != NULL && at < close_line; at++)
+    for (const char *at = text; (at = strstr(at, "HTTP/1.")) != nullptr && at < close_line; at++)
         begin = at;
     length = strstr(begin, "\r\nContent-Length: ");
-    if (end == NULL || length == NULL || length > end)
+    if (end == nullptr || length == nullptr || length > end)
         return false; /* it ends with the connection */
-    return strlen(end + 4) >= strtoul(length + strlen("\r\nContent-Length: "), NULL, 10);
+    return strlen(end + 4) >= strtoul(length + strlen("\r\nContent-Length: "), nullptr, 10);
 }
 
 struct answer http_raw(int port, struct bytes bytes)
@@ -218,36 +218,36 @@ struct answer http_raw_from(const char *address, int port, struct bytes bytes)
     if (sscanf(text.at, "HTTP/1.1 %ld", &answer.status) != 1)
         answer.status = 0;
     end = strstr(text.at, "\r\n\r\n");
-    answer.body = strdup(end != NULL ? end + 4 : "");
-    if (end != NULL)
+    answer.body = strdup(end != nullptr ? end + 4 : "");
+    if (end != nullptr)
         end[2] = '\0';
     answer.len = strlen(answer.body);
     answer.head = text.at;
     return answer;
 }
 
-/* Past `text`, when `at` begins with it; else NULL. */
+/* Past `text`, when `at` begins with it; else nullptr. */
 static const char *skip(const char *at, const char *text)
 {
-    return strncmp(at, text, strlen(text)) == 0 ? at + strlen(text) : NULL;
+    return strncmp(at, text, strlen(text)) == 0 ? at + strlen(text) : nullptr;
 }
 
-/* One user; returns what follows, or NULL. (sscanf would measure the whole rest each time.) */
+/* One user; returns what follows, or nullptr. (sscanf would measure the whole rest each time.) */
 static const char *user_read(const char *at, uint64_t *ret_id, char *ret_name, size_t size)
 {
     char *end;
     size_t len;
 
     at = skip(at, "{\"id\":");
-    if (at == NULL || *at < '0' || *at > '9')
-        return NULL;
+    if (at == nullptr || *at < '0' || *at > '9')
+        return nullptr;
     *ret_id = strtoull(at, &end, 10);
     at = skip(end, ",\"name\":\"");
-    if (at == NULL)
-        return NULL;
+    if (at == nullptr)
+        return nullptr;
     len = strcspn(at, "\"\\");
     if (len == 0 || len >= size)
-        return NULL;
+        return nullptr;
     memcpy(ret_name, at, len);
     ret_name[len] = '\0';
     return skip(at + len, "\"}");
@@ -269,11 +269,11 @@ long users_read(const char *body, void (*each)(void *context, uint64_t id, const
         /* A copy, because AddressSanitizer measures the whole rest for each string function. */
         *(char *)mempcpy(one, body, strnlen(body, sizeof one - 1)) = '\0';
         const char *end = user_read(one, &id, name, sizeof name);
-        if (end == NULL)
+        if (end == nullptr)
             return -1;
         body += end - one;
         count++;
-        if (each != NULL)
+        if (each != nullptr)
             each(context, id, name);
     }
     return body[1] == '\0' ? count : -1;

@@ -86,14 +86,14 @@ static void *send_names(void *context)
         sender->count++;
     }
     client_close(client);
-    return NULL;
+    return nullptr;
 }
 
 struct load *load_start(int port, int clients, bool keep)
 {
     struct load *load = calloc(1, sizeof *load);
 
-    cr_assert(load != NULL && clients <= CLIENTS_MAX);
+    cr_assert(load != nullptr && clients <= CLIENTS_MAX);
     load->port = port;
     load->clients = clients;
     load->keep = keep;
@@ -104,7 +104,7 @@ struct load *load_start(int port, int clients, bool keep)
         sender->number = i;
         sender->told = calloc(REQUESTS_MAX, sizeof *sender->told);
         cr_assert_not_null(sender->told);
-        cr_assert_eq(pthread_create(&sender->thread, NULL, send_names, sender), 0);
+        cr_assert_eq(pthread_create(&sender->thread, nullptr, send_names, sender), 0);
     }
     return load;
 }
@@ -129,13 +129,13 @@ static void *read_newest(void *context)
         answer_done(&answer);
     }
     client_close(client);
-    return NULL;
+    return nullptr;
 }
 
 void load_add_reader(struct load *load)
 {
     cr_assert_lt(load->readers, READERS_MAX);
-    cr_assert_eq(pthread_create(&load->reader[load->readers++], NULL, read_newest, load), 0);
+    cr_assert_eq(pthread_create(&load->reader[load->readers++], nullptr, read_newest, load), 0);
 }
 
 struct load_counts load_counts(struct load *load)
@@ -167,9 +167,9 @@ struct load_counts load_stop(struct load *load)
 {
     load->stop = true;
     for (int i = 0; i < load->clients; i++)
-        pthread_join(load->sender[i].thread, NULL);
+        pthread_join(load->sender[i].thread, nullptr);
     for (int i = 0; i < load->readers; i++)
-        pthread_join(load->reader[i], NULL);
+        pthread_join(load->reader[i], nullptr);
     return load_counts(load);
 }
 

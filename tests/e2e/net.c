@@ -81,15 +81,15 @@ static void delay(struct net *net, int to, const uint8_t *bytes, size_t len, int
     if (net->delayed_count == DELAYED_MAX)
         return; /* lost */
     packet = malloc(sizeof *packet);
-    assert(packet != NULL);
+    assert(packet != nullptr);
     packet->due_ns = due_ns;
     packet->to = to;
     packet->len = len;
     memcpy(packet->bytes, bytes, len);
     before = TAILQ_LAST(&net->delayed, packets);
-    while (before != NULL && before->due_ns > due_ns)
+    while (before != nullptr && before->due_ns > due_ns)
         before = TAILQ_PREV(before, packets, link);
-    if (before != NULL)
+    if (before != nullptr)
         TAILQ_INSERT_AFTER(&net->delayed, before, packet, link);
     else
         TAILQ_INSERT_HEAD(&net->delayed, packet, link);
@@ -150,7 +150,7 @@ static void deliver_due(struct net *net)
     int64_t now = now_ns();
     struct packet *packet;
 
-    while ((packet = TAILQ_FIRST(&net->delayed)) != NULL && packet->due_ns <= now) {
+    while ((packet = TAILQ_FIRST(&net->delayed)) != nullptr && packet->due_ns <= now) {
         TAILQ_REMOVE(&net->delayed, packet, link);
         net->delayed_count--;
         deliver(net, packet->to, packet->bytes, packet->len);
@@ -161,7 +161,7 @@ static void deliver_due(struct net *net)
 static struct timespec until_next(const struct net *net)
 {
     const struct packet *packet = TAILQ_FIRST(&net->delayed);
-    int64_t ns = packet != NULL ? packet->due_ns - now_ns() : 1000000000;
+    int64_t ns = packet != nullptr ? packet->due_ns - now_ns() : 1000000000;
 
     if (ns < 0)
         ns = 0;
@@ -179,7 +179,7 @@ static void *run_switch(void *context)
     while (polled[NET_NODES_MAX].revents == 0) {
         struct timespec timeout = until_next(net);
 
-        ppoll(polled, ARRAY_LEN(polled), &timeout, NULL);
+        ppoll(polled, ARRAY_LEN(polled), &timeout, nullptr);
         deliver_due(net);
         for (int i = 0; i < NET_NODES_MAX; i++) {
             uint8_t bytes[PACKET_BYTES_MAX];
@@ -191,7 +191,7 @@ static void *run_switch(void *context)
                 carry(net, i, bytes, (size_t)len);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* --- namespaces and interfaces ---------------------------------------------------------------- */
@@ -205,7 +205,7 @@ static const char *bring_up(const char *name, const char *address, int *ret_tun)
     bool up = true;
 
     snprintf(ifreq.ifr_name, sizeof ifreq.ifr_name, "%s", name);
-    if (ret_tun != NULL) {
+    if (ret_tun != nullptr) {
         *ret_tun = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
         if (*ret_tun < 0) {
             close(fd);
@@ -223,12 +223,12 @@ static const char *bring_up(const char *name, const char *address, int *ret_tun)
     ifreq.ifr_flags = IFF_UP | IFF_RUNNING;
     up = up && ioctl(fd, SIOCSIFFLAGS, &ifreq) == 0;
     close(fd);
-    return up ? NULL : "an interface in a network namespace cannot be brought up";
+    return up ? nullptr : "an interface in a network namespace cannot be brought up";
 }
 
 static const char *make_node(struct net *net, int node)
 {
-    const char *why = NULL;
+    const char *why = nullptr;
 
     if (unshare(CLONE_NEWNET) != 0)
         return "network namespaces are for root, or under unshare -Un --map-current-user "
@@ -236,9 +236,9 @@ static const char *make_node(struct net *net, int node)
     net->namespaces[node - 1] = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
     if (net->namespaces[node - 1] < 0)
         why = "/proc/thread-self/ns/net cannot be opened";
-    if (why == NULL)
-        why = bring_up("lo", "127.0.0.1", NULL);
-    if (why == NULL)
+    if (why == nullptr)
+        why = bring_up("lo", "127.0.0.1", nullptr);
+    if (why == nullptr)
         why = bring_up("peers", net_address(node), &net->tuns[node - 1]);
     net_enter(net, 0);
     return why;
@@ -247,24 +247,24 @@ static const char *make_node(struct net *net, int node)
 struct net *net_open(const char **ret_why)
 {
     struct net *net = calloc(1, sizeof *net);
-    const char *why = NULL;
+    const char *why = nullptr;
 
     cr_assert_not_null(net);
     memset(net->tuns, -1, sizeof net->tuns);
     memset(net->namespaces, -1, sizeof net->namespaces);
     TAILQ_INIT(&net->delayed);
-    pthread_mutex_init(&net->mutex, NULL);
+    pthread_mutex_init(&net->mutex, nullptr);
     net->seed = stack_seed();
     net->stop = eventfd(0, EFD_CLOEXEC);
     net->home = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
-    for (int node = 1; node <= NET_NODES_MAX && why == NULL; node++)
+    for (int node = 1; node <= NET_NODES_MAX && why == nullptr; node++)
         why = make_node(net, node);
-    if (why != NULL) {
+    if (why != nullptr) {
         net_close(net);
         *ret_why = why;
-        return NULL;
+        return nullptr;
     }
-    cr_assert_eq(pthread_create(&net->thread, NULL, run_switch, net), 0);
+    cr_assert_eq(pthread_create(&net->thread, nullptr, run_switch, net), 0);
     return net;
 }
 
@@ -274,9 +274,9 @@ void net_close(struct net *net)
 
     if (net->thread != 0) {
         cr_assert_eq(write(net->stop, &(uint64_t){1}, sizeof(uint64_t)), (ssize_t)sizeof(uint64_t));
-        pthread_join(net->thread, NULL);
+        pthread_join(net->thread, nullptr);
     }
-    while ((packet = TAILQ_FIRST(&net->delayed)) != NULL) {
+    while ((packet = TAILQ_FIRST(&net->delayed)) != nullptr) {
         TAILQ_REMOVE(&net->delayed, packet, link);
         free(packet);
     }

@@ -29,7 +29,7 @@ struct net_counts {
     long carried, cut, lost, doubled;
 };
 
-/* NULL, and why, where this machine does not permit it. Nodes are 1…NET_NODES_MAX. */
+/* nullptr, and why, where this machine does not permit it. Nodes are 1…NET_NODES_MAX. */
 struct net *net_open(const char **ret_why);
 void net_close(struct net *net);
 

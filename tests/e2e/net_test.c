@@ -15,10 +15,10 @@
 
 static struct net *open_or_skip(void)
 {
-    const char *why = NULL;
+    const char *why = nullptr;
     struct net *net = net_open(&why);
 
-    if (net == NULL) {
+    if (net == nullptr) {
         fprintf(stderr, "skipped: %s\n", why);
         cr_skip_test("%s", why);
     }
@@ -96,7 +96,7 @@ static int arrivals(struct net *net, int from_fd, int to_fd, int to, int count, 
         cr_assert(take(&arriving, HANGS_AFTER_S * 1000), "%d of %ld that were carried arrive",
                   arriving.arrived, due);
     cr_expect_not(take(&arriving, 20), "%d arrive of %ld that were carried", arriving.arrived, due);
-    if (ret_disorder != NULL)
+    if (ret_disorder != nullptr)
         *ret_disorder = arriving.disorder;
     return arriving.arrived;
 }
@@ -108,19 +108,19 @@ Test(net, each_way_can_be_cut_lossy_and_slow_by_itself, .timeout = 30)
     long before;
 
     listen_everywhere(net, fd);
-    cr_expect_eq(arrivals(net, fd[1], fd[2], 2, 100, NULL), 100);
+    cr_expect_eq(arrivals(net, fd[1], fd[2], 2, 100, nullptr), 100);
 
     net_set(net, 1, 2, (struct way){.cut = true});
-    cr_expect_eq(arrivals(net, fd[1], fd[2], 2, 20, NULL), 0);
-    cr_expect_eq(arrivals(net, fd[2], fd[1], 1, 20, NULL), 20);
-    cr_expect_eq(arrivals(net, fd[1], fd[3], 3, 20, NULL), 20);
+    cr_expect_eq(arrivals(net, fd[1], fd[2], 2, 20, nullptr), 0);
+    cr_expect_eq(arrivals(net, fd[2], fd[1], 1, 20, nullptr), 20);
+    cr_expect_eq(arrivals(net, fd[1], fd[3], 3, 20, nullptr), 20);
 
     net_set(net, 1, 2, (struct way){.lost_permille = 300});
-    came = arrivals(net, fd[1], fd[2], 2, 500, NULL);
+    came = arrivals(net, fd[1], fd[2], 2, 500, nullptr);
     cr_expect(came > 250 && came < 450, "%d of 500", came);
 
     net_set(net, 1, 2, (struct way){.doubled_permille = 500});
-    came = arrivals(net, fd[1], fd[2], 2, 500, NULL);
+    came = arrivals(net, fd[1], fd[2], 2, 500, nullptr);
     cr_expect(came > 650 && came < 850, "%d of 500", came);
 
     net_set(net, 1, 2, (struct way){.delay_ms = 30, .jitter_ms = 30});
@@ -132,7 +132,7 @@ Test(net, each_way_can_be_cut_lossy_and_slow_by_itself, .timeout = 30)
     net_set_all(net, 3, (struct way){.cut = true});
     net_heal(net);
     cr_expect_eq(arrivals(net, fd[1], fd[2], 2, 100, &disorder), 100);
-    cr_expect_eq(arrivals(net, fd[3], fd[2], 2, 100, NULL), 100);
+    cr_expect_eq(arrivals(net, fd[3], fd[2], 2, 100, nullptr), 100);
     cr_expect_eq(disorder, 0);
     for (int node = 1; node <= NET_NODES_MAX; node++)
         close(fd[node]);

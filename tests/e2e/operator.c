@@ -14,8 +14,8 @@ const char *operator_does(const struct stack *stack, int code, const char *text,
     int status = stack_shell(stack, command, output, sizeof output);
 
     cr_assert_eq(status, code, "%s: exit code %d\n%s", command, status, output);
-    cr_assert(text == NULL || strstr(output, text) != NULL, "%s: does not say '%s':\n%s", command,
-              text, output);
+    cr_assert(text == nullptr || strstr(output, text) != nullptr, "%s: does not say '%s':\n%s",
+              command, text, output);
     return output;
 }
 
@@ -27,7 +27,7 @@ void operator_reloads_nginx(const struct stack *stack, const char *dir)
              "pid=$(cat %s/nginx.pid); old=$(grep -ls \"^PPid:.$pid$\" /proc/[0-9]*/status); "
              "kill -HUP $pid && for i in $old; do while [ -e $i ]; do sleep 0.05; done; done",
              dir);
-    operator_does(stack, 0, NULL, command);
+    operator_does(stack, 0, nullptr, command);
 }
 
 void operator_draws(const struct stack *stack, const char *role, const char *name,

@@ -12,8 +12,8 @@
     "printf \"\\\\$(printf %03o $((255 ^ $(od -An -tu1 -j " offset " -N 1 " file \
     "))))\" | dd of=" file " bs=1 seek=" offset " conv=notrunc 2>/dev/null"
 
-/* Runs it (see stack_shell); fails the test when its exit code is another, or `text` (NULL: any) is
- * not in what it says. What it said is good until the next. */
+/* Runs it (see stack_shell); fails the test when its exit code is another, or `text` (nullptr: any)
+ * is not in what it says. What it said is good until the next. */
 const char *operator_does(const struct stack *stack, int code, const char *text,
                           const char *command);
 

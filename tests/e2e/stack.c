@@ -37,7 +37,7 @@ unsigned stack_seed(void)
 {
     const char *seed = getenv("SEED");
 
-    return seed != NULL ? (unsigned)strtoul(seed, NULL, 10) : 1;
+    return seed != nullptr ? (unsigned)strtoul(seed, nullptr, 10) : 1;
 }
 
 bool wait_for(bool (*holds)(void *context), void *context, int seconds)
@@ -59,7 +59,7 @@ bool process_lives(pid_t pid)
 
     snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
     file = fopen(path, "re");
-    if (file == NULL)
+    if (file == nullptr)
         return false;
     if (fscanf(file, "%*d (%*[^)]) %c", &state) != 1)
         state = 'Z';
@@ -83,7 +83,7 @@ static const char *root(void)
 {
     static char path[4096];
 
-    if (path[0] == '\0' && getcwd(path, sizeof path) == NULL)
+    if (path[0] == '\0' && getcwd(path, sizeof path) == nullptr)
         abort();
     return path;
 }
@@ -101,10 +101,11 @@ static const char *root(void)
     snprintf(node_dir, sizeof node_dir, "N=%s", stack->node_dir);
     snprintf(top, sizeof top, "ROOT=%s", root());
     snprintf(modules, sizeof modules, "PYTHONPATH=%s/tests/e2e", root());
-    snprintf(as_root, sizeof as_root, "ROLLCALL_ALLOW_ROOT=%s", allowed != NULL ? allowed : "yes");
+    snprintf(as_root, sizeof as_root, "ROLLCALL_ALLOW_ROOT=%s",
+             allowed != nullptr ? allowed : "yes");
     close_range(3, ~0u, 0);
     execl("/usr/bin/env", "env", port, nodes, dir, node_dir, top, modules, as_root, "/bin/bash",
-          "-c", command, (char *)NULL);
+          "-c", command, (char *)nullptr);
     _exit(127);
 }
 
@@ -305,7 +306,8 @@ void stack_need(struct stack *stack, const char *name)
     constexpr int exit_skip = 77;
     char command[128], output[8192];
 
-    snprintf(command, sizeof command, "cd \"$ROOT\" && tests/python tests/support/needs.py %s", name);
+    snprintf(command, sizeof command, "cd \"$ROOT\" && tests/python tests/support/needs.py %s",
+             name);
     int status = stack_shell(stack, command, output, sizeof output);
     if (status == exit_skip) {
         stack_stop(stack);
@@ -345,7 +347,7 @@ void stack_stop(struct stack *stack)
     cr_assert_str_empty(output, "a process of the stack broke:\n%s", output);
     cr_assert_eq(write(stack->guardian, "1", 1), 1);
     close(stack->guardian);
-    waitpid(stack->guardian_pid, NULL, 0);
+    waitpid(stack->guardian_pid, nullptr, 0);
 }
 
 pid_t stack_pid(const struct stack *stack, const char *file)

@@ -77,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     load(bytes_of(data, size));
     uint8_t *copy = malloc(size + 1);
-    if (copy == NULL)
+    if (copy == nullptr)
         return 0;
     if (size > 0)
         memcpy(copy, data, size);

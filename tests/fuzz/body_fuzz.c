@@ -38,7 +38,7 @@ static void expect_limits(const struct body_user *user)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     uint8_t *copy = malloc(size + 1); /* so that the sanitizer sees a read beyond the end */
-    must(copy != NULL);
+    must(copy != nullptr);
     memcpy(copy, data, size);
     struct bytes body = bytes_of(copy, size);
     struct body_text text, patch_text;

@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct compiled compiled;
         struct scim_fault fault;
         if (!scim_compile(bytes_of(data, size), &write, &compiled, &fault)) {
-            assert(fault.status == 413 || (fault.status == 400 && fault.type != NULL));
+            assert(fault.status == 413 || (fault.status == 400 && fault.type != nullptr));
             assert(fault.detail[0] != '\0' && json_utf8_valid(bytes_of_text(fault.detail)));
             continue;
         }

@@ -101,7 +101,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         const uint8_t *end = memchr(data + at, '\n', size - at);
         struct bytes line = bytes_of(data + at, (end ? (size_t)(end - data) : size) - at);
         char *text = calloc(line.len + 1, 1);
-        if (text == NULL)
+        if (text == nullptr)
             abort();
         values[i][0] = (struct berval){line.len, memcpy(text, line.at, line.len)};
         entry.values[i] = values[i];

@@ -19,7 +19,7 @@ static void check_record(struct bytes text)
     csv_read(text, ',', store, &record);
     if (record.len == 0 || record.len > text.len)
         abort();
-    if (record.wrong != NULL)
+    if (record.wrong != nullptr)
         return;
     struct writer out = writer_of(written, sizeof(written));
     for (uint32_t i = 0; i < record.fields; i++) {
@@ -30,7 +30,7 @@ static void check_record(struct bytes text)
     if (writer_len(&out) > CSV_RECORD_BYTES_MAX)
         return;
     csv_read(writer_bytes(&out), ',', again_store, &again);
-    if (again.wrong != NULL || again.fields != record.fields || again.len != writer_len(&out))
+    if (again.wrong != nullptr || again.fields != record.fields || again.len != writer_len(&out))
         abort();
     for (uint32_t i = 0; i < record.fields; i++) {
         struct writer copy = writer_of(unguarded, sizeof(unguarded));
@@ -46,7 +46,7 @@ static void check_lines(struct bytes text)
     struct line line;
     struct user_texts texts;
     char why[WHY_BYTES] = "";
-    if (!lines_open(&lines, text, NULL, false, why)) {
+    if (!lines_open(&lines, text, nullptr, false, why)) {
         if (why[0] == '\0')
             abort();
         return;
@@ -69,7 +69,7 @@ static void check_file(struct bytes bytes)
 {
     char why[WHY_BYTES];
     struct source source = {.text = bytes};
-    if (source_decode(&source, NULL, why))
+    if (source_decode(&source, nullptr, why))
         check_lines(source.text);
     source_done(&source);
 }
@@ -77,7 +77,7 @@ static void check_file(struct bytes bytes)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     uint8_t *copy = malloc(size + 1); /* so that a byte beyond is noticed */
-    if (copy == NULL)
+    if (copy == nullptr)
         return 0;
     if (size > 0) {
         memcpy(copy, data, size);

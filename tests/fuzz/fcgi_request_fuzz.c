@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static enum fcgi_request_state scan_copy(const uint8_t *data, size_t size)
 {
     uint8_t *copy = malloc(size + 1);
-    if (copy == NULL)
+    if (copy == nullptr)
         abort();
     memcpy(copy, data, size);
     enum fcgi_request_state found = fcgi_request_state(bytes_of(copy, size));

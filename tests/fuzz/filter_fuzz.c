@@ -33,7 +33,7 @@ static void check_filter(enum item_type type, struct bytes filter)
 
 static void check_fault(const struct scim_fault *fault)
 {
-    assert(fault->status == 400 && strstr(fault->detail, ", position ") != NULL);
+    assert(fault->status == 400 && strstr(fault->detail, ", position ") != nullptr);
     assert(json_utf8_valid(bytes_of_text(fault->detail)));
 }
 

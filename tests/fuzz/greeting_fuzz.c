@@ -59,7 +59,7 @@ static struct record_identity identity(void *context)
 static const struct members *members(void *context)
 {
     (void)context;
-    return NULL;
+    return nullptr;
 }
 
 static void reads(void *context, raft_node_id peer, uint32_t format)
@@ -92,7 +92,7 @@ static struct tls_keys *make_keys(void)
 {
     char folder[] = "/tmp/rollcall-fuzz-XXXXXX", path[3][64], why[TLS_TEXT_BYTES];
     struct tls_keys *keys;
-    CHECK(mkdtemp(folder) != NULL);
+    CHECK(mkdtemp(folder) != nullptr);
     const struct ctl_arguments init = {.dir = folder, .cluster = "a"};
     const struct ctl_arguments issue = {.dir = folder, .word = {"1"}};
     CHECK(ctl_tls_init(&init) == CTL_DONE && ctl_tls_issue(&issue) == CTL_DONE);
@@ -125,7 +125,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
     for (uint32_t i = 0; i < 3; i++) {
         struct side *at = &side[i];
         at->port = free_port();
-        at->security = (struct peers_security){(enum peers_tls)i, i > 0 ? make_keys() : NULL};
+        at->security = (struct peers_security){(enum peers_tls)i, i > 0 ? make_keys() : nullptr};
         snprintf(at->address, sizeof(at->address), "127.0.0.1:%u", at->port);
         const struct peers_options options = {.loop = &loop,
                                               .node = 1,
@@ -138,7 +138,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
                                               .hooks = &hooks,
                                               .context = at};
         at->peers = peers_new(&options);
-        CHECK(at->peers != NULL && peers_start(at->peers) == 0);
+        CHECK(at->peers != nullptr && peers_start(at->peers) == 0);
     }
     return 0;
 }

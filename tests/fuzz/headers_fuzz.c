@@ -18,18 +18,18 @@ static void must(bool good)
         abort();
 }
 
-/* Up to the next newline, as a string of its own; NULL at the end. */
+/* Up to the next newline, as a string of its own; nullptr at the end. */
 static char *next_line(struct reader *in)
 {
     if (reader_left(in) == 0)
-        return NULL;
+        return nullptr;
     const uint8_t *end = memchr(in->at, '\n', reader_left(in));
-    size_t len = end != NULL ? (size_t)(end - in->at) : reader_left(in);
+    size_t len = end != nullptr ? (size_t)(end - in->at) : reader_left(in);
     char *line = malloc(len + 1);
-    must(line != NULL);
+    must(line != nullptr);
     memcpy(line, in->at, len);
     line[len] = '\0';
-    in->at += len + (end != NULL);
+    in->at += len + (end != nullptr);
     return line;
 }
 
@@ -57,7 +57,7 @@ static void expect_again(const struct condition *condition)
     text[writer_len(&out)] = '\0';
     struct request request = {.if_match = {.count = 1, .line = {text}}};
     struct preconditions again;
-    must(preconditions_read(&request, tags, &again) == NULL);
+    must(preconditions_read(&request, tags, &again) == nullptr);
     must(bytes_equal(again.if_match.tags, condition->tags));
 }
 
@@ -67,12 +67,12 @@ static void read_all(const struct request *request)
     static const uint8_t scope[IDEMPOTENCY_SCOPE_BYTES];
     struct preconditions found;
     struct users_command command = {.kind = USERS_DELETE, .delete = {.id = 1}}, back;
-    if (preconditions_read(request, tags, &found) != NULL)
+    if (preconditions_read(request, tags, &found) != nullptr)
         return;
     expect_again(&found.if_match);
     expect_again(&found.if_none_match);
-    command.keyed =
-        request->idempotency_key != NULL && idempotency_read(request, scope, &command.key) == NULL;
+    command.keyed = request->idempotency_key != nullptr &&
+                    idempotency_read(request, scope, &command.key) == nullptr;
     command.if_match = found.if_match;
     command.if_none_match = found.if_none_match;
     struct writer out = writer_of(encoded, sizeof(encoded));
@@ -87,10 +87,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct reader in = reader_of(bytes_of(data, size));
     struct request request = {.method = METHOD_PATCH, .path = bytes_of_text("/users/1")};
-    char *lines[1 + 2 * REQUEST_LINES_MAX] = {NULL};
+    char *lines[1 + 2 * REQUEST_LINES_MAX] = {nullptr};
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
         lines[i] = next_line(&in);
-        if (lines[i] == NULL)
+        if (lines[i] == nullptr)
             break;
         if (i == 0)
             request.idempotency_key = lines[0];

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void skip_space(struct reader *in)
 {
-    while (reader_left(in) > 0 && memchr(" \t\n\r", *in->at, 4) != NULL)
+    while (reader_left(in) > 0 && memchr(" \t\n\r", *in->at, 4) != nullptr)
         in->at++;
 }
 
@@ -149,11 +149,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size > TEXT_MAX)
         return 0;
     struct bytes text = bytes_of(data, size);
-    struct json_error error = {.what = NULL};
+    struct json_error error = {.what = nullptr};
     bool taken = json_check(text, &error) == 0;
     if (taken != taken_by_the_other(text))
         abort();
-    if (!taken && (error.what == NULL || error.line == 0 || error.column == 0))
+    if (!taken && (error.what == nullptr || error.line == 0 || error.column == 0))
         abort();
     check_string(text);
     check_u64(text);

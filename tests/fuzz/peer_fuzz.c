@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct reader in = reader_of(bytes_of(data, size));
     struct raft *raft;
     void *memory = malloc(raft_size());
-    if (memory == NULL || raft_init(memory, &options, &saved, &raft) != 0)
+    if (memory == nullptr || raft_init(memory, &options, &saved, &raft) != 0)
         abort();
     now_ms = 1000;
     mark = (struct raft_mark){.epoch = 0};

@@ -34,7 +34,7 @@ static bool is_clean(struct bytes json)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const uint8_t *line_end = memchr(data, '\n', size);
-    if (line_end == NULL)
+    if (line_end == nullptr)
         return 0;
     struct bytes document = bytes_of(data, (size_t)(line_end - data));
     struct bytes program = bytes_from(bytes_of(data, size), document.len + 1);

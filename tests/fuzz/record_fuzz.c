@@ -65,7 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_record(bytes_of(data, size));
     check_hard_state(bytes_of(data, size));
     uint8_t *copy = malloc(size + 1); /* of its size, so that a byte too many is seen */
-    if (copy == NULL)
+    if (copy == nullptr)
         return 0;
     memcpy(copy, data, size);
     if (size >= RECORD_HEADER_BYTES) {

@@ -83,7 +83,7 @@ static bool plan(struct records *directory)
         struct source_plan plan = {&source, directory,
                                    .sink = {directory, on_write, .refuse = on_refuse}};
         struct doubt doubt = {.approves_all = upload.roster.is_attended};
-        check(source.fault == NULL);
+        check(source.fault == nullptr);
         records_sort(&source);
         check(doubt_reconcile(&doubt, &plan, &(struct source_reader){.confirm = on_confirm}));
         check(effects_find(&upload.effects, &upload.review, &plan));
@@ -108,7 +108,7 @@ static bool send(struct bytes file, struct bytes settings, struct records *direc
 {
     struct error_text error;
     uint8_t *copy = malloc(file.len + (file.len == 0)); /* ASan notices a byte beyond a copy. */
-    check(copy != NULL);
+    check(copy != nullptr);
     memcpy(copy, file.at, file.len);
     memset(&upload, 0, offsetof(struct file_upload, summary));
     upload.is_preview = upload.roster.is_attended = settings.len == 0;
@@ -118,7 +118,7 @@ static bool send(struct bytes file, struct bytes settings, struct records *direc
     choices_recall(&upload.choices, settings);
     upload.choices.has_last_days = true;
     check(choices_apply(&upload.choices, &upload.roster, NOW_MS, &error) == 0);
-    bool is_read = source_decode(&upload.file, NULL, upload.unreadable) &&
+    bool is_read = source_decode(&upload.file, nullptr, upload.unreadable) &&
                    roster_read(&upload.roster, upload.file.text, upload.unreadable);
     check(is_read == (upload.unreadable[0] == '\0'));
     bool is_accepted = is_read && choices_put_memo(&upload.choices, &upload.roster, upload.memo) &&
@@ -139,7 +139,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct records directory = {.declared = UINT32_MAX};
     if (send(first, bytes_of_text(""), &directory)) {
         struct writer out = writer_of(settings, sizeof settings);
-        json_begin(&out, NULL, '{');
+        json_begin(&out, nullptr, '{');
         json_add_string(&out, "memo", bytes_of_text(upload.memo));
         json_end(&out, '}');
         struct bytes second = feed ? bytes_of(feed + 1, size - first.len - 1) : first;

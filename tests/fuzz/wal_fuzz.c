@@ -80,7 +80,7 @@ static int open_log(struct bench *b)
         .on_failed = on_failed,
         .context = b,
     };
-    b->wal = NULL;
+    b->wal = nullptr;
     int result = wal_open(&options, &b->wal, &b->recovered);
     if (result == 0)
         fake_runner_drain(&b->runner);
@@ -93,7 +93,7 @@ static void close_log(struct bench *b)
 {
     fake_runner_drain(&b->runner);
     wal_close(b->wal);
-    b->wal = NULL;
+    b->wal = nullptr;
 }
 
 /* --- writing
@@ -173,7 +173,7 @@ static void damage(struct bench *b, struct reader *program)
         snprintf(name, sizeof(name), "%016x.wal", 1u + which / 8u % 12u);
     uint64_t size;
     uint8_t *bytes = fake_disk_bytes(&b->disk, name, &size);
-    if (bytes == NULL || size < SECTOR)
+    if (bytes == nullptr || size < SECTOR)
         return;
     uint64_t at = place % size, sector = at / SECTOR * SECTOR;
     switch (kind % 5) {
@@ -325,7 +325,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0 || size > 64u << 10)
         return 0;
     struct bench *b = calloc(1, sizeof(*b));
-    if (b == NULL)
+    if (b == nullptr)
         return 0;
     fake_disk_init(&b->disk);
     b->member = data[0] >= 128;

@@ -13,12 +13,12 @@ struct trial {
     uint64_t stride, damages, missed;
 };
 
-/* Replaces the block, or removes it if `value.at` is NULL. A forged one has a fitting checksum, so
- * it may pass for a later version's. */
+/* Replaces the block, or removes it if `value.at` is nullptr. A forged one has a fitting checksum,
+ * so it may pass for a later version's. */
 static void try(struct trial *trial, const char *what, struct bytes value, bool is_forged)
 {
     struct snapshots_rig *rig = trial->rig;
-    if (value.at != NULL)
+    if (value.at != nullptr)
         fake_db_set(&rig->store.db, trial->key, trial->field, value);
     else
         (void)fake_db_delete(&rig->store.db, trial->key, trial->field);
@@ -77,7 +77,7 @@ uint64_t rot_blocks(uint64_t stride, uint64_t *ret_damages)
     bool found = fake_db_get(&trial.good, bytes_of_text(REPLIES), bytes_of_text("0"), &neighbour);
     assert(found && hash->count == 2);
     for (const struct fake_field *field = hash->field; field < hash->field + hash->used; field++) {
-        if (field->name.at == NULL)
+        if (field->name.at == nullptr)
             continue;
         trial.field = fake_text_bytes(&field->name);
         damage_block(&trial, fake_text_bytes(&field->value), neighbour);

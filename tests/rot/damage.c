@@ -30,7 +30,7 @@ static void add(struct damages *list, struct damage damage)
     if (list->count == list->room) {
         list->room = list->room == 0 ? 4096 : 2 * list->room;
         list->at = realloc(list->at, list->room * sizeof(*list->at));
-        if (list->at == NULL)
+        if (list->at == nullptr)
             abort();
     }
     list->at[list->count++] = damage;
@@ -43,7 +43,7 @@ static struct fake_file *file_of(struct fake_disk *disk, int name)
 
 static bool is_segment(const struct fake_disk *disk, int name)
 {
-    return strstr(disk->durable_name[name].name, ".wal") != NULL;
+    return strstr(disk->durable_name[name].name, ".wal") != nullptr;
 }
 
 static void list_records(struct damages *list, const struct fake_file *file, int name,

@@ -219,7 +219,7 @@ static struct report try_in_child(struct world *world, const struct damage *dama
         snprintf(report.text, sizeof(report.text), "its process died");
     close(ends[0]);
     if (child > 0)
-        (void)waitpid(child, NULL, 0);
+        (void)waitpid(child, nullptr, 0);
     return report;
 }
 
@@ -304,9 +304,9 @@ int main(int argc, char **argv)
     bool verbose = false;
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--stride") == 0 && i + 1 < argc)
-            stride = strtoull(argv[++i], NULL, 10);
+            stride = strtoull(argv[++i], nullptr, 10);
         else if (strcmp(argv[i], "--nodes") == 0 && i + 1 < argc)
-            nodes = strtoull(argv[++i], NULL, 10);
+            nodes = strtoull(argv[++i], nullptr, 10);
         else if (strcmp(argv[i], "test") == 0)
             stride = 607;
         else if (strcmp(argv[i], "--verbose") == 0)

@@ -155,7 +155,7 @@ static void rot_hard_state(struct world *world, struct machine *machine)
         return;
     uint64_t block = world_below(world, HARD_STATE_BLOCKS), size = 0;
     const uint8_t *at = fake_disk_bytes(&machine->disk, HARD_STATE_FILE, &size);
-    if (at == NULL || size < HARD_STATE_BLOCKS * HARD_STATE_BLOCK_BYTES ||
+    if (at == nullptr || size < HARD_STATE_BLOCKS * HARD_STATE_BLOCK_BYTES ||
         memcmp(at + block * HARD_STATE_BLOCK_BYTES, at + (block ^ 1) * HARD_STATE_BLOCK_BYTES,
                64) != 0 ||
         at[block * HARD_STATE_BLOCK_BYTES] == 0)

@@ -68,9 +68,9 @@ static struct world *found_strangers(const struct world *of)
 
 void folders_done(struct folders *folders)
 {
-    if (folders->strangers != NULL)
+    if (folders->strangers != nullptr)
         world_free(folders->strangers);
-    folders->strangers = NULL;
+    folders->strangers = nullptr;
 }
 
 /* --- swapping --------------------------------------------------------------------------------- */
@@ -82,7 +82,7 @@ void folders_swap(struct machine *machine, const struct machine *from, unsigned 
     machine->not_own = parts;
     if ((parts & FOLDERS_DISK) != 0) {
         machine->own_disk = malloc(sizeof(*machine->own_disk));
-        assert(machine->own_disk != NULL);
+        assert(machine->own_disk != nullptr);
         *machine->own_disk = machine->disk;
         fake_disk_copy(&machine->disk, &from->disk);
     }
@@ -96,7 +96,7 @@ void folders_swap(struct machine *machine, const struct machine *from, unsigned 
 void folders_swap_strange(struct machine *machine, unsigned parts)
 {
     struct world *world = machine->world;
-    if (world->folders.strangers == NULL)
+    if (world->folders.strangers == nullptr)
         world->folders.strangers = found_strangers(world);
     world_now = world;
     folders_swap(machine, &world->folders.strangers->machine[machine->id], parts);
@@ -110,7 +110,7 @@ void folders_own(struct machine *machine)
         fake_disk_done(&machine->disk);
         machine->disk = *machine->own_disk;
         free(machine->own_disk);
-        machine->own_disk = NULL;
+        machine->own_disk = nullptr;
     }
     if ((machine->not_own & FOLDERS_STORE) != 0) {
         fake_store_restore(&machine->store, &machine->own_store);
@@ -159,7 +159,7 @@ bool folders_strange(const struct machine *machine)
 bool folders_captured(const struct machine *machine)
 {
     struct world *strangers = machine->world->folders.strangers;
-    return strangers != NULL &&
+    return strangers != nullptr &&
            cluster_id_equal(replica_identity(machine->replica).cluster,
                             machine_hard_state(&strangers->machine[1]).identity.cluster);
 }

@@ -77,7 +77,7 @@ void hostile_overhear(struct world *world, uint32_t from, uint32_t to, struct fr
     struct packet **place = &hostile->kept[hostile_below(world, HOSTILE_KEPT)];
     free(*place);
     *place = malloc(sizeof(**place) + frame.payload.len);
-    assert(*place != NULL);
+    assert(*place != nullptr);
     **place = (struct packet){.from = (uint8_t)from,
                               .to = (uint8_t)to,
                               .kind = frame.kind,
@@ -117,7 +117,8 @@ void hostile_must_run(struct machine *machine)
 void hostile_process_ends(struct machine *machine, const char *text)
 {
     struct world *world = machine->world;
-    if (world->hostile.lied && machine->replica != NULL && driver_alone(&machine->replica->driver))
+    if (world->hostile.lied && machine->replica != nullptr &&
+        driver_alone(&machine->replica->driver))
         world->hostile.alone |= 1u << machine->id;
     ASK(world,
         !world->hostile.lied || machine->dying || machine->disk.crashed ||
@@ -138,7 +139,7 @@ void hostile_look(struct machine *machine)
         replica->writes.forwarded <= REPLICA_WAITING_MAX &&
             replica->writes.forwarded_bytes <= REPLICA_WAITING_BYTES_MAX,
         "node %u keeps too many writes of others", machine->id);
-    if (receive->fsm == NULL || receive->phase != RECEIVE_FETCHING)
+    if (receive->fsm == nullptr || receive->phase != RECEIVE_FETCHING)
         return;
     /* An empty state has the row of `default`. */
     ASK(world, state_view(state_of(receive->fsm))->rows.count <= receive->summary.rows + 1,

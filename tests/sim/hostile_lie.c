@@ -76,7 +76,7 @@ static bool say(bool must_be_refused)
 
 bool lie_message(bool must_be_refused)
 {
-    peer_message_frame(&l.out, &l.m, entry_of, NULL);
+    peer_message_frame(&l.out, &l.m, entry_of, nullptr);
     return say(must_be_refused);
 }
 
@@ -155,9 +155,9 @@ struct bytes lie_configuration(struct raft_configuration configuration,
 const struct packet *lie_kept(bool to_victim)
 {
     const struct packet *packet = l.world->hostile.kept[lie_below(HOSTILE_KEPT)];
-    bool usable = packet != NULL && packet->len + 64 <= FRAME_PAYLOAD_BYTES_MAX &&
+    bool usable = packet != nullptr && packet->len + 64 <= FRAME_PAYLOAD_BYTES_MAX &&
                   packet->len + 64 <= sizeof(l.text);
-    return usable && (!to_victim || packet->to == l.victim->id) ? packet : NULL;
+    return usable && (!to_victim || packet->to == l.victim->id) ? packet : nullptr;
 }
 
 /* --- one -------------------------------------------------------------------------------------- */

@@ -56,7 +56,7 @@ struct bytes lie_text(size_t len);
 struct bytes lie_command(uint8_t at[USERS_REQUEST_BYTES_MAX]);
 struct bytes lie_configuration(struct raft_configuration configuration,
                                uint8_t at[MEMBERS_BYTES_MAX]);
-/* A frame of this run; NULL: none at hand, or none to this node. */
+/* A frame of this run; nullptr: none at hand, or none to this node. */
 const struct packet *lie_kept(bool to_victim);
 
 #endif

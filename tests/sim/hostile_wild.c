@@ -145,7 +145,7 @@ static bool forward(void)
     l.control = (struct peer_control){.kind = PEER_FORWARD,
                                       .forward = {lie_command(at), {1, 1}, l.status.term.n}};
     l.control.forward.ticket.process = lie_any();
-    if (p != NULL && lie_below(2) == 0) {
+    if (p != nullptr && lie_below(2) == 0) {
         l.lie->from = p->sent_to;
         l.control =
             (struct peer_control){.kind = PEER_FORWARD_REFUSED,
@@ -266,7 +266,7 @@ static bool snapshot(void)
 static bool mutated(void)
 {
     const struct packet *packet = lie_kept(lie_below(4) != 0);
-    if (packet == NULL || packet->len == 0)
+    if (packet == nullptr || packet->len == 0)
         return false;
     memcpy(l.text, packet->bytes, packet->len);
     for (uint64_t i = lie_below(4); i > 0; i--) {
@@ -282,7 +282,7 @@ static bool mutated(void)
 static bool readdressed(void)
 {
     const struct packet *packet = lie_kept(false);
-    if (packet == NULL)
+    if (packet == nullptr)
         return false;
     memcpy(l.text, packet->bytes, packet->len);
     struct writer ids = writer_of(l.text, 16);

@@ -42,7 +42,7 @@ static bool is_garbage(const struct reach *reach, const struct row *row)
     return (row->table == TABLE_MEMBERS || row->table == TABLE_DEPARTURES ||
             row->table == TABLE_DEAD_GROUPS) &&
            model_group(model_directory(reach->model, ledger_name(directory->name)),
-                       row->dead_group.id) == NULL;
+                       row->dead_group.id) == nullptr;
 }
 
 /* Returns true if the entry revokes a token of this directory. Unbound ones count for `default`. */
@@ -197,14 +197,14 @@ static bool matches(const struct ledger_version *version, const struct search *s
 /* Checks the next user that a search finds, and the directory's count. */
 static void check_next(const struct reading *reading, uint32_t directory, struct search *search)
 {
-    const struct ledger_version *next = NULL;
+    const struct ledger_version *next = nullptr;
     uint64_t count = 0;
     for (uint32_t i = 0; i < reading->ledger->versions; i++) {
         const struct ledger_version *version = &reading->ledger->version[i];
         if (!ledger_shows(version, ITEM_USER, directory, reading->view->index))
             continue;
         count++;
-        if (version->id > search->id && (next == NULL || version->id < next->id) &&
+        if (version->id > search->id && (next == nullptr || version->id < next->id) &&
             matches(version, search))
             next = version;
     }
@@ -215,7 +215,7 @@ static void check_next(const struct reading *reading, uint32_t directory, struct
     bool found = search_next(reading->view, search, 1, &out, &last) == 1;
     struct reader in = reader_of(writer_bytes(&out));
     struct user user = found ? user_get(&in) : (struct user){.id = 0};
-    expect(reading, next == NULL ? !found : ledger_is_user(next, &user), "what a search finds");
+    expect(reading, next == nullptr ? !found : ledger_is_user(next, &user), "what a search finds");
 }
 
 static bool has_token(const struct reading *reading, uint64_t id, uint32_t secrets)
@@ -315,13 +315,13 @@ void isolation_check_state(struct world *world, uint32_t node)
 {
     struct reading reading = reading_of(world, node);
     const char *differs = model_compare(&world->rules.model, reading.view);
-    RULE(world, differs == NULL, "node %u ends with other %s than the model", node, differs);
+    RULE(world, differs == nullptr, "node %u ends with other %s than the model", node, differs);
     for (uint32_t i = 0; i < reading.ledger->directories; i++) {
         if (ledger_holds(reading.ledger->directory[i].span, reading.view->index)) {
             resources_check_all(world, reading.view, i);
             continue;
         }
-        for (unsigned table = 1; table_name(table) != NULL; table++) {
+        for (unsigned table = 1; table_name(table) != nullptr; table++) {
             if (!table_is_per_directory(table))
                 continue;
             struct row row = row_of_directory((enum table)table, i);

@@ -13,7 +13,7 @@ static void *with_room(void *array, uint32_t count, size_t size)
     if (count % GROWTH != 0)
         return array;
     void *more = realloc(array, ((size_t)count + GROWTH) * size);
-    assert(more != NULL);
+    assert(more != nullptr);
     return more;
 }
 
@@ -121,7 +121,7 @@ const struct ledger_version *ledger_find(const struct ledger *ledger, enum item_
         if (ledger->version[low].type == type && ledger->version[low].id == id)
             return &ledger->version[low];
     }
-    return NULL;
+    return nullptr;
 }
 
 bool ledger_is_erased(const struct ledger *ledger, uint32_t directory, uint64_t id, uint64_t index)
@@ -151,13 +151,13 @@ enum denial ledger_denial(const struct ledger *ledger, struct scope scope, struc
                           uint64_t index, uint64_t now_ms)
 {
     static const struct ledger_secret anybody = {.role = TOKEN_ADMIN, .name = LEDGER_NONE};
-    const struct ledger_secret *secret = scope.token.len == 0 ? &anybody : NULL;
-    for (uint32_t i = 0; secret == NULL && i < ledger->secrets; i++) {
+    const struct ledger_secret *secret = scope.token.len == 0 ? &anybody : nullptr;
+    for (uint32_t i = 0; secret == nullptr && i < ledger->secrets; i++) {
         if (ledger->secret[i].request == request_of(scope.token) &&
             ledger_holds(ledger->secret[i].span, index))
             secret = &ledger->secret[i];
     }
-    if (secret == NULL || (secret->expires_ms != 0 && secret->expires_ms <= now_ms))
+    if (secret == nullptr || (secret->expires_ms != 0 && secret->expires_ms <= now_ms))
         return DENIAL_TOKEN;
     uint32_t name = ledger_name_of(scope.directory);
     if (secret->name != LEDGER_NONE && need.global)
@@ -232,16 +232,17 @@ static void record_items(struct world *world, struct scope scope, uint64_t ref)
     const struct model_directory *d = model_directory(&world->rules.model, scope.directory);
     uint32_t name = ledger_name_of(scope.directory);
     struct ledger_version version = {.type = ref_type(ref), .id = ref_id(ref)};
-    const struct user *user = version.type == ITEM_USER ? model_user(d, version.id) : NULL;
-    version.deleted = version.type == ITEM_USER ? user == NULL : model_group(d, version.id) == NULL;
-    if (user != NULL) {
+    const struct user *user = version.type == ITEM_USER ? model_user(d, version.id) : nullptr;
+    version.deleted =
+        version.type == ITEM_USER ? user == nullptr : model_group(d, version.id) == nullptr;
+    if (user != nullptr) {
         version.inactive = user->inactive;
         version.texts = user->texts;
         version.login = model_person(d, user)->login;
     }
     if (version.type == ITEM_USER && d->changed != world->rules.model.index)
         return; /* The erased user was deleted before. */
-    if (user != NULL || version.deleted)
+    if (user != nullptr || version.deleted)
         record_item(world, name, version);
     for (uint64_t i = 0; i < d->groups.next; i++) {
         const struct model_group *group = &d->groups.at[i];

@@ -99,7 +99,7 @@ uint32_t ledger_directory(const struct ledger *ledger, uint32_t name, uint64_t i
 /* Returns true if this version is an item of this type and directory after entry `index`. */
 bool ledger_shows(const struct ledger_version *version, enum item_type type, uint32_t directory,
                   uint64_t index);
-/* Returns the version of an item that entry `index` wrote, or NULL. */
+/* Returns the version of an item that entry `index` wrote, or nullptr. */
 const struct ledger_version *ledger_find(const struct ledger *ledger, enum item_type type,
                                          uint64_t id, uint64_t index);
 bool ledger_is_erased(const struct ledger *ledger, uint32_t directory, uint64_t id, uint64_t index);

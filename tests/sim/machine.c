@@ -118,7 +118,7 @@ static void work_on(struct machine *machine, enum runner_lane lane)
 {
     struct sim_runner *runner = &machine->runner;
     struct job *job = runner->first[lane];
-    if (job == NULL || runner->at_work[lane] != NULL || runner->ran[lane] != NULL)
+    if (job == nullptr || runner->at_work[lane] != nullptr || runner->ran[lane] != nullptr)
         return;
     runner->first[lane] = STAILQ_NEXT(job, link);
     runner->at_work[lane] = job;
@@ -131,8 +131,8 @@ static void submit(struct runner *base, enum runner_lane lane, struct job *job)
     struct machine *machine =
         CONTAINER_OF(CONTAINER_OF(base, struct sim_runner, runner), struct machine, runner);
     struct sim_runner *runner = &machine->runner;
-    STAILQ_NEXT(job, link) = NULL;
-    if (runner->first[lane] == NULL)
+    STAILQ_NEXT(job, link) = nullptr;
+    if (runner->first[lane] == nullptr)
         runner->first[lane] = job;
     else
         STAILQ_NEXT(runner->last[lane], link) = job;
@@ -153,7 +153,7 @@ static void job_run(struct machine *machine, enum runner_lane lane)
         machine_push(machine, machine->disk_stall_us, SIM_JOB_RUN, lane);
         return;
     }
-    runner->at_work[lane] = NULL;
+    runner->at_work[lane] = nullptr;
     runner->ran[lane] = job;
     job->run(job);
     if (machine->disk.crashed)
@@ -165,7 +165,7 @@ static void job_run(struct machine *machine, enum runner_lane lane)
 static void job_done(struct machine *machine, enum runner_lane lane)
 {
     struct job *job = machine->runner.ran[lane];
-    machine->runner.ran[lane] = NULL;
+    machine->runner.ran[lane] = nullptr;
     job->done(job);
     work_on(machine, lane);
 }
@@ -179,15 +179,15 @@ void machine_drain_jobs(struct machine *machine)
         for (uint32_t lane = 0; lane < RUNNER_LANES; lane++) {
             struct sim_runner *runner = &machine->runner;
             struct job *job = runner->ran[lane];
-            bool did_run = job != NULL;
-            if (job == NULL)
+            bool did_run = job != nullptr;
+            if (job == nullptr)
                 job = runner->at_work[lane];
-            if (job == NULL && runner->first[lane] != NULL) {
+            if (job == nullptr && runner->first[lane] != nullptr) {
                 job = runner->first[lane];
                 runner->first[lane] = STAILQ_NEXT(job, link);
             }
-            runner->ran[lane] = runner->at_work[lane] = NULL;
-            if (job == NULL)
+            runner->ran[lane] = runner->at_work[lane] = nullptr;
+            if (job == nullptr)
                 continue;
             any = true;
             if (!did_run)
@@ -200,8 +200,8 @@ void machine_drain_jobs(struct machine *machine)
 bool machine_jobs_left(const struct machine *machine)
 {
     for (uint32_t lane = 0; lane < RUNNER_LANES; lane++) {
-        if (machine->runner.first[lane] != NULL || machine->runner.at_work[lane] != NULL ||
-            machine->runner.ran[lane] != NULL)
+        if (machine->runner.first[lane] != nullptr || machine->runner.at_work[lane] != nullptr ||
+            machine->runner.ran[lane] != nullptr)
             return true;
     }
     return false;
@@ -231,7 +231,7 @@ static void schedule_store(struct machine *machine)
         machine->store_busy = true;
         machine_push(machine, world->now_us + about(world, machine->store_us), SIM_STORE, 0);
     }
-    if (machine->store.later_call != NULL && !machine->later_set) {
+    if (machine->store.later_call != nullptr && !machine->later_set) {
         machine->later_set = true;
         machine_push(machine, world->now_us + machine->store.later_ms * UINT64_C(1000), SIM_LATER,
                      0);
@@ -290,7 +290,7 @@ static void wait(struct machine *machine, const struct sim_event *event)
         machine->waiting_room = machine->waiting_room == 0 ? 64 : 2 * machine->waiting_room;
         machine->waiting_event =
             realloc(machine->waiting_event, machine->waiting_room * sizeof(struct sim_event));
-        assert(machine->waiting_event != NULL);
+        assert(machine->waiting_event != nullptr);
     }
     machine->waiting_event[machine->waiting++] = *event;
 }
@@ -331,7 +331,7 @@ struct record_hard_state machine_hard_state(struct machine *machine)
     uint64_t size = 0;
     struct record_hard_state newest = {.sequence = 0};
     const uint8_t *at = fake_disk_durable(&machine->disk, HARD_STATE_FILE, &size);
-    for (uint64_t block = 0; at != NULL && block < HARD_STATE_BLOCKS; block++) {
+    for (uint64_t block = 0; at != nullptr && block < HARD_STATE_BLOCKS; block++) {
         struct record_hard_state state;
         uint64_t offset = block * HARD_STATE_BLOCK_BYTES;
         if (offset + RECORD_HARD_STATE_BYTES <= size &&
@@ -391,9 +391,9 @@ void machine_store_up(struct machine *machine)
 static void store_step(struct machine *machine)
 {
     machine->store_busy = false;
-    if (machine->store.refuses != NULL && machine->store_refuses_until_us != 0 &&
+    if (machine->store.refuses != nullptr && machine->store_refuses_until_us != 0 &&
         machine->world->now_us >= machine->store_refuses_until_us) {
-        machine->store.refuses = NULL;
+        machine->store.refuses = nullptr;
         TELL(machine->world, machine->id, "its store answers again");
     }
     if (machine->store.waiting > 0)
@@ -409,8 +409,8 @@ static void store_later(struct machine *machine)
 {
     machine->later_set = false;
     void (*call)(void *context) = machine->store.later_call;
-    machine->store.later_call = NULL;
-    if (call != NULL)
+    machine->store.later_call = nullptr;
+    if (call != nullptr)
         call(machine->store.later_context);
 }
 
@@ -440,7 +440,7 @@ static void turn(struct machine *machine, const struct sim_event *event)
         machine->turn_at_us = UINT64_MAX;
         poll_store(machine);
         replica_turn(machine->replica);
-        if (machine->workers != NULL)
+        if (machine->workers != nullptr)
             service_turn(machine);
     }
 }

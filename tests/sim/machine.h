@@ -69,7 +69,7 @@ struct machine {
     struct machine_clock clock;
 
     struct fake_disk disk;
-    struct fake_disk *disk_past; /* a copy of it, or NULL; and of the store at that time: */
+    struct fake_disk *disk_past; /* a copy of it, or nullptr; and of the store at that time: */
     struct fake_db disk_past_store;
     uint32_t disk_past_voters; /* how many it remembers, */
     uint64_t disk_past_id;     /* its disk id, */

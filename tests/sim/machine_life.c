@@ -41,9 +41,9 @@ static void start_replica(struct machine *machine)
             refuse_start(machine, text);
         return;
     }
-    machine->loading = NULL;
+    machine->loading = nullptr;
     machine->phase = MACHINE_RUNNING;
-    if (machine->world->service != NULL)
+    if (machine->world->service != nullptr)
         service_start(machine);
     machine->undisturbed_us = machine->world->now_us;
     TELL(machine->world, machine->id, "runs, state at %", fsm_status(state.fsm).index);
@@ -220,15 +220,15 @@ static int open_log(struct machine *machine)
         .snapshot_entries = machine->settings.snapshot_entries,
         .snapshot_bytes = machine->settings.snapshot_bytes,
         .random = world_random(world),
-        .drawn = {.low = world->net.heard != NULL ? DRIVER_CLUSTER : 0},
+        .drawn = {.low = world->net.heard != nullptr ? DRIVER_CLUSTER : 0},
         .segment_bytes = machine->settings.segment_bytes,
-        .scrub_bytes_per_s = world->service != NULL ? 1u << 16 : 1u << 20,
+        .scrub_bytes_per_s = world->service != nullptr ? 1u << 16 : 1u << 20,
         .scrub_interval_ms = 0, /* A run is too short for a pause between passes. */
         .turn_work = machine->turn_work,
         .piece_bytes = machine->settings.piece_bytes,
         .disk = &machine->disk.disk,
         .runner = &machine->runner.runner,
-        .network = world->nodes > 1 ? &machine->network : NULL,
+        .network = world->nodes > 1 ? &machine->network : nullptr,
         .hooks = &machine_hooks,
         .context = machine,
     };
@@ -257,7 +257,7 @@ void machine_start(struct machine *machine)
     machine_enter(machine);
     int result = open_log(machine);
     if (result != 0) {
-        machine->replica = NULL;
+        machine->replica = nullptr;
         machine->runner = (struct sim_runner){.runner = machine_runner()}; /* it ends at once */
         if (result == -EBADMSG)
             refuse_start(machine, machine->recovered.text);
@@ -308,20 +308,20 @@ void machine_die(struct machine *machine, enum machine_death death)
                                     : "loses power");
     world->counts.crashes++;
     machine->dying = true;
-    if (machine->workers != NULL)
+    if (machine->workers != nullptr)
         service_end(machine);
     if (death != MACHINE_STOPPED)
         machine->disk.crashed = true;
     machine_drain_jobs(machine);
-    machine->store.later_call = NULL;
+    machine->store.later_call = nullptr;
     fake_store_lose(&machine->store);
-    machine->store.later_call = NULL;
+    machine->store.later_call = nullptr;
     replica_close(machine->replica);
-    machine->replica = NULL;
+    machine->replica = nullptr;
     snapshots_free(machine->snapshots);
-    machine->snapshots = NULL;
+    machine->snapshots = nullptr;
     fsm_destroy(machine->loading);
-    machine->loading = NULL;
+    machine->loading = nullptr;
     machine_drop_waiting(machine);
     machine->life++;
     machine->phase = after;
@@ -374,11 +374,11 @@ void machine_wipe(struct machine *machine, bool store_too)
 
 static void drop_copy(struct machine *machine)
 {
-    if (machine->disk_past == NULL)
+    if (machine->disk_past == nullptr)
         return;
     fake_disk_done(machine->disk_past);
     free(machine->disk_past);
-    machine->disk_past = NULL;
+    machine->disk_past = nullptr;
 }
 
 void machine_copy(struct machine *machine)
@@ -399,14 +399,14 @@ void machine_copy(struct machine *machine)
             raft_entry_term(replica_raft(machine->replica), status.last).n;
     }
     machine->disk_past = malloc(sizeof(*machine->disk_past));
-    assert(machine->disk_past != NULL);
+    assert(machine->disk_past != nullptr);
     fake_disk_copy(machine->disk_past, &machine->disk);
     fake_db_copy(&machine->disk_past_store, &machine->store.db);
 }
 
 void machine_roll_back(struct machine *machine)
 {
-    assert(machine->phase == MACHINE_DOWN && machine->disk_past != NULL);
+    assert(machine->phase == MACHINE_DOWN && machine->disk_past != nullptr);
     machine->world->counts.rolled_back++;
     TELL(machine->world, machine->id, "its disk and its store are put back to the copy");
     uint64_t room = machine->disk.room; /* the disk may have been full when it was copied */
@@ -436,7 +436,7 @@ void machine_init(struct machine *machine, struct world *world, uint32_t id,
 
 void machine_done(struct machine *machine)
 {
-    if (machine->world == NULL)
+    if (machine->world == nullptr)
         return;
     machine->world->faults.over = true;
     machine_die(machine, MACHINE_KILLED);

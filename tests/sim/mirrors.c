@@ -52,17 +52,17 @@ static bool is_recorded(const struct ledger *ledger, const struct feed_item *ite
     }
     const struct ledger_version *version =
         ledger_find(ledger, ref_type(fact.ref), ref_id(fact.ref), item->index);
-    if (version == NULL || version->directory != ledger_directory(ledger, name, now) ||
+    if (version == nullptr || version->directory != ledger_directory(ledger, name, now) ||
         version->deleted != (item->step.kind == FEED_TOMBSTONE))
         return false;
     const struct model_member *member = model_member(&version->group, fact.member);
     if (item->step.kind == FEED_DEPARTURE)
-        return member == NULL;
+        return member == nullptr;
     if (fact.member != 0)
-        return member != NULL && member->index == item->index;
+        return member != nullptr && member->index == item->index;
     struct resource resource = {.ref = fact.ref, .version = item->index, .document = item->text};
     return ledger_holds(version->span, now) &&
-           (version->deleted || resources_find(ledger, &resource) != NULL);
+           (version->deleted || resources_find(ledger, &resource) != nullptr);
 }
 
 /* Takes a page of the state after entry `now` into the copy. */
@@ -148,7 +148,7 @@ static bool read_page(struct world *world, uint32_t node, uint32_t name, uint64_
     if (mirror->directory != directory)
         mirror_begin_again(mirror);
     mirror->directory = directory;
-    struct scim_changes feed = {.directory = name != MIRROR_OF_ALL ? &row : NULL,
+    struct scim_changes feed = {.directory = name != MIRROR_OF_ALL ? &row : nullptr,
                                 .cursor = mirror->cursor,
                                 .begin = mirror->begin,
                                 .limit = (uint32_t)(turn % 7)};

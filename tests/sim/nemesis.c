@@ -30,17 +30,17 @@ void nemesis_begin(struct world *world)
 
 /* --- who is a member -------------------------------------------------------------------------- */
 
-/* NULL before there is one. */
+/* nullptr before there is one. */
 static const struct members *newest_committed(const struct world *world)
 {
-    return world->nemesis.members_index > 0 ? &world->nemesis.members : NULL;
+    return world->nemesis.members_index > 0 ? &world->nemesis.members : nullptr;
 }
 
 uint32_t nemesis_members(const struct world *world)
 {
     const struct members *members = newest_committed(world);
-    return members != NULL ? quorums_nodes(members, MEMBER_ROLES_OF_CORE)
-                           : (2u << world->founders) - 2;
+    return members != nullptr ? quorums_nodes(members, MEMBER_ROLES_OF_CORE)
+                              : (2u << world->founders) - 2;
 }
 
 /* It runs, as a node of this cluster. */
@@ -84,8 +84,8 @@ bool nemesis_any_voters(const struct world *world, uint64_t since, quorums_test 
                         uint32_t nodes)
 {
     const struct members *committed = newest_committed(world);
-    bool any =
-        committed != NULL ? holds_for(committed, test, nodes) : test(nemesis_members(world), nodes);
+    bool any = committed != nullptr ? holds_for(committed, test, nodes)
+                                    : test(nemesis_members(world), nodes);
     for (uint32_t id = 1; id <= world->nodes && !any; id++) {
         const struct nemesis_list *newest = &world->nemesis.newest[id];
         any = !world->nemesis.removed[id] && newest->index > since &&
@@ -99,7 +99,7 @@ bool nemesis_any_voters(const struct world *world, uint64_t since, quorums_test 
 static bool is_named(const struct world *world, uint32_t id)
 {
     const struct members *members = newest_committed(world);
-    return members != NULL && members_find(members, (raft_node_id){id}) != NULL;
+    return members != nullptr && members_find(members, (raft_node_id){id}) != nullptr;
 }
 
 bool nemesis_may_start(const struct machine *machine)
@@ -134,7 +134,7 @@ bool nemesis_joins(struct machine *machine)
         raft_index index;
         const struct members *members = replica_committed_members(member->replica, &index);
         const struct member *self = members_find(members, id);
-        if (self == NULL || index.n == 0)
+        if (self == nullptr || index.n == 0)
             continue;
         if (self->disk != 0) {
             struct members copy = *members;
@@ -153,7 +153,7 @@ bool nemesis_joins(struct machine *machine)
 
 bool nemesis_greets(struct machine *caller, struct machine *called)
 {
-    const struct members *members = replica_committed_members(called->replica, NULL);
+    const struct members *members = replica_committed_members(called->replica, nullptr);
     raft_node_id id = {caller->id};
     if (!caller->world->nemesis.wanted || !members_is_retired(members, id))
         return true;
@@ -182,7 +182,7 @@ static void tell_removed(struct world *world)
 static uint32_t a_member(struct world *world)
 {
     const struct members *members = newest_committed(world);
-    return members == NULL || members->count == 0
+    return members == nullptr || members->count == 0
                ? 1
                : (uint32_t)members->member[below(world, members->count)].id.n;
 }
@@ -304,7 +304,7 @@ static bool have_same_roles(const struct members *a, const struct members *b)
     bool same = a->count == b->count;
     for (uint32_t i = 0; i < a->count && same; i++) {
         const struct member *other = members_find(b, a->member[i].id);
-        same = other != NULL && other->roles == a->member[i].roles;
+        same = other != nullptr && other->roles == a->member[i].roles;
     }
     return same;
 }
@@ -313,7 +313,7 @@ static bool have_same_roles(const struct members *a, const struct members *b)
 static void count_list(struct world *world, const struct members *members)
 {
     const struct members *before = newest_committed(world);
-    if (before == NULL || have_same_roles(before, members))
+    if (before == nullptr || have_same_roles(before, members))
         return;
     TELL(world, 0, "committed, as bits: voters %, outgoing %, learners %",
          quorums_nodes(members, MEMBER_VOTER), quorums_nodes(members, MEMBER_OUTGOING),

@@ -45,8 +45,8 @@ struct net {
     uint32_t allowed[SIM_NODES + 1][SIM_NODES + 1];
     size_t held;
     struct packet *hold[NET_HELD_MAX];
-    /* What node 1 hears of nodes 2 and 3 is written there, some of each kind; NULL: not. A seed of
-     * tests/fuzz/driver_fuzz.c. */
+    /* What node 1 hears of nodes 2 and 3 is written there, some of each kind; nullptr: not. A seed
+     * of tests/fuzz/driver_fuzz.c. */
     FILE *heard;
     uint8_t heard_of[128];
     uint64_t period, deferred; /* the frames that were deferred in this period of AGAIN_US */

@@ -18,7 +18,7 @@ void queue_push(struct queue *queue, struct sim_event event)
     if (queue->count == queue->room) {
         queue->room = queue->room == 0 ? 1024 : 2 * queue->room;
         queue->at = realloc(queue->at, queue->room * sizeof(*queue->at));
-        assert(queue->at != NULL);
+        assert(queue->at != nullptr);
     }
     event.order = queue->orders++;
     size_t i = queue->count++;
@@ -29,7 +29,7 @@ void queue_push(struct queue *queue, struct sim_event event)
 
 const struct sim_event *queue_first(const struct queue *queue)
 {
-    return queue->count > 0 ? &queue->at[0] : NULL;
+    return queue->count > 0 ? &queue->at[0] : nullptr;
 }
 
 struct sim_event queue_pop(struct queue *queue)

@@ -50,7 +50,7 @@ struct queue {
 void queue_done(struct queue *queue);
 /* `event->order` is given here. */
 void queue_push(struct queue *queue, struct sim_event event);
-/* NULL when it is empty. */
+/* nullptr when it is empty. */
 const struct sim_event *queue_first(const struct queue *queue);
 struct sim_event queue_pop(struct queue *queue);
 

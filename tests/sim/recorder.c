@@ -7,29 +7,29 @@
 void recorder_open(struct world *world, const char *path)
 {
     world->recorder.file = fopen(path, "a");
-    if (world->recorder.file == NULL)
+    if (world->recorder.file == nullptr)
         err(1, "cannot open %s", path);
     recording_put_begin(world->recorder.file, world->seed, world->machine[1].settings.answers_max);
 }
 
 void recorder_close(struct world *world)
 {
-    if (world->recorder.file != NULL && fclose(world->recorder.file) != 0)
+    if (world->recorder.file != nullptr && fclose(world->recorder.file) != 0)
         err(1, "cannot write the log");
-    world->recorder.file = NULL;
+    world->recorder.file = nullptr;
 }
 
 void recorder_applied(struct machine *machine, const struct fsm_request *request,
                       struct bytes answer)
 {
     struct recorder *recorder = &machine->world->recorder;
-    if (recorder->file == NULL)
+    if (recorder->file == nullptr)
         return;
     struct fsm_status after = fsm_status(replica_fsm(machine->replica));
     if (after.index <= recorder->index)
         return;
     recorder->index = after.index;
-    if (request != NULL) {
+    if (request != nullptr) {
         recording_put_request(recorder->file, request, answer, after);
         return;
     }
@@ -40,7 +40,7 @@ void recorder_applied(struct machine *machine, const struct fsm_request *request
 void recorder_restore(struct world *world, struct world *old)
 {
     world->recorder = old->recorder;
-    old->recorder.file = NULL;
-    if (world->recorder.file != NULL)
+    old->recorder.file = nullptr;
+    if (world->recorder.file != nullptr)
         recording_put_restore(world->recorder.file, world->seed);
 }

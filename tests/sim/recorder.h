@@ -8,7 +8,7 @@
 #include "tests/unit/raft/directory/recording.h"
 
 struct recorder {
-    FILE *file;     /* NULL unless the run is recorded */
+    FILE *file;     /* nullptr unless the run is recorded */
     uint64_t index; /* of the last recorded entry */
 };
 
@@ -17,7 +17,7 @@ struct machine;
 
 void recorder_open(struct world *world, const char *path);
 void recorder_close(struct world *world);
-/* The machine has applied an entry. `request` is NULL if the entry has none. */
+/* The machine has applied an entry. `request` is nullptr if the entry has none. */
 void recorder_applied(struct machine *machine, const struct fsm_request *request,
                       struct bytes answer);
 /* `world` begins with a backup of all that `old` has applied so far, and continues its file. */

@@ -106,7 +106,7 @@ static const struct ledger_version *version_of(const struct taking *t, uint64_t 
     if (!t->is_erased)
         return resources_find(t->ledger, &resource);
     return document.len == 0 ? ledger_find(t->ledger, ITEM_USER, ref_id(resource.ref), index)
-                             : NULL;
+                             : nullptr;
 }
 
 static bool has_name(const struct taking *t, uint64_t ref, struct bytes document)
@@ -114,12 +114,12 @@ static bool has_name(const struct taking *t, uint64_t ref, struct bytes document
     uint64_t index = index_of(t->replay, (struct mirrored){t->subject.name, ref, 0});
     const struct ledger_version *version =
         ledger_find(t->ledger, ref_type(ref), ref_id(ref), index);
-    if (version == NULL || (t->is_erased && ref == t->subject.ref))
-        return version != NULL && document.len == 0;
+    if (version == nullptr || (t->is_erased && ref == t->subject.ref))
+        return version != nullptr && document.len == 0;
     /* The ledger has no name for a group that is being deleted, or for a user named by its id. */
     struct bytes name = ref_type(ref) == ITEM_USER ? version->login : version->group.name;
     return document.len > 0 &&
-           (name.len == 0 || memmem(document.at, document.len, name.at, name.len) != NULL);
+           (name.len == 0 || memmem(document.at, document.len, name.at, name.len) != nullptr);
 }
 
 static bool take_membership(const struct taking *t)
@@ -137,7 +137,7 @@ static bool take_membership(const struct taking *t)
         mirror_forget(t->replay, link, 3);
     const struct ledger_version *group =
         ledger_find(t->ledger, ITEM_GROUP, ref_id(link.ref), event->index);
-    return group != NULL && (model_member(&group->group, link.member) != NULL) == begins;
+    return group != nullptr && (model_member(&group->group, link.member) != nullptr) == begins;
 }
 
 static bool take_deletion(const struct taking *t)
@@ -147,7 +147,7 @@ static bool take_deletion(const struct taking *t)
     bool is_possible =
         index_of(t->replay, t->subject) != 0 && !has_memberships(t->replay, t->subject);
     mirror_forget(t->replay, t->subject, 3);
-    return is_possible && old != NULL && old->span.until == t->event->index;
+    return is_possible && old != nullptr && old->span.until == t->event->index;
 }
 
 /* Returns the type of the event between two versions, or 0 if there is none. */
@@ -166,14 +166,15 @@ static bool take_write(const struct taking *t)
     uint64_t before = index_of(t->replay, t->subject);
     const struct ledger_version *now = version_of(t, event->index, event->subject.document);
     store(t->replay, t->subject, event->index);
-    if (now == NULL || (!t->is_erased && (!bytes_equal(event->name, now->texts.name) ||
-                                          !bytes_equal(event->email, now->texts.email))))
+    if (now == nullptr || (!t->is_erased && (!bytes_equal(event->name, now->texts.name) ||
+                                             !bytes_equal(event->email, now->texts.email))))
         return false;
     if (before == 0)
         return now == &t->ledger->version[now->item] &&
                event->type == (now->type == ITEM_USER ? EVENT_USER_CREATED : EVENT_GROUP_CREATED);
     const struct ledger_version *old = version_of(t, before, event->other);
-    return old != NULL && old->span.until == event->index && event->type == type_between(old, now);
+    return old != nullptr && old->span.until == event->index &&
+           event->type == type_between(old, now);
 }
 
 /* Takes an event of the state after entry `now`. Returns false if it cannot be right. */
@@ -242,7 +243,7 @@ static bool read_page(struct world *world, uint32_t node, uint32_t name, uint64_
     if (replay->seen == 0 && ledger->versions > 0 &&
         ledger->version[0].span.since < view->counters.history)
         return false;
-    struct events_reader reader = {.directory = name != MIRROR_OF_ALL ? &row : NULL,
+    struct events_reader reader = {.directory = name != MIRROR_OF_ALL ? &row : nullptr,
                                    .cursor = replay->cursor,
                                    .limit = (uint32_t)(turn % 13)};
     for (struct reader in = next_page(view, &reader); reader_left(&in) > 0 && !world->broken;) {

@@ -18,8 +18,8 @@ const struct ledger_version *resources_find(const struct ledger *ledger,
     char members[MODEL_ATTRIBUTES][MODEL_MEMBER_BYTES];
     const struct ledger_version *version =
         ledger_find(ledger, ref_type(resource->ref), ref_id(resource->ref), resource->version);
-    if (version == NULL || version->deleted)
-        return NULL;
+    if (version == nullptr || version->deleted)
+        return nullptr;
     if (version->type == ITEM_USER) {
         struct user user = ledger_user(version);
         model_user_document(&user, version->login, members);
@@ -31,11 +31,11 @@ const struct ledger_version *resources_find(const struct ledger *ledger,
     struct bytes document = resource->document;
     size_t len = 1;
     for (unsigned i = 0; i < MODEL_ATTRIBUTES && members[i][0] != '\0'; i++) {
-        if (memmem(document.at, document.len, members[i], strlen(members[i])) == NULL)
-            return NULL;
+        if (memmem(document.at, document.len, members[i], strlen(members[i])) == nullptr)
+            return nullptr;
         len += strlen(members[i]) + 1;
     }
-    return len == document.len ? version : NULL;
+    return len == document.len ? version : nullptr;
 }
 
 /* A query that is being compared with the ledger. */
@@ -47,7 +47,7 @@ struct listing {
     uint32_t groups;
     const struct ledger_version *current; /* whose links come next */
     uint64_t links_left, last_link, last_id[LEDGER_TYPES], count;
-    char (*names)[NAME_BYTES]; /* If it is not NULL, it gets each resource's type and name. */
+    char (*names)[NAME_BYTES]; /* If it is not nullptr, it gets each resource's type and name. */
 };
 
 static void expect(const struct listing *listing, bool holds, const char *what)
@@ -62,19 +62,19 @@ static void take_resource(struct listing *listing, const struct resource *resour
     enum item_type type = ref_type(resource->ref);
     expect(listing, listing->links_left == 0, "the number of memberships");
     expect(listing,
-           version != NULL && version->id > listing->last_id[type] &&
+           version != nullptr && version->id > listing->last_id[type] &&
                ledger_shows(version, type, (uint32_t)listing->selection.directory,
                             listing->view->index),
            "a resource");
-    if (version == NULL || listing->world->broken)
+    if (version == nullptr || listing->world->broken)
         return;
     listing->current = version;
     listing->last_id[type] = version->id;
     listing->last_link = 0;
     listing->links_left = version->group.members.next;
     for (uint32_t i = 0; type == ITEM_USER && i < listing->groups; i++)
-        listing->links_left += model_member(&listing->group[i]->group, resource->ref) != NULL;
-    if (listing->names != NULL) { /* The name is the value of a document's first member. */
+        listing->links_left += model_member(&listing->group[i]->group, resource->ref) != nullptr;
+    if (listing->names != nullptr) { /* The name is the value of a document's first member. */
         char *name = listing->names[listing->count];
         snprintf(name, NAME_BYTES, "%.*s", (int)resource->document.len,
                  (const char *)resource->document.at);
@@ -86,13 +86,13 @@ static void take_resource(struct listing *listing, const struct resource *resour
 static void take_link(struct listing *listing, const struct resource_link *link)
 {
     const struct ledger_version *current = listing->current;
-    bool is_known = current != NULL && model_member(&current->group, link->ref) != NULL;
-    for (uint32_t i = 0; current != NULL && current->type == ITEM_USER && i < listing->groups;
+    bool is_known = current != nullptr && model_member(&current->group, link->ref) != nullptr;
+    for (uint32_t i = 0; current != nullptr && current->type == ITEM_USER && i < listing->groups;
          i++) {
         const struct model_group *group = &listing->group[i]->group;
         is_known |= link->ref == ref_of(ITEM_GROUP, group->id) &&
                     bytes_equal(link->display, group->name) &&
-                    model_member(group, ref_of(ITEM_USER, current->id)) != NULL;
+                    model_member(group, ref_of(ITEM_USER, current->id)) != nullptr;
     }
     expect(listing, is_known && link->ref > listing->last_link, "a membership");
     listing->last_link = link->ref;
@@ -165,7 +165,7 @@ void resources_check_all(struct world *world, const struct state_view *view, uin
         .view = view,
         .selection = {.directory = directory, .types = 1u << ITEM_USER | 1u << ITEM_GROUP},
         .names = malloc(((size_t)world->rules.ledger.versions + 1) * NAME_BYTES)};
-    assert(listing.names != NULL);
+    assert(listing.names != nullptr);
     check(&listing);
     qsort(listing.names, listing.count, NAME_BYTES, compare_names);
     for (uint64_t i = 1; i < listing.count; i++)

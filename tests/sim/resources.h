@@ -10,7 +10,7 @@
 
 #include "tests/sim/ledger.h"
 
-/* Returns the version in the ledger that has this resource's number and document, or NULL. */
+/* Returns the version in the ledger that has this resource's number and document, or nullptr. */
 const struct ledger_version *resources_find(const struct ledger *ledger,
                                             const struct resource *resource);
 /* Reads one resource of a directory, or with `ref` 0 all its groups, with their links. */

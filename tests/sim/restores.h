@@ -12,7 +12,7 @@
 struct world;
 struct machine;
 
-/* A running member that has applied all that was committed. NULL if there is none or nothing
+/* A running member that has applied all that was committed. nullptr if there is none or nothing
  * was committed, which is possible only after liveness was waived. */
 struct machine *restores_source(struct world *world);
 /*

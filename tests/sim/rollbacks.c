@@ -77,8 +77,8 @@ void rollbacks_delivered(struct world *world, uint32_t from, uint32_t to, struct
     }
     struct machine *sender = &world->machine[from];
     uint32_t life = world->machine[to].life;
-    if (world->rollbacks.wanted && sender->disk_past != NULL && sender->witness_life[to] != life &&
-        is_after_copy(sender, &world->machine[to], frame))
+    if (world->rollbacks.wanted && sender->disk_past != nullptr &&
+        sender->witness_life[to] != life && is_after_copy(sender, &world->machine[to], frame))
         sender->witness_life[to] = life;
 }
 
@@ -98,7 +98,7 @@ static uint32_t find_witness(const struct world *world, const struct machine *ma
 /* A copy of a node that voted alone is a majority by itself, and waits for no witness. */
 static bool may_roll_back(struct world *world, const struct machine *machine)
 {
-    if (machine->disk_past == NULL || machine->store_down ||
+    if (machine->disk_past == nullptr || machine->store_down ||
         (nemesis_members(world) >> machine->id & 1) == 0 || !faults_may_damage(world, machine))
         return false;
     bool vetoed = machine->disk_past_voters == 1 || find_witness(world, machine) == 0;
@@ -112,7 +112,7 @@ void rollbacks_down(struct world *world, uint32_t node)
     if (!world->rollbacks.wanted || machine->phase != MACHINE_DOWN || machine->disk_damaged ||
         machine->store_damaged || world->rollbacks.node == node)
         return;
-    if (machine->disk_past == NULL || machine->life / 2 % COPIES_ANEW == 0)
+    if (machine->disk_past == nullptr || machine->life / 2 % COPIES_ANEW == 0)
         machine_copy(machine);
 }
 

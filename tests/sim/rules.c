@@ -28,7 +28,7 @@ static uint8_t *by_term(uint8_t **table, uint32_t *room, uint64_t term)
     if (term >= *room) {
         uint32_t more = 2 * (uint32_t)term + 64;
         *table = realloc(*table, more);
-        assert(*table != NULL);
+        assert(*table != nullptr);
         memset(*table + *room, 0, more - *room);
         *room = more;
     }
@@ -43,7 +43,7 @@ static struct rules_entry *entry_at(struct rules *rules, uint64_t index)
     if (index >= rules->room) {
         uint64_t more = 2 * index + 1024;
         rules->entry = realloc(rules->entry, more * sizeof(*rules->entry));
-        assert(rules->entry != NULL);
+        assert(rules->entry != nullptr);
         memset(rules->entry + rules->room, 0, (more - rules->room) * sizeof(*rules->entry));
         rules->room = more;
     }
@@ -209,13 +209,14 @@ void rules_applied(struct world *world, uint32_t node, uint64_t index,
     struct rules *rules = &world->rules;
     struct replica *replica = world->machine[node].replica;
     const struct state_view *view = replica_view(replica);
-    uint64_t number = request != NULL ? clients_number(&request->id) : 0;
+    uint64_t number = request != nullptr ? clients_number(&request->id) : 0;
     uint64_t digest = fsm_status(replica_fsm(replica)).digest;
     find_base(world, index - 1);
     struct rules_entry *entry = entry_at(rules, index);
     rules->checks++;
     RULE(world,
-         request == NULL || world->service != NULL || (number != 0 && number < world->clients.ops),
+         request == nullptr || world->service != nullptr ||
+             (number != 0 && number < world->clients.ops),
          "entry %llu is a request that nobody made", LLU(index));
     if (world->broken)
         return;
@@ -227,10 +228,10 @@ void rules_applied(struct world *world, uint32_t node, uint64_t index,
         return;
     }
     *entry = (struct rules_entry){true, number, digest, view->counters.time_ms, entry->term, 0};
-    if (request == NULL)
+    if (request == nullptr)
         upgrades_check_entry(world, index, replica_members_at(replica, (raft_index){index})->format,
-                             NULL);
-    if (world->service != NULL) {
+                             nullptr);
+    if (world->service != nullptr) {
         if (number != 0 && answer->index == index) {
             executed(world, &world->clients.op[number], number, index);
             world->clients.op[number].answer = *answer;
@@ -240,7 +241,7 @@ void rules_applied(struct world *world, uint32_t node, uint64_t index,
     }
     if (rules->model.answers_max == 0)
         model_init(&rules->model, world->machine[1].settings.answers_max);
-    if (request != NULL) {
+    if (request != nullptr) {
         apply_request(world, view, number, request, answer);
     } else {
         uint32_t format = replica_members_at(replica, (raft_index){index})->format;
@@ -248,7 +249,7 @@ void rules_applied(struct world *world, uint32_t node, uint64_t index,
     }
     replays_check_entry(world, view);
     const char *differs = model_compare_counters(&rules->model, view);
-    RULE(world, differs == NULL, "the state after entry %llu differs from the model in %s",
+    RULE(world, differs == nullptr, "the state after entry %llu differs from the model in %s",
          LLU(index), differs);
     map_drop(&rules->rows);
     rules->rows = map_pin(&view->rows);
@@ -444,7 +445,7 @@ void rules_step(struct world *world, uint32_t node)
     RULE(world, applied >= known->applied, "node %u goes from state %llu back to %llu", node,
          LLU(known->applied), LLU(applied));
     known->applied = applied;
-    if (world->service != NULL)
+    if (world->service != nullptr)
         return;
     watchers_look(world, node);
     mirrors_look(world, node);

@@ -79,7 +79,7 @@ void rules_opened(struct world *world, uint32_t node, const struct wal_recovered
 void rules_died(struct world *world, uint32_t node);
 /* Its disk is empty: it remembers nothing. */
 void rules_wiped(struct world *world, uint32_t node);
-/* A state has applied this entry; request and answer NULL: it holds none. */
+/* A state has applied this entry; request and answer nullptr: it holds none. */
 void rules_applied(struct world *world, uint32_t node, uint64_t index,
                    const struct users_request *request, const struct users_answer *answer);
 /* Returns how the ledger decides a command after this applied entry. */

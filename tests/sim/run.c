@@ -124,7 +124,7 @@ struct world *faults_world(uint64_t seed, uint32_t nodes)
 /* A majority of undamaged nodes, or else all members, as bits by id. */
 static uint32_t choose_core(struct world *world)
 {
-    if (faults_waive_liveness(world) || world->nemesis.wanted || world->service != NULL)
+    if (faults_waive_liveness(world) || world->nemesis.wanted || world->service != nullptr)
         return nemesis_members(world);
     uint32_t core = 0, have = 0, wanted = world->nodes / 2 + 1;
     if (world_below(world, 2) == 0)
@@ -154,7 +154,7 @@ static void heal_machine(struct world *world, uint32_t id)
     machine->disk_us = machine->store_us = 200;
     machine->disk_stall_us = 0;
     machine->store.tear = 0;
-    machine->store.refuses = NULL;
+    machine->store.refuses = nullptr;
     machine_drift(machine, 0);
     machine_resume(machine);
     machine_store_up(machine);
@@ -409,9 +409,9 @@ bool faults_run(struct world *world)
         return !world->broken;
     }
     must_live(world, core, "after the faults");
-    if (world->service != NULL && world->counts.waived == 0)
+    if (world->service != nullptr && world->counts.waived == 0)
         service_finish(world);
-    if (world->service == NULL)
+    if (world->service == nullptr)
         must_outlive_sick_leader(world, core);
     if (!world->broken) {
         TELL(world, 0, "all of them lose power");

@@ -24,30 +24,30 @@ void scenario_fail(struct scenario *scenario, const char *format, ...)
 
 const char *words_peek(const struct words *words)
 {
-    return words->next < words->count ? words->at[words->next] : NULL;
+    return words->next < words->count ? words->at[words->next] : nullptr;
 }
 
 const char *words_next(struct words *words)
 {
-    return words->next < words->count ? words->at[words->next++] : NULL;
+    return words->next < words->count ? words->at[words->next++] : nullptr;
 }
 
 bool words_take(struct words *words, const char *word)
 {
-    bool is = words_peek(words) != NULL && strcmp(words_peek(words), word) == 0;
+    bool is = words_peek(words) != nullptr && strcmp(words_peek(words), word) == 0;
     words->next += is;
     return is;
 }
 
 static bool is_number(const char *word)
 {
-    return word != NULL && word[0] != '\0' && word[strspn(word, "0123456789")] == '\0';
+    return word != nullptr && word[0] != '\0' && word[strspn(word, "0123456789")] == '\0';
 }
 
 uint64_t scenario_number(struct scenario *scenario, struct words *words)
 {
     if (is_number(words_peek(words)))
-        return strtoull(words_next(words), NULL, 10);
+        return strtoull(words_next(words), nullptr, 10);
     scenario_fail(scenario, "a number is missing");
     return 0;
 }
@@ -79,15 +79,16 @@ static struct scenario_name *find_name(struct scenario *scenario, const char *te
         if (strcmp(scenario->name[i].name, text) == 0)
             return &scenario->name[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 struct scenario_name *scenario_named(struct scenario *scenario, struct words *words)
 {
     const char *text = words_next(words);
-    struct scenario_name *name = text != NULL ? find_name(scenario, text) : NULL;
-    if (name == NULL)
-        scenario_fail(scenario, "nothing has the name %s", text != NULL ? text : "that is missing");
+    struct scenario_name *name = text != nullptr ? find_name(scenario, text) : nullptr;
+    if (name == nullptr)
+        scenario_fail(scenario, "nothing has the name %s",
+                      text != nullptr ? text : "that is missing");
     return name;
 }
 
@@ -110,7 +111,7 @@ static void set_founders(struct world *world, uint32_t founders)
 static void do_nodes(struct scenario *scenario, struct words *words)
 {
     uint64_t nodes = scenario_number(scenario, words);
-    if (scenario->world != NULL || nodes < 1 || nodes > SIM_NODES) {
+    if (scenario->world != nullptr || nodes < 1 || nodes > SIM_NODES) {
         scenario_fail(scenario, "nodes comes once, first, and is 1 to %u", SIM_NODES);
         return;
     }
@@ -142,7 +143,7 @@ static void do_set(struct scenario *scenario, struct words *words)
         scenario_fail(scenario, "set what?");
 }
 
-/* From a backup of this machine; NULL: empty. */
+/* From a backup of this machine; nullptr: empty. */
 static void start_all(struct scenario *scenario, struct machine *backed_up)
 {
     struct world *world = scenario->world;
@@ -151,7 +152,7 @@ static void start_all(struct scenario *scenario, struct machine *backed_up)
         machine_init(&world->machine[id], world, id, &scenario->settings);
         world->machine[id].store.append = scenario->append;
     }
-    if (backed_up != NULL)
+    if (backed_up != nullptr)
         restores_begin(world, backed_up);
     for (uint32_t id = 1; id <= world->nodes; id++)
         machine_start(&world->machine[id]);
@@ -265,7 +266,7 @@ static void do_hold(struct scenario *scenario, struct words *words)
 static void do_drop(struct scenario *scenario, struct words *words)
 {
     const char *name = words_next(words);
-    uint16_t kind = name != NULL ? net_kind_of(name) : 0;
+    uint16_t kind = name != nullptr ? net_kind_of(name) : 0;
     if (kind == 0)
         scenario_fail(scenario, "drop what kind of frame?");
     change_links(scenario, words, LINK_DROP, net_kind_bit(kind));
@@ -276,7 +277,7 @@ static void do_allow(struct scenario *scenario, struct words *words)
     struct net *net = &scenario->world->net;
     uint32_t count = (uint32_t)scenario_number(scenario, words);
     const char *name = words_next(words);
-    uint16_t kind = name != NULL ? net_kind_of(name) : 0;
+    uint16_t kind = name != nullptr ? net_kind_of(name) : 0;
     if (kind == 0)
         scenario_fail(scenario, "allow what kind of frame?");
     uint32_t from = scenario_node(scenario, words);
@@ -419,10 +420,10 @@ static void ask(struct scenario *scenario, struct scenario_name *name, uint32_t 
 static struct scenario_name *new_name(struct scenario *scenario, const char *text,
                                       enum op_kind kind)
 {
-    if (text == NULL || strlen(text) >= sizeof(scenario->name[0].name) ||
-        scenario->names == SCENARIO_NAMES || find_name(scenario, text) != NULL) {
+    if (text == nullptr || strlen(text) >= sizeof(scenario->name[0].name) ||
+        scenario->names == SCENARIO_NAMES || find_name(scenario, text) != nullptr) {
         scenario_fail(scenario, "a name is missing, too long or taken");
-        return NULL;
+        return nullptr;
     }
     struct scenario_name *name = &scenario->name[scenario->names++];
     memcpy(name->name, text, strlen(text) + 1);
@@ -435,7 +436,7 @@ static void ask_new(struct scenario *scenario, struct words *words, enum op_kind
     struct scenario_name *name = new_name(scenario, words_next(words), kind);
     (void)words_take(words, "at");
     uint32_t node = scenario_node(scenario, words);
-    if (name != NULL)
+    if (name != nullptr)
         ask(scenario, name, node);
 }
 
@@ -464,7 +465,7 @@ static void do_writes(struct scenario *scenario, struct words *words)
         char one[64];
         snprintf(one, sizeof(one), "%s-%llu", text, (unsigned long long)i);
         struct scenario_name *name = new_name(scenario, one, OP_WRITE);
-        if (name != NULL)
+        if (name != nullptr)
             ask(scenario, name, node);
     }
 }
@@ -474,7 +475,7 @@ static void do_again(struct scenario *scenario, struct words *words)
     struct scenario_name *name = scenario_named(scenario, words);
     (void)words_take(words, "at");
     uint32_t node = scenario_node(scenario, words);
-    if (name != NULL)
+    if (name != nullptr)
         ask(scenario, name, node);
 }
 
@@ -510,24 +511,24 @@ static void do_line(struct scenario *scenario, char *line)
     struct words words = {.count = 0};
     line[strcspn(line, "#\n")] = '\0';
     char *rest = line;
-    for (char *word; (word = strsep(&rest, " \t")) != NULL && words.count < SCENARIO_WORDS;) {
+    for (char *word; (word = strsep(&rest, " \t")) != nullptr && words.count < SCENARIO_WORDS;) {
         if (word[0] != '\0')
             words.at[words.count++] = word;
     }
     const char *command = words_next(&words);
-    if (command == NULL)
+    if (command == nullptr)
         return;
     size_t i = 0;
     while (i < ARRAY_LEN(commands) && strcmp(commands[i].word, command) != 0)
         i++;
-    if (i == ARRAY_LEN(commands) || (scenario->world == NULL && commands[i].act != do_nodes)) {
+    if (i == ARRAY_LEN(commands) || (scenario->world == nullptr && commands[i].act != do_nodes)) {
         scenario_fail(scenario, "%s: no such command, or it comes before nodes", command);
         return;
     }
     if (!scenario->started && commands[i].act != do_nodes && commands[i].act != do_set)
-        start_all(scenario, NULL);
+        start_all(scenario, nullptr);
     commands[i].act(scenario, &words);
-    if (!scenario->failed && !scenario->world->broken && words_peek(&words) != NULL)
+    if (!scenario->failed && !scenario->world->broken && words_peek(&words) != nullptr)
         scenario_fail(scenario, "%s: %s is too much", command, words_peek(&words));
 }
 
@@ -544,23 +545,23 @@ bool scenario_run(const char *path, bool story)
     };
     FILE *file = fopen(path, "re");
     char line[512];
-    if (file == NULL)
+    if (file == nullptr)
         scenario_fail(&scenario, "cannot be read");
-    while (file != NULL && !scenario.failed && fgets(line, sizeof(line), file) != NULL) {
+    while (file != nullptr && !scenario.failed && fgets(line, sizeof(line), file) != nullptr) {
         scenario.line++;
         do_line(&scenario, line);
         struct world *world = scenario.world;
-        if (world == NULL)
+        if (world == nullptr)
             continue;
         world->story.aloud = story;
         if (world->broken)
             scenario_fail(&scenario, "a rule is broken: %s", world->why);
     }
-    if (file != NULL)
+    if (file != nullptr)
         fclose(file);
-    if (scenario.world != NULL && scenario.failed && !story)
+    if (scenario.world != nullptr && scenario.failed && !story)
         story_print(&scenario.world->story, 80);
-    if (scenario.world != NULL)
+    if (scenario.world != nullptr)
         world_free(scenario.world);
     return !scenario.failed;
 }

@@ -9,7 +9,7 @@
 static const struct raft *raft_of(const struct scenario *scenario, uint32_t id)
 {
     const struct machine *machine = &scenario->world->machine[id];
-    return machine_up(machine) ? replica_raft(machine->replica) : NULL;
+    return machine_up(machine) ? replica_raft(machine->replica) : nullptr;
 }
 
 uint64_t scenario_top_term(const struct scenario *scenario)
@@ -17,7 +17,7 @@ uint64_t scenario_top_term(const struct scenario *scenario)
     uint64_t term = 0;
     for (uint32_t id = 1; id <= scenario->world->nodes; id++) {
         const struct raft *raft = raft_of(scenario, id);
-        if (raft != NULL && term < raft->term.n)
+        if (raft != nullptr && term < raft->term.n)
             term = raft->term.n;
     }
     return term;
@@ -29,7 +29,7 @@ uint32_t scenario_leader(const struct scenario *scenario)
     uint64_t term = 0;
     for (uint32_t id = 1; id <= scenario->world->nodes; id++) {
         const struct raft *raft = raft_of(scenario, id);
-        if (raft != NULL && raft->role == RAFT_LEADER && raft->term.n > term) {
+        if (raft != nullptr && raft->role == RAFT_LEADER && raft->term.n > term) {
             leader = id;
             term = raft->term.n;
         }
@@ -105,7 +105,7 @@ static bool all_follow(struct scenario *scenario, uint32_t nodes, uint32_t leade
         if (!HAS_NODE(nodes, id))
             continue;
         struct raft_status status = {.leader_known = false};
-        if (raft != NULL)
+        if (raft != nullptr)
             status = raft_status(raft);
         if (!status.leader_known || status.leader.n != leader ||
             status.term.n != scenario_top_term(scenario))
@@ -123,7 +123,7 @@ static bool all_have(struct scenario *scenario, uint32_t nodes, uint64_t op, boo
         if (!HAS_NODE(nodes, id))
             continue;
         if (!machine_up(machine) || state_answered(state_of(replica_fsm(machine->replica)),
-                                                   &request, NULL, &answer) != wanted)
+                                                   &request, nullptr, &answer) != wanted)
             return false;
     }
     return true;
@@ -175,7 +175,7 @@ static bool indexes_are(struct scenario *scenario, struct words *words, enum ind
         const struct raft *raft = raft_of(scenario, id);
         if (!HAS_NODE(nodes, id))
             continue;
-        if (raft == NULL)
+        if (raft == nullptr)
             return false;
         uint64_t index = index_of(&scenario->world->machine[id], kind);
         if (below ? index >= limit : index < limit)
@@ -293,7 +293,7 @@ static bool all_up(struct scenario *scenario, struct words *words, bool wanted)
 static bool answer_is(struct scenario *scenario, struct words *words, enum ask_answer answer)
 {
     const struct scenario_name *name = scenario_named(scenario, words);
-    return name != NULL && scenario->world->clients.ask[name->ask].answer == answer;
+    return name != nullptr && scenario->world->clients.ask[name->ask].answer == answer;
 }
 
 static bool all_fit(struct scenario *scenario, struct words *words, bool wanted)
@@ -329,7 +329,7 @@ static bool change_is(struct scenario *scenario, struct words *words)
 static bool blames_disk(struct scenario *scenario, struct words *words)
 {
     const struct scenario_name *name = scenario_named(scenario, words);
-    if (name == NULL)
+    if (name == nullptr)
         return false;
     enum call_reason reason = scenario->world->clients.ask[name->ask].reason;
     return reason == CALL_DISK_FULL || reason == CALL_DISK_STALLED;
@@ -424,7 +424,7 @@ static bool is_so(struct scenario *scenario, struct words words)
         const struct scenario_name *name = scenario_named(scenario, &words);
         (void)words_take(&words, "at");
         uint32_t nodes = scenario_nodes(scenario, &words);
-        return name != NULL && all_have(scenario, nodes, name->op, has);
+        return name != nullptr && all_have(scenario, nodes, name->op, has);
     }
     return standing_is(scenario, &words);
 }

@@ -33,7 +33,7 @@ void scenario_disk(struct scenario *scenario, struct words *words)
     } else if (words_take(words, "copy")) {
         machine_copy(machine);
     } else if (words_take(words, "back")) {
-        if (machine->phase == MACHINE_DOWN && machine->disk_past != NULL)
+        if (machine->phase == MACHINE_DOWN && machine->disk_past != nullptr)
             machine_roll_back(machine);
         else
             scenario_fail(scenario, "there is no copy, or the node runs");
@@ -68,7 +68,7 @@ void scenario_rot(struct scenario *scenario, struct words *words)
     struct machine *machine = &scenario->world->machine[scenario_node(scenario, words)];
     char name[32];
     uint64_t offset;
-    if (words_peek(words) != NULL) {
+    if (words_peek(words) != nullptr) {
         if (!find_entry(machine, scenario_number(scenario, words), name, &offset)) {
             scenario_fail(scenario, "it has no such entry");
             return;
@@ -120,7 +120,7 @@ void scenario_redis(struct scenario *scenario, struct words *words)
     } else if (words_take(words, "refuses")) {
         machine->store.refuses = "NOAUTH Authentication required.";
     } else if (words_take(words, "answers")) {
-        machine->store.refuses = NULL;
+        machine->store.refuses = nullptr;
     } else if (words_take(words, "copy")) {
         fake_db_copy(&machine->store_past, &machine->store.db);
     } else if (words_take(words, "back")) {
@@ -178,7 +178,7 @@ void scenario_options(struct scenario *scenario, struct words *words)
 void scenario_folder(struct scenario *scenario, struct words *words)
 {
     struct machine *machine = &scenario->world->machine[scenario_node(scenario, words)];
-    const struct machine *from = NULL;
+    const struct machine *from = nullptr;
     if (machine->phase != MACHINE_DOWN) {
         scenario_fail(scenario, "the node runs");
         return;
@@ -199,7 +199,7 @@ void scenario_folder(struct scenario *scenario, struct words *words)
                                                   : FOLDERS_DISK | FOLDERS_STORE;
     if (scenario->failed || machine->not_own != 0)
         scenario_fail(scenario, "it has another one's already");
-    else if (from != NULL)
+    else if (from != nullptr)
         folders_swap(machine, from, parts);
     else
         folders_swap_strange(machine, parts);

@@ -36,7 +36,7 @@ struct scenario {
 [[gnu::format(printf, 2, 3)]] void scenario_fail(struct scenario *scenario, const char *format,
                                                  ...);
 
-/* The next word, NULL when there is none; taken if it is this one. */
+/* The next word, nullptr when there is none; taken if it is this one. */
 const char *words_peek(const struct words *words);
 const char *words_next(struct words *words);
 bool words_take(struct words *words, const char *word);

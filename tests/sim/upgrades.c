@@ -44,7 +44,7 @@ void upgrades_check_entry(struct world *world, uint64_t index, uint32_t format,
 {
     if (world->upgrades.rise != 0)
         return;
-    if (command != NULL) {
+    if (command != nullptr) {
         RULE(world, users_traits_of(command).format <= world->upgrades.format,
              "entry %" PRIu64 " needs a later format than the cluster's", index);
         world->counts.before_rise++;

@@ -33,7 +33,7 @@ void upgrades_finish(struct world *world, uint32_t node);
 /* Returns the format with which a node greets. */
 uint32_t upgrades_format(const struct world *world, uint32_t node);
 
-/* For an entry that is applied for the first time. `command` is NULL if it has none. */
+/* For an entry that is applied for the first time. `command` is nullptr if it has none. */
 void upgrades_check_entry(struct world *world, uint64_t index, uint32_t format,
                           const struct users_command *command);
 

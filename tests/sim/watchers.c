@@ -20,7 +20,7 @@ static uint64_t *copy_of(struct watcher *w, uint64_t item)
     if (item >= w->room) {
         uint64_t room = 2 * item + 64;
         w->index = realloc(w->index, room * sizeof(*w->index));
-        assert(w->index != NULL);
+        assert(w->index != nullptr);
         memset(w->index + w->room, 0, (room - w->room) * sizeof(*w->index));
         w->room = room;
     }
@@ -36,18 +36,18 @@ static void begin_again(struct watcher *w)
         memset(w->index, 0, w->room * sizeof(*w->index));
 }
 
-/* Returns the version that comes next in a page, or NULL if the ledger has none like it. */
+/* Returns the version that comes next in a page, or nullptr if the ledger has none like it. */
 static const struct ledger_version *next_version(const struct ledger *ledger, struct reader *in)
 {
     const struct ledger_version *version;
     if (tombstone_is_next(in)) {
         struct tombstone tombstone = tombstone_get(in);
         version = ledger_find(ledger, ITEM_USER, tombstone.id, tombstone.index);
-        return version != NULL && version->deleted ? version : NULL;
+        return version != nullptr && version->deleted ? version : nullptr;
     }
     struct user user = user_get(in);
     version = ledger_find(ledger, ITEM_USER, user.id, user.index);
-    return version != NULL && ledger_is_user(version, &user) ? version : NULL;
+    return version != nullptr && ledger_is_user(version, &user) ? version : nullptr;
 }
 
 /* Takes a page of the state after entry `now` into the copy. */
@@ -57,7 +57,7 @@ static void take(struct world *world, struct watcher *w, uint64_t now, struct by
     struct reader in = reader_of(page);
     while (reader_left(&in) > 0 && !world->broken) {
         const struct ledger_version *version = next_version(&world->rules.ledger, &in);
-        if (in.bad || version == NULL || version->directory != w->directory ||
+        if (in.bad || version == nullptr || version->directory != w->directory ||
             !ledger_holds(version->span, now)) {
             world_break(world, "a watcher gets what its directory lacks after entry %" PRIu64, now);
             return;

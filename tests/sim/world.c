@@ -34,7 +34,7 @@ bool world_chance(struct world *world, uint64_t of_million)
 struct world *world_new(uint64_t seed, uint32_t nodes)
 {
     struct world *world = calloc(1, sizeof(*world));
-    assert(world != NULL && nodes >= 1 && nodes <= SIM_NODES);
+    assert(world != nullptr && nodes >= 1 && nodes <= SIM_NODES);
     world->seed = seed;
     world->random = seed;
     world->nodes = nodes;
@@ -50,9 +50,9 @@ void world_free(struct world *world)
     world_now = world;
     for (uint32_t id = 1; id <= world->nodes; id++)
         machine_done(&world->machine[id]);
-    if (world->service != NULL)
+    if (world->service != nullptr)
         service_free(world->service);
-    world_now = NULL;
+    world_now = nullptr;
     for (size_t i = 0; i < world->queue.count; i++)
         free(world->queue.at[i].packet);
     queue_done(&world->queue);
@@ -138,7 +138,7 @@ static void happen(struct world *world, const struct sim_event *event)
 bool world_step(struct world *world, uint64_t until_us)
 {
     const struct sim_event *first = queue_first(&world->queue);
-    if (first == NULL || first->at_us > until_us) {
+    if (first == nullptr || first->at_us > until_us) {
         world->now_us = until_us;
         return false;
     }

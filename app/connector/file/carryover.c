@@ -234,7 +234,7 @@ static void put_users(struct writer *out, const char *name, const uint64_t *user
 {
     json_begin(out, name, '[');
     for (uint32_t i = 0; i < count && users[i] != 0; i++)
-        json_add_u64(out, NULL, users[i]);
+        json_add_u64(out, nullptr, users[i]);
     json_end(out, ']');
 }
 
@@ -248,9 +248,9 @@ static void put_rows_and_days(struct writer *out, const struct carryover *carryo
     put_users(out, "last_rows", carryover->last_rows, CARRYOVER_LAST_ROWS);
     json_begin(out, "last_days", '[');
     for (uint32_t i = 0; i < carryover->last_day_count; i++) {
-        json_begin(out, NULL, '[');
-        json_add_u64(out, NULL, carryover->last_days[i].user);
-        json_add_u64(out, NULL, carryover->last_days[i].ends_s);
+        json_begin(out, nullptr, '[');
+        json_add_u64(out, nullptr, carryover->last_days[i].user);
+        json_add_u64(out, nullptr, carryover->last_days[i].ends_s);
         json_end(out, ']');
     }
     json_end(out, ']');
@@ -267,7 +267,7 @@ static int send_part(struct scim_target *target,
 {
     uint8_t store[BODY_BYTES_MAX];
     struct writer out = writer_of(store, sizeof store);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_u64(&out, "run", target->run);
     put(&out, carryover);
     json_end(&out, '}');

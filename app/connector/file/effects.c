@@ -118,13 +118,13 @@ static uint32_t find_losers(const struct source_plan *plan, uint64_t *losses, st
 static void put_loss(struct writer *out, const struct records *directory, const uint64_t *losses,
                      uint32_t count, uint32_t people)
 {
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     json_begin(out, "groups", '[');
     for (uint32_t i = 0; i < count; i++) {
         uint8_t store[LOSS_BYTES_MAX];
         struct writer id = writer_of(store, sizeof store);
         doubt_put_item(&id, directory, (uint32_t)losses[i]);
-        json_add_string(out, NULL, writer_bytes(&id));
+        json_add_string(out, nullptr, writer_bytes(&id));
     }
     json_end(out, ']');
     json_add_u64(out, "people", people);
@@ -135,7 +135,7 @@ static void put_losses(struct writer *out, const struct records *directory, cons
                        const struct loser *losers, uint32_t people)
 {
     uint32_t listed = 0, unlisted = 0;
-    json_begin(out, NULL, '[');
+    json_begin(out, nullptr, '[');
     for (uint32_t first = 0, end = 0; first < people; first = end) {
         const struct loser *loser = &losers[first];
         while (end < people && losers[end].hash == loser->hash)
@@ -229,7 +229,7 @@ static void put_rows(struct writer *out, const char *name, const struct effects_
     for (uint32_t i = 0; i < rows->count && i < SUMMARY_LISTED_MAX &&
                          writer_room(out) > SUMMARY_ITEM_BYTES_MAX + RESERVE_BYTES;
          i++) {
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         put(out, roster, rows->at[i]);
         json_end(out, '}');
     }

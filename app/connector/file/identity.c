@@ -83,7 +83,7 @@ static size_t take_character(struct bytes *text, int32_t ret_points[static POINT
         return len == 1;
     utf8proc_ssize_t count = utf8proc_decompose_char(
         point, ret_points, POINTS_MAX,
-        UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE, NULL);
+        UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE, nullptr);
     return count > 0 && count <= POINTS_MAX ? (size_t)count : 0;
 }
 

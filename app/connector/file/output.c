@@ -75,7 +75,8 @@ void output_begin_writing(struct bytes interim, const volatile uint32_t *last_st
     interim_answer = interim;
     status_of_writes = last_status;
     patience_s = answer_s < OUTPUT_PLAN_S ? (int)(OUTPUT_PLAN_S - answer_s) : 0;
-    sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_alarm, .sa_flags = SA_RESTART}, NULL);
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_alarm, .sa_flags = SA_RESTART},
+              nullptr);
     alarm((unsigned)(answer_s - elapsed_s));
 }
 

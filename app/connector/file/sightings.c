@@ -13,7 +13,7 @@
 
 enum text_kind { TEXT_LOGIN, TEXT_NAME, TEXT_ID };
 
-/* Returns the slot that has this text, or the free one where it belongs, or NULL for no text. */
+/* Returns the slot that has this text, or the free one where it belongs, or nullptr for no text. */
 static uint64_t *slot_of(const struct sightings *index, enum text_kind kind, struct bytes text,
                          uint64_t *ret_hash)
 {
@@ -24,7 +24,7 @@ static uint64_t *slot_of(const struct sightings *index, enum text_kind kind, str
     else
         fold_put(&out, text);
     if (writer_len(&out) == 0)
-        return NULL;
+        return nullptr;
     struct siphash_key seed = {index->seed.low + kind, index->seed.high};
     *ret_hash = siphash(seed, writer_bytes(&out)) & ~SEEN_MASK;
     for (size_t i = (*ret_hash >> SEEN_BITS) % index->slots;; i = (i + 1) % index->slots) {
@@ -58,7 +58,8 @@ static void add_if_known(struct sightings *index, enum text_kind kind, struct by
                          unsigned seen)
 {
     uint64_t hash;
-    uint64_t *slot = text.len <= RECORD_FIELD_BYTES_MAX ? slot_of(index, kind, text, &hash) : NULL;
+    uint64_t *slot =
+        text.len <= RECORD_FIELD_BYTES_MAX ? slot_of(index, kind, text, &hash) : nullptr;
     if (slot && *slot != 0)
         *slot |= seen;
 }

@@ -51,7 +51,7 @@ void statuses_add_row(struct statuses *statuses, const struct import_row *row,
             count_value(statuses, cell->column, cell->text, meanings[i], standing->is_inactive);
     }
     if (standing->emptiness != STANDING_SILENT)
-        count_value(statuses, NULL, bytes_of_text(STANDING_EMPTY), standing->emptiness,
+        count_value(statuses, nullptr, bytes_of_text(STANDING_EMPTY), standing->emptiness,
                     standing->is_inactive);
 }
 
@@ -67,7 +67,7 @@ void statuses_put(struct writer *out, const struct statuses *statuses)
         const struct statuses_item *item = &statuses->at[i];
         if (!item->refuses_row && others++ >= STATUSES_MAX)
             continue;
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         json_add_string(out, "value", value_of(statuses, i));
         json_add_string_or_null(out, "column",
                                 bytes_of_text(item->column ? item->column->name : ""));
@@ -79,7 +79,7 @@ void statuses_put(struct writer *out, const struct statuses *statuses)
     json_begin(out, "unknown_statuses", '[');
     for (uint32_t i = 0; i < statuses->values.count; i++) {
         if (statuses->at[i].refuses_row)
-            json_add_string(out, NULL, value_of(statuses, i));
+            json_add_string(out, nullptr, value_of(statuses, i));
     }
     json_end(out, ']');
 }

@@ -12,7 +12,8 @@
 struct statuses {
     struct records values; /* The RECORD_NAME of each is a value as the file first spells it. */
     struct statuses_item {
-        const struct column *column; /* the first that has the value, or NULL for STANDING_EMPTY */
+        const struct column
+            *column; /* the first that has the value, or nullptr for STANDING_EMPTY */
         enum standing_meaning meaning;
         uint32_t rows;
         uint32_t last_row; /* the value of `statuses.rows` when it was last counted */

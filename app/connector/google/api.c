@@ -133,7 +133,7 @@ static int explain_no_token(struct google_api *api, const struct http_answer *an
 static int renew_token(struct google_api *api, struct http_answer *answer)
 {
     char *assertion = google_key_assertion(api->key, api->admin.text, clock_wall_ms() / 1000);
-    char *form = NULL;
+    char *form = nullptr;
     bool made = assertion && asprintf(&form, "%s%s", GRANT, assertion) >= 0;
 
     free(assertion);
@@ -239,7 +239,7 @@ static int get(struct google_api *api, struct writer *url, struct bytes *ret_bod
                                   : clock_ms() - began_ms;
             return -EIO;
         }
-        poll(NULL, 0, (int)pause_ms);
+        poll(nullptr, 0, (int)pause_ms);
     }
 }
 

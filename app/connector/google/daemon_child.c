@@ -21,8 +21,8 @@ static bool limit_memory(uint32_t mb)
     char status[4096] = "";
     const char *data = file_read("/proc/self/status", status, sizeof(status) - 1) > 0
                            ? strstr(status, "VmData:")
-                           : NULL;
-    rlim_t mapped_kb = data != NULL ? strtoull(data + strlen("VmData:"), NULL, 10) : 0;
+                           : nullptr;
+    rlim_t mapped_kb = data != nullptr ? strtoull(data + strlen("VmData:"), nullptr, 10) : 0;
     rlim_t bytes = (mapped_kb << 10) + ((rlim_t)mb << 20);
     struct rlimit now;
     return getrlimit(RLIMIT_DATA, &now) == 0 &&

@@ -133,7 +133,7 @@ bool daemon_node_write(const char *directory, enum admin_verb verb, struct admin
     if (getentropy(&write.request, sizeof(write.request)) != 0 ||
         !ask((struct call){.kind = CALL_WRITE, .write = write}))
         return false;
-    if (ret_run != NULL)
+    if (ret_run != nullptr)
         *ret_run = node.run;
     return true;
 }

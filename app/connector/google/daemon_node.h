@@ -20,7 +20,7 @@ bool daemon_node_is_stopped(void);
 [[nodiscard]] bool daemon_node_status(struct call_status_response *ret_status);
 /* Asks the node for the admin objects of the same type as `like`, and calls `visit` for each. */
 [[nodiscard]] bool daemon_node_list(struct admin_object like, daemon_node_visit *visit);
-/* Sends an admin command. Returns false also if the node refuses it. `ret_run` may be NULL. */
+/* Sends an admin command. Returns false also if the node refuses it. `ret_run` may be nullptr. */
 [[nodiscard]] bool daemon_node_write(const char *directory, enum admin_verb verb,
                                      struct admin_source source, uint64_t *ret_run);
 

@@ -29,7 +29,7 @@ static bool grow(struct email_index *index)
 {
     uint32_t capacity = index->capacity ? 2 * index->capacity : 16;
     struct email_item *at =
-        capacity <= EMAIL_INDEX_MAX ? reallocarray(index->at, capacity, sizeof *at) : NULL;
+        capacity <= EMAIL_INDEX_MAX ? reallocarray(index->at, capacity, sizeof *at) : nullptr;
 
     if (!at)
         return false;

@@ -78,7 +78,7 @@ static int pin(struct google *google, struct google_word customer)
     struct http_answer answer;
 
     snprintf(path, sizeof path, "/source/runs/%" PRIu64 "/workspace", google->job->run);
-    json_begin(&body, NULL, '{');
+    json_begin(&body, nullptr, '{');
     json_add_string(&body, "id", bytes_of_text(customer.text));
     json_end(&body, '}');
 
@@ -122,7 +122,7 @@ static int check_owner(struct google *google)
 
     /* Ordinary users may read their own account, so also require the right to list all users. */
     users.customer = customer.text;
-    r = google_each(api, users, stop_at_first, NULL);
+    r = google_each(api, users, stop_at_first, nullptr);
     return r < 0 ? r : pin(google, customer);
 }
 
@@ -146,7 +146,7 @@ static void conceal_cause(struct google *google, int error, uint64_t began_ms)
                   "that the address belongs to an active administrator of that Workspace, and "
                   "that domain-wide delegation has the client ID %s with both scopes.",
                   api->key->client_id);
-    poll(NULL, 0, (int)(CONCEAL_MS - (clock_ms() - began_ms) % CONCEAL_MS));
+    poll(nullptr, 0, (int)(CONCEAL_MS - (clock_ms() - began_ms) % CONCEAL_MS));
 }
 
 static int read_source(void *context, struct records *records, struct error_text *ret_error)

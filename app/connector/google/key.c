@@ -55,16 +55,16 @@ static EVP_PKEY *decode_secret(struct bytes value)
     struct writer out = writer_of(room, sizeof room);
     struct bytes pem = pick_text(value, &out);
     BIO *in = BIO_new_mem_buf(pem.at, (int)pem.len);
-    EVP_PKEY *secret = in ? PEM_read_bio_PrivateKey(in, NULL, NULL, no_password) : NULL;
+    EVP_PKEY *secret = in ? PEM_read_bio_PrivateKey(in, nullptr, nullptr, no_password) : nullptr;
 
     BIO_free(in);
     if (secret && EVP_PKEY_is_a(secret, "RSA") && EVP_PKEY_get_size(secret) <= SIGNATURE_MAX_BYTES)
         return secret;
     EVP_PKEY_free(secret);
-    return NULL;
+    return nullptr;
 }
 
-/* Parses the JSON key file into `key`. Returns an error message, or NULL on success. */
+/* Parses the JSON key file into `key`. Returns an error message, or nullptr on success. */
 static const char *decode(struct bytes file, struct google_key *key)
 {
     char type[32];
@@ -81,7 +81,7 @@ static const char *decode(struct bytes file, struct google_key *key)
         return "has no token_uri with https, or with http on loopback";
     copy_word(file, "private_key_id", key->id, sizeof key->id);
     key->secret = decode_secret(pick_member(file, "private_key"));
-    return key->secret ? NULL : "has no private_key that is an unencrypted RSA key in PEM";
+    return key->secret ? nullptr : "has no private_key that is an unencrypted RSA key in PEM";
 }
 
 int google_key_open(const char *path, struct google_key *ret_key,
@@ -119,7 +119,7 @@ int google_key_open(const char *path, struct google_key *ret_key,
 void google_key_close(struct google_key *key)
 {
     EVP_PKEY_free(key->secret);
-    key->secret = NULL;
+    key->secret = nullptr;
 }
 
 static void put_base64url(struct writer *out, struct bytes value)
@@ -144,7 +144,7 @@ char *google_key_assertion(const struct google_key *key, const char *admin, uint
     struct writer out = writer_of(jwt, sizeof jwt);
     struct writer header = writer_of(room, sizeof room), claims = header;
 
-    json_begin(&header, NULL, '{');
+    json_begin(&header, nullptr, '{');
     json_add_string(&header, "alg", bytes_of_text("RS256"));
     json_add_string(&header, "typ", bytes_of_text("JWT"));
     if (key->id[0])
@@ -152,7 +152,7 @@ char *google_key_assertion(const struct google_key *key, const char *admin, uint
     put_object(&out, &header);
     put_u8(&out, '.');
 
-    json_begin(&claims, NULL, '{');
+    json_begin(&claims, nullptr, '{');
     json_add_string(&claims, "iss", bytes_of_text(key->client_email));
     json_add_string(&claims, "sub", bytes_of_text(admin));
     json_add_string(&claims, "scope", bytes_of_text(SCOPES));
@@ -164,14 +164,15 @@ char *google_key_assertion(const struct google_key *key, const char *admin, uint
     uint8_t signature[SIGNATURE_MAX_BYTES];
     size_t len = sizeof signature;
     EVP_MD_CTX *context = EVP_MD_CTX_new();
-    bool ok = context && EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, key->secret) == 1 &&
+    bool ok = context &&
+              EVP_DigestSignInit(context, nullptr, EVP_sha256(), nullptr, key->secret) == 1 &&
               EVP_DigestSign(context, signature, &len, out.start, writer_len(&out)) == 1;
 
     EVP_MD_CTX_free(context);
     if (!ok)
-        return NULL;
+        return nullptr;
     put_u8(&out, '.');
     put_base64url(&out, bytes_of(signature, len));
     put_u8(&out, 0);
-    return out.bad ? NULL : strdup(jwt);
+    return out.bad ? nullptr : strdup(jwt);
 }

@@ -22,7 +22,7 @@ struct google_key {
                                   char ret_fault[GOOGLE_KEY_FAULT_BYTES]);
 void google_key_close(struct google_key *key);
 
-/* Returns a JWT that asks to read users and groups as `admin`, or NULL. The caller frees it. */
+/* Returns a JWT that asks to read users and groups as `admin`, or nullptr. The caller frees it. */
 char *google_key_assertion(const struct google_key *key, const char *admin, uint64_t now_s);
 
 #endif

@@ -261,7 +261,7 @@ void recheck_done(struct recheck *recheck)
 int recheck_absence(struct recheck *recheck, const struct absence *absence,
                     enum presence *ret_presence)
 {
-    const struct record_item *record = NULL;
+    const struct record_item *record = nullptr;
     int r = find(recheck, absence->kind, absence->key, &record);
 
     recheck->directory = absence->directory;

@@ -31,46 +31,46 @@ struct command {
 #define REQUIRED_ROWS 6u /* This many options at the start of `rows` are required. */
 
 static const struct setting rows[] = {
-    {"url", "URL", "ROLLCALL_LDAP_URL", NULL, SETTING_TEXT, AT(server.url), 1, 1000,
+    {"url", "URL", "ROLLCALL_LDAP_URL", nullptr, SETTING_TEXT, AT(server.url), 1, 1000,
      "the server: ldaps://HOST, or ldap://HOST for StartTLS"},
-    {"base", "DN", "ROLLCALL_LDAP_BASE", NULL, SETTING_TEXT, AT(base[RECORD_USER]), 1, 64000,
+    {"base", "DN", "ROLLCALL_LDAP_BASE", nullptr, SETTING_TEXT, AT(base[RECORD_USER]), 1, 64000,
      "an entry below which users and groups are read; may be repeated"},
-    {"bind-dn", "DN", "ROLLCALL_LDAP_BIND_DN", NULL, SETTING_TEXT, AT(server.bind_dn), 1, 1000,
+    {"bind-dn", "DN", "ROLLCALL_LDAP_BIND_DN", nullptr, SETTING_TEXT, AT(server.bind_dn), 1, 1000,
      "the account that reads; in Active Directory also NAME@DOMAIN"},
-    {"password-file", "FILE", "ROLLCALL_LDAP_PASSWORD_FILE", NULL, SETTING_TEXT,
+    {"password-file", "FILE", "ROLLCALL_LDAP_PASSWORD_FILE", nullptr, SETTING_TEXT,
      AT(server.password_file), 1, 4000, "a file with that account's password"},
-    {"to", "SCIM_URL", "ROLLCALL_LDAP_TO", NULL, SETTING_TEXT, AT(target.url), 1, 1000,
+    {"to", "SCIM_URL", "ROLLCALL_LDAP_TO", nullptr, SETTING_TEXT, AT(target.url), 1, 1000,
      "the directory's SCIM URL, from the set-up page"},
-    {"token-file", "FILE", "ROLLCALL_LDAP_TOKEN_FILE", NULL, SETTING_TEXT, AT(token_file), 1, 4000,
-     "a file with the directory's token"},
-    {"ca", "FILE", "ROLLCALL_LDAP_CA", NULL, SETTING_TEXT, AT(server.ca), 1, 4000,
+    {"token-file", "FILE", "ROLLCALL_LDAP_TOKEN_FILE", nullptr, SETTING_TEXT, AT(token_file), 1,
+     4000, "a file with the directory's token"},
+    {"ca", "FILE", "ROLLCALL_LDAP_CA", nullptr, SETTING_TEXT, AT(server.ca), 1, 4000,
      "authorities to trust for the LDAP server, instead of the system's"},
-    {"to-ca", "FILE", "ROLLCALL_LDAP_TO_CA", NULL, SETTING_TEXT, AT(to_ca), 1, 4000,
+    {"to-ca", "FILE", "ROLLCALL_LDAP_TO_CA", nullptr, SETTING_TEXT, AT(to_ca), 1, 4000,
      "authorities to trust for the SCIM URL, instead of the system's"},
-    {"user-filter", "FILTER", "ROLLCALL_LDAP_USER_FILTER", NULL, SETTING_TEXT,
+    {"user-filter", "FILTER", "ROLLCALL_LDAP_USER_FILTER", nullptr, SETTING_TEXT,
      AT(server.filter[RECORD_USER]), 0, SESSION_FILTER_BYTES_MAX,
      "copy only the users that match this LDAP filter"},
-    {"group-filter", "FILTER", "ROLLCALL_LDAP_GROUP_FILTER", NULL, SETTING_TEXT,
+    {"group-filter", "FILTER", "ROLLCALL_LDAP_GROUP_FILTER", nullptr, SETTING_TEXT,
      AT(server.filter[RECORD_GROUP]), 0, SESSION_FILTER_BYTES_MAX,
      "copy only the groups that match this LDAP filter"},
-    {"settings", "FILE", NULL, NULL, SETTING_TEXT, AT(settings_file), 1, 4000,
+    {"settings", "FILE", nullptr, nullptr, SETTING_TEXT, AT(settings_file), 1, 4000,
      "take the variables from this ldap.conf, as the service does"},
-    {"dry-run", NULL, NULL, NULL, SETTING_YES_NO, AT(run.dry_run), 0, 0,
+    {"dry-run", nullptr, nullptr, nullptr, SETTING_YES_NO, AT(run.dry_run), 0, 0,
      "print the plan of one run, and write nothing"},
-    {"every", "SECONDS", "ROLLCALL_LDAP_EVERY", NULL, SETTING_U32, AT(run.every_s), 1, 604800,
+    {"every", "SECONDS", "ROLLCALL_LDAP_EVERY", nullptr, SETTING_U32, AT(run.every_s), 1, 604800,
      "keep running, with this pause between runs"},
     {"timeout", "SECONDS", "ROLLCALL_LDAP_TIMEOUT", "30", SETTING_U32, AT(server.timeout_s), 1,
      3600, "the longest wait for one answer or page of the LDAP server"},
-    {"group-base", "DN", "ROLLCALL_LDAP_GROUP_BASE", NULL, SETTING_TEXT, AT(base[RECORD_GROUP]), 1,
-     64000, "read groups below this entry instead; may be repeated"},
-    {"name-attribute", "NAME", "ROLLCALL_LDAP_NAME_ATTRIBUTE", NULL, SETTING_NAME,
+    {"group-base", "DN", "ROLLCALL_LDAP_GROUP_BASE", nullptr, SETTING_TEXT, AT(base[RECORD_GROUP]),
+     1, 64000, "read groups below this entry instead; may be repeated"},
+    {"name-attribute", "NAME", "ROLLCALL_LDAP_NAME_ATTRIBUTE", nullptr, SETTING_NAME,
      AT(server.name[DIALECT_CHOSEN_NAME]), 1, 99, "the attribute that becomes a user's userName"},
-    {"display-attribute", "NAME", "ROLLCALL_LDAP_DISPLAY_ATTRIBUTE", NULL, SETTING_NAME,
+    {"display-attribute", "NAME", "ROLLCALL_LDAP_DISPLAY_ATTRIBUTE", nullptr, SETTING_NAME,
      AT(server.name[DIALECT_DISPLAY_NAME]), 1, 99,
      "the attribute that becomes a user's displayName"},
-    {"mail-attribute", "NAME", "ROLLCALL_LDAP_MAIL_ATTRIBUTE", NULL, SETTING_NAME,
+    {"mail-attribute", "NAME", "ROLLCALL_LDAP_MAIL_ATTRIBUTE", nullptr, SETTING_NAME,
      AT(server.name[DIALECT_MAIL]), 1, 99, "the attribute that holds a user's email"},
-    {"key-attribute", "NAME", "ROLLCALL_LDAP_KEY_ATTRIBUTE", NULL, SETTING_NAME,
+    {"key-attribute", "NAME", "ROLLCALL_LDAP_KEY_ATTRIBUTE", nullptr, SETTING_NAME,
      AT(server.name[DIALECT_KEY]), 1, 99,
      "on 389 Directory Server: nsUniqueId, entryUUID or ipaUniqueID"},
 };
@@ -89,7 +89,7 @@ static const struct settings settings = {
 
 static void add_lines(struct dn_index *bases, const char *text)
 {
-    while (text != NULL && *(text += strspn(text, " \t\r\n")) != '\0') {
+    while (text != nullptr && *(text += strspn(text, " \t\r\n")) != '\0') {
         char line[DN_BYTES_MAX];
         size_t len = strcspn(text, "\r\n");
         snprintf(line, sizeof line, "%.*s", (int)len, text);
@@ -102,18 +102,18 @@ static void list_options(struct option ret_options[ARRAY_LEN(rows) + 1])
 {
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
         ret_options[i] =
-            (struct option){.name = rows[i].option, .has_arg = rows[i].argument != NULL};
+            (struct option){.name = rows[i].option, .has_arg = rows[i].argument != nullptr};
     ret_options[ARRAY_LEN(rows)] = (struct option){0};
 }
 
 /*
- * Returns the value of --settings, or NULL. That file must be loaded before settings_read looks at
- * the environment. Wrong options are left to settings_read.
+ * Returns the value of --settings, or nullptr. That file must be loaded before settings_read looks
+ * at the environment. Wrong options are left to settings_read.
  */
 static const char *find_settings_file(int argc, char **argv)
 {
     struct option options[ARRAY_LEN(rows) + 1];
-    const char *path = NULL;
+    const char *path = nullptr;
     list_options(options);
     optind = 0;
     for (int row, got; (got = getopt_long(argc, argv, "-:", options, &row)) != -1;)
@@ -163,16 +163,16 @@ static int copy_to_ca(struct command *command, struct error_text *ret_error)
 static int prepare(struct command *command, struct error_text *ret_error)
 {
     for (const struct setting *row = rows; row < rows + REQUIRED_ROWS; row++)
-        if (*(const char **)(void *)((char *)command + row->offset) == NULL)
+        if (*(const char **)(void *)((char *)command + row->offset) == nullptr)
             return error_set(ret_error, "--%s (%s) is missing: %s.", row->option, row->environment,
                              row->help);
     const char *fault = tunnel_url_fault(command->server.url);
-    if (fault != NULL)
+    if (fault != nullptr)
         return error_set(ret_error, "--url: %s.", fault);
     fault = target_fault(&command->target);
-    if (fault != NULL)
+    if (fault != nullptr)
         return error_set(ret_error, "--to: %s.", fault);
-    if (command->to_ca != NULL && copy_to_ca(command, ret_error) != 0)
+    if (command->to_ca != nullptr && copy_to_ca(command, ret_error) != 0)
         return -EIO;
     command->target.token = command->token.text;
     return credentials_token(command->token_file, &command->token, ret_error);
@@ -182,19 +182,19 @@ int connector_ldap_main(int argc, char **argv)
 {
     struct error_text error;
     const char *path = find_settings_file(argc, argv);
-    if (path != NULL && environment_load(&settings, path, &error) != 0) {
+    if (path != nullptr && environment_load(&settings, path, &error) != 0) {
         display_error("%s", error.text);
         return RUN_USAGE;
     }
     /* LDAPNOINIT makes libldap ignore ldap.conf, ldaprc and its environment variables. */
     setenv("LDAPNOINIT", "1", 1);
     signal(SIGPIPE, SIG_IGN);
-    struct command command = {.to_ca = NULL};
-    enum settings_result result = settings_read(&settings, argc, argv, &command, NULL);
+    struct command command = {.to_ca = nullptr};
+    enum settings_result result = settings_read(&settings, argc, argv, &command, nullptr);
     if (result != SETTINGS_RUN)
         return (int)result;
     /* The variables are checked only now, because the error refers to --help, which must work. */
-    if ((path == NULL && environment_check(&settings, &error) != 0) ||
+    if ((path == nullptr && environment_check(&settings, &error) != 0) ||
         prepare(&command, &error) != 0) {
         display_error("%s", error.text);
         return RUN_USAGE;

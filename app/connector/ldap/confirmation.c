@@ -175,7 +175,7 @@ static void check_selecting_groups(struct confirmation *check, const char *dn)
         if (group == RECORD_NONE || (selectors_have_name(selectors, &directory->at[i]) &&
                                      !selectors_have_name(selectors, &source->at[group]))) {
             hold_for_group(check, directory->at[i].field[RECORD_NAME]);
-        } else if (source->at[group].doubt != NULL) {
+        } else if (source->at[group].doubt != nullptr) {
             session_fail(check->session, "%s", source->at[group].doubt);
         } else if (is_active_directory(check)) {
             /* This only tests the permission to read members. A denial fails the session. */
@@ -183,7 +183,7 @@ static void check_selecting_groups(struct confirmation *check, const char *dn)
         }
     }
     const char *missing = selectors_find_missing(selectors, check->listing, check->absence, dn);
-    if (missing != NULL)
+    if (missing != nullptr)
         hold_for_group(check, missing);
 }
 
@@ -344,7 +344,7 @@ static void check_urls(struct confirmation *check, uint32_t group, const char *d
         if (urls->at[i].record != group || ldap_url_parse(urls->at[i].name, &url) != 0)
             continue;
         has_url = true;
-        const char *filter = url->lud_filter != NULL ? url->lud_filter : "(objectClass=*)";
+        const char *filter = url->lud_filter != nullptr ? url->lud_filter : "(objectClass=*)";
         char negation[SESSION_QUERY_BYTES];
         snprintf(negation, sizeof negation, *filter == '(' ? "(!%s)" : "(!(%s))", filter);
         if (ldap_listing_url_covers(url, dn) &&
@@ -409,7 +409,7 @@ int confirmation_ask(void *context, const struct absence *absence, enum presence
     struct ldap_listing *listing = &reader->listing;
     struct confirmation check = {
         .reader = reader, .listing = listing, .session = &listing->session, .absence = absence};
-    if (absence->group_key != NULL)
+    if (absence->group_key != nullptr)
         confirm_membership(&check);
     else
         confirm_entry(&check);

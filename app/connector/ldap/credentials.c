@@ -19,7 +19,7 @@ struct contents {
 
 static void discard(struct contents **contents)
 {
-    if (*contents == NULL)
+    if (*contents == nullptr)
         return;
     explicit_bzero((*contents)->raw, (*contents)->raw_len);
     explicit_bzero((*contents)->text, (*contents)->text_len);
@@ -55,12 +55,13 @@ static void decode(struct contents *contents)
 static struct contents *load(const char *option, const char *path, struct error_text *ret_error)
 {
     struct contents *contents = calloc(1, sizeof *contents);
-    ssize_t len = contents != NULL ? file_read(path, contents->raw, sizeof contents->raw) : -ENOMEM;
+    ssize_t len =
+        contents != nullptr ? file_read(path, contents->raw, sizeof contents->raw) : -ENOMEM;
     if (len < 0 || len > FILE_BYTES_MAX) {
         error_set(ret_error, "The file of %s cannot be read: %s.", option,
                   strerror(len < 0 ? (int)-len : EFBIG));
         free(contents);
-        return NULL;
+        return nullptr;
     }
     contents->raw_len = (size_t)len;
     decode(contents);
@@ -71,18 +72,18 @@ static int read_line(const char *option, const char *path, const char *margin,
                      struct credentials_secret *ret_secret, struct error_text *ret_error)
 {
     [[gnu::cleanup(discard)]] struct contents *contents = load(option, path, ret_error);
-    if (contents == NULL)
+    if (contents == nullptr)
         return -EIO;
-    const char *line = contents->text + strspn(contents->text, "\n \t"), *fault = NULL;
+    const char *line = contents->text + strspn(contents->text, "\n \t"), *fault = nullptr;
     while (*line != '\0' && line > contents->text && line[-1] != '\n')
         line--;
     line += strspn(line, margin);
     size_t len = strcspn(line, "\n");
     const char *rest = line + len;
-    while (len > 0 && strchr(margin, line[len - 1]) != NULL)
+    while (len > 0 && strchr(margin, line[len - 1]) != nullptr)
         len--;
     if (strlen(contents->text) != contents->text_len ||
-        utf8proc_decompose((const uint8_t *)line, (ssize_t)len, NULL, 0, 0) < 0)
+        utf8proc_decompose((const uint8_t *)line, (ssize_t)len, nullptr, 0, 0) < 0)
         fault = "is neither UTF-8 nor UTF-16";
     else if (len == 0)
         fault = "is empty";
@@ -90,7 +91,7 @@ static int read_line(const char *option, const char *path, const char *margin,
         fault = "has several lines";
     else if (len > CREDENTIALS_SECRET_BYTES_MAX)
         fault = "has over 1,024 bytes";
-    if (fault != NULL)
+    if (fault != nullptr)
         return error_set(ret_error, "The file of %s %s. Save only the secret in it, as UTF-8.",
                          option, fault);
     memcpy(ret_secret->text, line, len);
@@ -122,10 +123,10 @@ int credentials_token(const char *path, struct credentials_secret *ret_token,
 static int put_der(const uint8_t *der, long len, BIO *out)
 {
     const uint8_t *at = der;
-    X509 *single = d2i_X509(NULL, &at, len);
-    PKCS7 *chain = d2i_PKCS7(NULL, &der, len);
-    int count = single != NULL ? PEM_write_bio_X509(out, single) : 0;
-    if (chain != NULL && PKCS7_type_is_signed(chain) && chain->d.sign != NULL)
+    X509 *single = d2i_X509(nullptr, &at, len);
+    PKCS7 *chain = d2i_PKCS7(nullptr, &der, len);
+    int count = single != nullptr ? PEM_write_bio_X509(out, single) : 0;
+    if (chain != nullptr && PKCS7_type_is_signed(chain) && chain->d.sign != nullptr)
         for (int i = 0; i < sk_X509_num(chain->d.sign->cert); i++)
             count += PEM_write_bio_X509(out, sk_X509_value(chain->d.sign->cert, i));
     X509_free(single);
@@ -137,13 +138,13 @@ int credentials_certificates(const char *option, const char *path, BIO *out,
                              struct error_text *ret_error)
 {
     [[gnu::cleanup(discard)]] struct contents *contents = load(option, path, ret_error);
-    if (contents == NULL)
+    if (contents == nullptr)
         return -EIO;
     int count = put_der(contents->raw, (long)contents->raw_len, out);
     /* OpenSSL's reader of PEM refuses indented and empty lines, so base64 is decoded directly. */
     EVP_ENCODE_CTX *base64 = EVP_ENCODE_CTX_new();
     char *rest = contents->text;
-    while (base64 != NULL && rest != NULL) {
+    while (base64 != nullptr && rest != nullptr) {
         const char *part = strsep(&rest, "-");
         int len = 0, part_len = (int)strnlen(part, FILE_BYTES_MAX);
         EVP_DecodeInit(base64);

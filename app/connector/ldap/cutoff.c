@@ -23,7 +23,7 @@ static bool closure_init(struct closure *closure, struct records *records)
 {
     size_t count = (size_t)records->count + 1;
     uint32_t *memory = calloc(3 * count, sizeof *memory);
-    if (memory == NULL)
+    if (memory == nullptr)
         return false;
     *closure = (struct closure){records, memory, memory + count, memory + 2 * count, 0};
     records_sort(records);
@@ -79,7 +79,7 @@ void cutoff_print(struct ldap_listing *listing)
 {
     struct session_settings settings = *listing->session.settings;
     settings.bases[RECORD_USER] = settings.bases[RECORD_GROUP] = *session_roots(&listing->session);
-    settings.filter[RECORD_USER] = settings.filter[RECORD_GROUP] = NULL;
+    settings.filter[RECORD_USER] = settings.filter[RECORD_GROUP] = nullptr;
     settings.name[DIALECT_KEY] = listing->session.dialect.name[DIALECT_KEY];
     struct ldap_listing whole = {0};
     struct records records = {.seed = listing->records->seed};

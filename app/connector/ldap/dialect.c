@@ -101,7 +101,7 @@ const struct dialect dialect_389 = {
 static struct bytes first(const struct dialect_entry *entry, enum dialect_attribute attribute)
 {
     const struct berval *value = entry->values[attribute];
-    return value != NULL ? bytes_of(value->bv_val, value->bv_len) : bytes_of_text("");
+    return value != nullptr ? bytes_of(value->bv_val, value->bv_len) : bytes_of_text("");
 }
 
 static struct bytes either(struct bytes preferred, struct bytes other)
@@ -137,8 +137,8 @@ static bool has_class(const struct dialect_entry *entry, const char *name)
 uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_entry *entry)
 {
     uint32_t excluded = 0;
-    for (uint32_t i = 0; entry->values[DIALECT_CLASS] != NULL && i < DIALECT_ATTRIBUTES; i++)
-        if (dialect->class_of[i] != NULL && !has_class(entry, dialect->class_of[i]))
+    for (uint32_t i = 0; entry->values[DIALECT_CLASS] != nullptr && i < DIALECT_ATTRIBUTES; i++)
+        if (dialect->class_of[i] != nullptr && !has_class(entry, dialect->class_of[i]))
             excluded |= 1u << i;
     return excluded;
 }
@@ -151,7 +151,7 @@ bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialec
      */
     const char *lock = dialect_text(entry, DIALECT_STATUS);
     return dialect->server == DIALECT_OPENLDAP && *lock != '\0' && strncmp(lock, "0000", 4) != 0 &&
-           entry->values[DIALECT_FAILURES] == NULL &&
+           entry->values[DIALECT_FAILURES] == nullptr &&
            has_passed(lock, (time_t)(clock_wall_ms() / 1000));
 }
 
@@ -159,9 +159,9 @@ static bool is_disabled(const struct dialect *dialect, const struct dialect_entr
 {
     time_t now = (time_t)(clock_wall_ms() / 1000);
     const char *status = dialect_text(entry, DIALECT_STATUS);
-    long long expiry = strtoll(dialect_text(entry, DIALECT_EXPIRY), NULL, 10);
+    long long expiry = strtoll(dialect_text(entry, DIALECT_EXPIRY), nullptr, 10);
     if (dialect->server == DIALECT_ACTIVE_DIRECTORY)
-        return (strtoll(status, NULL, 10) & ACCOUNT_DISABLED) != 0 ||
+        return (strtoll(status, nullptr, 10) & ACCOUNT_DISABLED) != 0 ||
                (expiry > 0 && expiry / 10000000 - FROM_1601_TO_1970_S <= now);
     /*
      * A lockout after wrong passwords does not disable the user, since anybody can cause one. It is
@@ -239,7 +239,7 @@ bool dialect_is_key(const struct dialect *dialect, const char *key)
                            ? "xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx"
                            : "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
     for (; *form != '\0'; form++, key++)
-        if (*key == '\0' || strchr(*form == 'x' ? "0123456789abcdef" : "-", *key) == NULL)
+        if (*key == '\0' || strchr(*form == 'x' ? "0123456789abcdef" : "-", *key) == nullptr)
             return false;
     return *key == '\0';
 }

@@ -60,14 +60,14 @@ enum dialect_server { DIALECT_ACTIVE_DIRECTORY, DIALECT_OPENLDAP, DIALECT_389 };
 
 struct dialect {
     enum dialect_server server;
-    const char *name[DIALECT_ATTRIBUTES]; /* NULL where the server has no such attribute */
+    const char *name[DIALECT_ATTRIBUTES]; /* nullptr where the server has no such attribute */
     /*
      * LDAP filters, indexed by RECORD_USER and RECORD_GROUP. Every entry must match `classes`.
      * `standard` is the default of --user-filter or --group-filter.
      */
     const char *classes[2], *standard[2];
     const char *disabled; /* a filter that matches at least all disabled users */
-    /* For each attribute, the object class whose entries may have it, or NULL for any class. */
+    /* For each attribute, the object class whose entries may have it, or nullptr for any class. */
     const char *class_of[DIALECT_ATTRIBUTES];
     /* Every entry has these attributes, so one that is missing must be hidden. */
     uint32_t required;
@@ -83,7 +83,7 @@ extern const struct dialect dialect_active_directory, dialect_openldap, dialect_
 /* An entry points into the LDAP message that it came from. Its values end with a NUL. */
 struct dialect_entry {
     const char *dn;
-    BerVarray values[DIALECT_ATTRIBUTES]; /* NULL if absent */
+    BerVarray values[DIALECT_ATTRIBUTES]; /* nullptr if absent */
     uint32_t missing;                     /* the attributes that were requested but not returned */
     /* If the server sent only part of a group's members, the index of the next one; else 0. */
     unsigned long next_member;

@@ -49,10 +49,10 @@ const char *dn_fold_value(struct bytes value, struct dn_folded *ret_folded)
 const char *dn_fold(const char *dn, struct dn_folded *ret_folded)
 {
     struct writer out = writer_of(ret_folded->text, sizeof ret_folded->text);
-    LDAPDN parts = NULL;
+    LDAPDN parts = nullptr;
     (void)ldap_str2dn(dn, &parts, LDAP_DN_FORMAT_LDAP);
-    for (size_t i = 0; parts != NULL && parts[i] != NULL; i++) {
-        for (size_t j = 0; parts[i][j] != NULL; j++) {
+    for (size_t i = 0; parts != nullptr && parts[i] != nullptr; i++) {
+        for (size_t j = 0; parts[i][j] != nullptr; j++) {
             const LDAPAVA *part = parts[i][j];
             put_text(&out, j > 0 ? "+" : i > 0 ? "," : "");
             put_folded(&out, bytes_of(part->la_attr.bv_val, part->la_attr.bv_len));
@@ -69,7 +69,7 @@ const char *dn_own_name(const char *dn, struct dn_folded *ret_folded)
     ret_folded->text[strcspn(dn_fold(dn, ret_folded), ",+")] = '\0';
     struct bytes first = bytes_of_text(ret_folded->text);
     if (!bytes_begin(first, "cn=") && !bytes_begin(first, "uid="))
-        return NULL;
+        return nullptr;
     return ret_folded->text + strcspn(ret_folded->text, "=") + 1;
 }
 
@@ -97,15 +97,15 @@ const char *dn_index_add(struct dn_index *index, const char *name, uint32_t reco
     if (index->count == index->capacity) {
         size_t capacity = 2 * index->capacity + 16;
         struct dn_item *at = reallocarray(index->at, capacity, sizeof *at);
-        if (at != NULL) {
+        if (at != nullptr) {
             index->at = at;
             index->capacity = capacity;
         }
     }
     index->bytes += strlen(name) + sizeof(struct dn_item);
-    char *copy =
-        index->count < index->capacity && index->bytes <= DN_INDEX_BYTES_MAX ? strdup(name) : NULL;
-    if (copy == NULL) {
+    char *copy = index->count < index->capacity && index->bytes <= DN_INDEX_BYTES_MAX ? strdup(name)
+                                                                                      : nullptr;
+    if (copy == nullptr) {
         index->full = true;
         return "";
     }

@@ -20,7 +20,8 @@ const char *dn_fold(const char *dn, struct dn_folded *ret_folded);
 const char *dn_fold_value(struct bytes value, struct dn_folded *ret_folded);
 /* Returns true if the name is the base or lies below it. */
 bool dn_is_within(const char *dn, const char *base);
-/* Returns the normalised value of the DN's first component if that is a cn or uid, or else NULL. */
+/* Returns the normalised value of the DN's first component if that is a cn or uid, or else nullptr.
+ */
 const char *dn_own_name(const char *dn, struct dn_folded *ret_folded);
 /* Returns the name without its first component. */
 const char *dn_parent(const char *dn);

@@ -47,14 +47,14 @@ struct env_file {
 
 struct env_line {
     const char *name;
-    const char *value; /* NULL if the line has no `=` */
+    const char *value; /* nullptr if the line has no `=` */
     bool has_open_quote;
     bool has_tail; /* Unquoted text follows a quoted part. */
 };
 
 static bool is_one_of(char c, const char *set)
 {
-    return c != '\0' && strchr(set, c) != NULL;
+    return c != '\0' && strchr(set, c) != nullptr;
 }
 
 static bool begins(const char *text, const char *prefix)
@@ -186,7 +186,7 @@ static bool is_setting(const struct settings *settings, struct bytes name)
 {
     for (uint32_t i = 0; i < settings->rows; i++) {
         const char *known = settings->row[i].environment;
-        if (known != NULL && bytes_equal(name, bytes_of_text(known)))
+        if (known != nullptr && bytes_equal(name, bytes_of_text(known)))
             return true;
     }
     return false;
@@ -197,7 +197,7 @@ static bool is_setting(const struct settings *settings, struct bytes name)
 static bool is_of_kubernetes(struct bytes name)
 {
     return ends(name, "_PORT") || ends(name, "_SERVICE_HOST") ||
-           memmem(name.at, name.len, "_PORT_", strlen("_PORT_")) != NULL;
+           memmem(name.at, name.len, "_PORT_", strlen("_PORT_")) != nullptr;
 }
 
 /* Returns true for a name that is meant for the connector, but is none of its settings. It may be
@@ -212,7 +212,8 @@ static bool is_misspelt(const struct settings *settings, struct bytes name)
 /* Returns true for a variable that libcurl or OpenSSL may read, such as https_proxy. */
 static bool is_for_a_library(const char *name)
 {
-    return strcasestr(name, "_proxy") != NULL || begins(name, "SSL_") || begins(name, "OPENSSL_");
+    return strcasestr(name, "_proxy") != nullptr || begins(name, "SSL_") ||
+           begins(name, "OPENSSL_");
 }
 
 /* Returns true for a comment or blank line that only a byte order mark turns into a name. */
@@ -222,7 +223,7 @@ static bool is_marked_comment(const struct env_line *line)
         return false;
     const char *rest = line->name + strlen(BYTE_ORDER_MARK);
     rest += strspn(rest, BLANKS);
-    bool has_one_line = line->value == NULL || strpbrk(line->value, LINE_ENDS) == NULL;
+    bool has_one_line = line->value == nullptr || strpbrk(line->value, LINE_ENDS) == nullptr;
     return has_one_line && (*rest == '\0' || is_one_of(*rest, "#;"));
 }
 
@@ -230,7 +231,7 @@ static void explain_ignored(const struct env_file *file, const struct env_line *
                             struct error_text *ret_text)
 {
     /* A line without `=` is not quoted, because it may be a password. */
-    if (line->value == NULL) {
+    if (line->value == nullptr) {
         (void)error_set(ret_text, "%s:%u: systemd ignores this line, because it has no \"=\".",
                         file->path, file->line);
         return;
@@ -254,17 +255,17 @@ static int check_ignored(const struct env_file *file, const struct env_line *lin
     if (is_marked_comment(line))
         return 0;
     explain_ignored(file, line, &text);
-    if (strcasestr(line->name, PREFIX) != NULL)
+    if (strcasestr(line->name, PREFIX) != nullptr)
         return error_set(ret_error, "%s", text.text);
     display_error("warning: %s", text.text);
     return 0;
 }
 
-/* Returns the end of a sentence about a variable that systemd sets, or NULL if all is well. */
+/* Returns the end of a sentence about a variable that systemd sets, or nullptr if all is well. */
 static const char *find_doubt(const struct env_file *file, const struct env_line *line)
 {
     bool is_known = is_setting(file->settings, bytes_of_text(line->name));
-    const char *earlier = is_known ? getenv(line->name) : NULL;
+    const char *earlier = is_known ? getenv(line->name) : nullptr;
     if (line->has_open_quote)
         return "has a quote that is not closed, so its value takes the rest of the file";
     if (!is_known && !is_for_a_library(line->name))
@@ -272,9 +273,9 @@ static const char *find_doubt(const struct env_file *file, const struct env_line
     if (line->has_tail)
         return "has text after its closing quote, which becomes part of the value. Check the "
                "quotes, and give a comment a line of its own";
-    if (earlier != NULL && *earlier != '\0' && strcmp(earlier, line->value) != 0)
+    if (earlier != nullptr && *earlier != '\0' && strcmp(earlier, line->value) != 0)
         return "replaces the value of an earlier line";
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the name in an element of `environ`. */
@@ -285,7 +286,7 @@ static struct bytes name_of(const char *variable)
 
 int environment_check(const struct settings *settings, struct error_text *ret_error)
 {
-    for (char **at = environ; *at != NULL; at++) {
+    for (char **at = environ; *at != nullptr; at++) {
         struct bytes name = name_of(*at);
         if (is_misspelt(settings, name))
             return error_set(ret_error, "%.*s " UNKNOWN_NAME, name.len < 100 ? (int)name.len : 100,
@@ -299,18 +300,18 @@ int environment_check(const struct settings *settings, struct error_text *ret_er
 static int load_line(struct env_file *file, struct error_text *ret_error)
 {
     struct env_line line = read_line(file);
-    if (line.value != NULL && !(is_unicode(line.name) && is_unicode(line.value)))
+    if (line.value != nullptr && !(is_unicode(line.name) && is_unicode(line.value)))
         return error_set(ret_error,
                          "%s:%u: this setting is not UTF-8 text, so systemd would not start the "
                          "service. Save the file as UTF-8.",
                          file->path, file->line);
-    if (line.value == NULL || !is_valid_name(line.name))
+    if (line.value == nullptr || !is_valid_name(line.name))
         return check_ignored(file, &line, ret_error);
     if (is_misspelt(file->settings, bytes_of_text(line.name)))
         return error_set(ret_error, "%s:%u: %.100s " UNKNOWN_NAME, file->path, file->line,
                          line.name);
     const char *doubt = find_doubt(file, &line);
-    if (doubt != NULL)
+    if (doubt != nullptr)
         display_error("warning: %s:%u: %.100s %s.", file->path, file->line, line.name, doubt);
     if (setenv(line.name, line.value, 1) != 0)
         return error_set(ret_error, "%s:%u: %s.", file->path, file->line, strerror(errno));
@@ -322,7 +323,7 @@ static void unset_inherited(const struct settings *settings)
 {
     for (uint32_t i = 0; i < settings->rows; i++) {
         const char *name = settings->row[i].environment;
-        if (name == NULL || getenv(name) == NULL)
+        if (name == nullptr || getenv(name) == nullptr)
             continue;
         display_error("warning: with --settings, %s of the environment is ignored.", name);
         unsetenv(name);
@@ -354,7 +355,7 @@ static int read_text(const char *path, char *text, struct error_text *ret_error)
                          strerror((int)-len));
     if ((size_t)len > ENVIRONMENT_FILE_BYTES_MAX)
         return error_set(ret_error, "--settings: %s is larger than 1 MiB.", path);
-    if (memchr(text, '\0', (size_t)len) != NULL)
+    if (memchr(text, '\0', (size_t)len) != nullptr)
         return error_set(ret_error,
                          "%s has NUL bytes, as UTF-16 does, so systemd would not start the "
                          "service. Save the file as UTF-8.",
@@ -368,7 +369,7 @@ int environment_load(const struct settings *settings, const char *path,
 {
     const size_t size = ENVIRONMENT_FILE_BYTES_MAX + 1;
     char *text = malloc(2 * size);
-    if (text == NULL)
+    if (text == nullptr)
         return error_set(ret_error, "The connector has too little memory.");
     struct env_file file = {settings, path, text, text, .line = 1, .scratch = text + size};
     int result = read_text(path, text, ret_error);

@@ -112,7 +112,7 @@ static void put_both_names(struct writer *out, struct bytes term, const char *ne
     put_raw(out, term);
     put_raw(out, bytes_of(term.at, strcspn((const char *)term.at, "=") + 1));
     for (const char *at = new_dn; *at != '\0'; at++) {
-        if (strchr("()*\\", *at) != NULL) {
+        if (strchr("()*\\", *at) != nullptr) {
             put_u8(out, '\\');
             put_hex(out, (uint8_t)*at, 2);
         } else {

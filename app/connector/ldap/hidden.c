@@ -68,21 +68,21 @@ static void note_container(struct hidden_scan *scan, const char *dn, const struc
 static void examine(struct hidden_scan *scan, const char *from, const char *dn, bool maintained)
 {
     struct dn_folded folded;
-    const struct dn_item *item = NULL;
+    const struct dn_item *item = nullptr;
     const char *name = dn_own_name(dn, &folded);
-    size_t namesakes = name != NULL ? dn_index_find(&scan->missing, name, &item) : 0;
-    if ((name != NULL && namesakes == 0) || !dn_index_covers(&scan->bases, dn) ||
+    size_t namesakes = name != nullptr ? dn_index_find(&scan->missing, name, &item) : 0;
+    if ((name != nullptr && namesakes == 0) || !dn_index_covers(&scan->bases, dn) ||
         ldap_listing_resolve(scan->listing, dn) != RECORD_NONE)
         return;
-    enum session_outcome outcome = session_test(scan->session, dn, NULL);
+    enum session_outcome outcome = session_test(scan->session, dn, nullptr);
     if (outcome == SESSION_FOUND)
         return;
-    bool has_parent = session_test(scan->session, dn_parent(dn), NULL) == SESSION_FOUND;
+    bool has_parent = session_test(scan->session, dn_parent(dn), nullptr) == SESSION_FOUND;
     if (outcome == SESSION_ABSENT && has_parent && !maintained)
         return;
     struct error_text why;
     error_set(&why, "%s may only be hidden, since %s still refers to it." HIDDEN_ADVICE, dn, from);
-    if (!has_parent || name == NULL)
+    if (!has_parent || name == nullptr)
         note_container(scan, has_parent ? dn : dn_parent(dn), &why);
     for (size_t i = 0; i < namesakes; i++)
         dn_index_add(&scan->signs->keys, scan->directory->at[item[i].record].key,

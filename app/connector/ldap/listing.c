@@ -96,7 +96,7 @@ static void skip_keyless(struct ldap_listing *listing, const struct dialect_entr
     if (input->disabled)
         return;
     const char *own = dn_own_name(entry->dn, &folded);
-    if (own != NULL)
+    if (own != nullptr)
         dn_index_add(names, own, false);
     else if (input->field[RECORD_NAME].len == 0)
         listing->has_nameless[input->kind] = true;
@@ -133,7 +133,7 @@ static uint32_t add(struct ldap_listing *listing, const struct dialect_entry *en
 static bool has_several(const struct dialect_entry *entry, enum dialect_attribute attribute)
 {
     const struct berval *values = entry->values[attribute];
-    return values != NULL && values[0].bv_val != NULL && values[1].bv_val != NULL;
+    return values != nullptr && values[0].bv_val != nullptr && values[1].bv_val != nullptr;
 }
 
 static void count_several(struct ldap_listing *listing, const struct dialect_entry *entry,
@@ -221,7 +221,7 @@ static void visit_group(void *context, const struct dialect_entry *entry)
     for (BerVarray dn = entry->values[DIALECT_UNIQUE_MEMBER]; dn && dn->bv_val; dn++) {
         /* A uniqueMember DN may end with a bit string such as #'0101'B. */
         char *tag = strrchr(dn->bv_val, '#');
-        if (tag != NULL && tag[1] == '\'' && strcmp(tag + 2 + strspn(tag + 2, "01"), "'B") == 0)
+        if (tag != nullptr && tag[1] == '\'' && strcmp(tag + 2 + strspn(tag + 2, "01"), "'B") == 0)
             *tag = '\0';
         join(&range, dn->bv_val);
     }
@@ -234,7 +234,7 @@ static void visit_group(void *context, const struct dialect_entry *entry)
 
 bool ldap_listing_url_covers(const LDAPURLDesc *url, const char *dn)
 {
-    const char *base = url->lud_dn != NULL ? url->lud_dn : "";
+    const char *base = url->lud_dn != nullptr ? url->lud_dn : "";
     if (url->lud_scope == LDAP_SCOPE_ONELEVEL || url->lud_scope == LDAP_SCOPE_SUBORDINATE)
         dn = dn_parent(dn);
     return dn_is_within(dn, base) &&
@@ -270,7 +270,7 @@ static void expand_url(struct ldap_listing *listing, const struct dn_item *item)
                                         .scope = LDAP_SCOPE_SUBTREE,
                                         .visit = visit_dynamic_member,
                                         .context = &expansion};
-        if ((url->lud_host == NULL || *url->lud_host == '\0') && url->lud_attrs == NULL &&
+        if ((url->lud_host == nullptr || *url->lud_host == '\0') && url->lud_attrs == nullptr &&
             session_has_base(session, search.base))
             session_search(session, &search);
         ldap_free_urldesc(url);
@@ -313,7 +313,7 @@ static void verify_all_like(struct ldap_listing *listing, uint32_t record)
     put_text(&out, "(&");
     for (uint32_t i = 0; i < DIALECT_ATTRIBUTES; i++) {
         bool lacks = check.lacking >> i & 1;
-        if (!lacks && (!(all >> i & 1) || session->dialect.class_of[i] != NULL))
+        if (!lacks && (!(all >> i & 1) || session->dialect.class_of[i] != nullptr))
             continue;
         put_text(&out, lacks ? "(!(" : "(");
         put_text(&out, session->dialect.name[i]);
@@ -400,7 +400,7 @@ static void read_kind(struct ldap_listing *listing, enum record_class kind)
     if (session_search_all(session, &session->bases[kind], search))
         return;
     /* Nothing matched. Servers give no error for a misspelt attribute, so check the schema. */
-    for (const char *at = strchr(search.filter, '('); at != NULL; at = strchr(at + 1, '(')) {
+    for (const char *at = strchr(search.filter, '('); at != nullptr; at = strchr(at + 1, '(')) {
         char name[100];
         if (sscanf(at, "(%99[A-Za-z0-9-]", name) == 1 && !session_knows(session, name))
             session_fail(session, "%s matches nothing: the LDAP server has no attribute %s.",
@@ -418,7 +418,7 @@ static void check_chosen_attributes(struct ldap_listing *listing)
 {
     for (uint32_t i = 0; i < DIALECT_ATTRIBUTES && listing->records->users > 0; i++) {
         const char *name = listing->session.settings->name[i];
-        if (name != NULL && !(listing->present >> i & 1))
+        if (name != nullptr && !(listing->present >> i & 1))
             session_fail(&listing->session,
                          "No user has a readable value of %s. In the option that names it, "
                          "spell the attribute as ldapsearch prints it.",
@@ -428,7 +428,7 @@ static void check_chosen_attributes(struct ldap_listing *listing)
 
 int ldap_listing_result(struct ldap_listing *listing, struct error_text *ret_error)
 {
-    if (listing->entries == NULL || listing->dn[RECORD_USER].full ||
+    if (listing->entries == nullptr || listing->dn[RECORD_USER].full ||
         listing->dn[RECORD_GROUP].full || listing->folded.full || listing->uid.full ||
         listing->primary.full || listing->strays.full || listing->urls.full ||
         listing->managers.full || listing->keyless[RECORD_USER].full ||
@@ -445,9 +445,9 @@ int ldap_listing_result(struct ldap_listing *listing, struct error_text *ret_err
 static void drop_undeclared(struct dialect *dialect, const struct records *records)
 {
     if (!records_have_field(records, RECORD_EMPLOYEE_NUMBER))
-        dialect->name[DIALECT_EMPLOYEE_NUMBER] = dialect->name[DIALECT_EMPLOYEE_ID] = NULL;
+        dialect->name[DIALECT_EMPLOYEE_NUMBER] = dialect->name[DIALECT_EMPLOYEE_ID] = nullptr;
     if (!records_have_field(records, RECORD_MANAGER))
-        dialect->name[DIALECT_MANAGER] = NULL;
+        dialect->name[DIALECT_MANAGER] = nullptr;
 }
 
 int ldap_listing_read(struct ldap_listing *listing, struct records *records,
@@ -458,10 +458,10 @@ int ldap_listing_read(struct ldap_listing *listing, struct records *records,
     drop_undeclared(&session->dialect, records);
     listing->entries =
         calloc(RECORDS_MAX, sizeof *listing->entries); /* Untouched memory costs no RAM. */
-    if (listing->entries == NULL)
+    if (listing->entries == nullptr)
         return ldap_listing_result(listing, ret_error);
     for (uint32_t i = 0; i < DIALECT_ATTRIBUTES; i++)
-        if ((session->dialect.guarded >> i & 1) && session->dialect.name[i] != NULL &&
+        if ((session->dialect.guarded >> i & 1) && session->dialect.name[i] != nullptr &&
             (session->dialect.server == DIALECT_389 ||
              session_knows(session, session->dialect.name[i])))
             listing->guarded |= 1u << i;

@@ -57,7 +57,7 @@ int ldap_reader_read(void *context, struct records *records, struct error_text *
     session_open(session, reader->settings);
     if (!session->failed)
         session_add_scope(session, memo);
-    if (session->dialect.server == DIALECT_389 && reader->settings->name[DIALECT_KEY] == NULL)
+    if (session->dialect.server == DIALECT_389 && reader->settings->name[DIALECT_KEY] == nullptr)
         choose_key(reader, records->seed);
     struct error_text advice;
     exclusion_follow(session, memo, &advice);

@@ -14,7 +14,7 @@ static const char *put_value(struct writer *out, const char *at)
 {
     for (; *at != '\0' && *at != ')'; at++) {
         if (*at == '\\' && isxdigit((unsigned char)at[1]) && isxdigit((unsigned char)at[2])) {
-            put_u8(out, (uint8_t)strtoul((char[]){at[1], at[2], '\0'}, NULL, 16));
+            put_u8(out, (uint8_t)strtoul((char[]){at[1], at[2], '\0'}, nullptr, 16));
             at += 2;
         } else {
             at += *at == '\\' && at[1] != '\0';
@@ -28,7 +28,7 @@ static void add_term(struct selectors *selectors, const char *term, bool negated
 {
     const char *name = term + 1 + strspn(term + 1, " "), *equals = strchr(term, '=');
     size_t len = strlen("memberOf");
-    if (equals == NULL || strncasecmp(name, "memberOf", len) != 0 || strcspn(name, ":=") != len)
+    if (equals == nullptr || strncasecmp(name, "memberOf", len) != 0 || strcspn(name, ":=") != len)
         return;
     char dn[DN_BYTES_MAX] = "";
     struct writer out = writer_of(dn, sizeof dn - 1);
@@ -68,7 +68,7 @@ static bool has_name(const struct selector *selector, const struct record_item *
 {
     struct dn_folded own, other;
     const char *name = dn_own_name(selector->dn, &own);
-    return name != NULL &&
+    return name != nullptr &&
            strcmp(name, dn_fold_value(bytes_of_text(group->field[RECORD_NAME]), &other)) == 0;
 }
 
@@ -98,13 +98,13 @@ bool selector_has_members(struct session *session, enum record_class kind,
 static bool is_missing(struct session *session, enum record_class kind,
                        const struct selector *selector)
 {
-    enum session_outcome outcome = session_test(session, selector->dn, NULL);
+    enum session_outcome outcome = session_test(session, selector->dn, nullptr);
     if (outcome == SESSION_ABSENT || outcome == SESSION_DENIED)
         return !selector_has_members(session, kind, selector);
     return session->failed;
 }
 
-/* Returns the selector whose group has this key, or NULL. */
+/* Returns the selector whose group has this key, or nullptr. */
 static const struct selector *find_by_key(const struct selectors *selectors,
                                           const struct records *source, const char *key)
 {
@@ -113,7 +113,7 @@ static const struct selector *find_by_key(const struct selectors *selectors,
         if (group != RECORD_NONE && strcmp(source->at[group].key, key) == 0)
             return &selectors->at[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -132,7 +132,7 @@ static void doubt_excluded(const struct selectors *selectors, const struct selec
         if (edge.group != group) {
             group = edge.group;
             is_moved = has_name(missing, &source->at[group]) &&
-                       find_by_key(selectors, source, source->at[group].key) == NULL;
+                       find_by_key(selectors, source, source->at[group].key) == nullptr;
         }
         if (is_moved && source->at[edge.member].kind == RECORD_USER)
             records_doubt(source, edge.member, why);
@@ -178,7 +178,7 @@ void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
 }
 
 /*
- * Returns the DN of a group that the filter selects but the server does not show, or NULL. If
+ * Returns the DN of a group that the filter selects but the server does not show, or nullptr. If
  * `group` is given, only a DN with that group's name is returned. Otherwise any DN whose absence no
  * administrator has approved is returned.
  */
@@ -187,10 +187,10 @@ static const char *find_missing(const struct selectors *selectors, const struct 
     for (size_t i = 0; i < selectors->count; i++) {
         const struct selector *selector = &selectors->at[i];
         if (selector->missing && !selector->negated &&
-            (group != NULL ? has_name(selector, group) : !selector->approved))
+            (group != nullptr ? has_name(selector, group) : !selector->approved))
             return selector->dn;
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *selectors_find_missing(const struct selectors *selectors, struct ldap_listing *listing,
@@ -198,32 +198,32 @@ const char *selectors_find_missing(const struct selectors *selectors, struct lda
 {
     const struct records *directory = absence->directory;
     uint32_t member = (uint32_t)(absence->stored - directory->at);
-    const char *suspect = find_missing(selectors, NULL);
+    const char *suspect = find_missing(selectors, nullptr);
     for (uint32_t i = directory->users; i < directory->count; i++) {
         if (records_find_edge(directory, i, member) == RECORD_NONE)
             continue;
         const struct record_item *group = &directory->at[i];
         const struct selector *intact = find_by_key(selectors, listing->records, group->key);
-        const char *moved = intact == NULL ? find_missing(selectors, group) : NULL;
-        if (moved != NULL)
+        const char *moved = intact == nullptr ? find_missing(selectors, group) : nullptr;
+        if (moved != nullptr)
             return moved;
         /*
          * If the entry has left another group of the filter, which still exists, that explains why
          * it no longer matches. The missing group (`suspect`) is then not to blame.
          */
         char term[SESSION_QUERY_BYTES];
-        if (suspect != NULL && intact != NULL &&
+        if (suspect != nullptr && intact != nullptr &&
             session_test(&listing->session, dn, term_of(intact, term)) == SESSION_EMPTY)
-            suspect = NULL;
+            suspect = nullptr;
     }
     /*
      * The entry may belong to the missing group without the Rollcall directory knowing, because the
      * membership is nested or the group was never copied. That is ruled out only if the entry is in
      * no LDAP group at all.
      */
-    if (suspect != NULL && session_test(&listing->session, dn, "(memberOf=*)") == SESSION_FOUND)
+    if (suspect != nullptr && session_test(&listing->session, dn, "(memberOf=*)") == SESSION_FOUND)
         return suspect;
-    return NULL;
+    return nullptr;
 }
 
 void selectors_done(struct selectors *selectors)

@@ -47,7 +47,7 @@ bool selector_has_members(struct session *session, enum record_class kind,
 bool selectors_have_name(const struct selectors *selectors, const struct record_item *group);
 /*
  * The entry at `dn` no longer matches the filter. If the cause may be that a group in the filter is
- * missing, returns that group's DN. Otherwise returns NULL.
+ * missing, returns that group's DN. Otherwise returns nullptr.
  */
 const char *selectors_find_missing(const struct selectors *selectors, struct ldap_listing *listing,
                                    const struct absence *absence, const char *dn);

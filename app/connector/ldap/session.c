@@ -79,15 +79,15 @@ static bool take_values(const struct dialect *dialect, struct dialect_entry *ent
                         const char *name, BerVarray values)
 {
     const char *range = strcasestr(name, ";range=");
-    size_t len = range != NULL ? (size_t)(range - name) : strlen(name);
+    size_t len = range != nullptr ? (size_t)(range - name) : strlen(name);
     uint32_t before = entry->missing;
-    for (uint32_t i = 0; values != NULL && i < DIALECT_ATTRIBUTES; i++) {
+    for (uint32_t i = 0; values != nullptr && i < DIALECT_ATTRIBUTES; i++) {
         if (!(entry->missing >> i & 1) || strncasecmp(name, dialect->name[i], len) != 0 ||
             dialect->name[i][len] != '\0')
             continue;
-        const char *dash = range != NULL ? strchr(range, '-') : NULL;
-        if (i == DIALECT_MEMBER && dash != NULL && dash[1] != '*')
-            entry->next_member = strtoul(dash + 1, NULL, 10) + 1;
+        const char *dash = range != nullptr ? strchr(range, '-') : nullptr;
+        if (i == DIALECT_MEMBER && dash != nullptr && dash[1] != '*')
+            entry->next_member = strtoul(dash + 1, nullptr, 10) + 1;
         entry->values[i] = values;
         entry->missing &= ~(1u << i);
     }
@@ -98,16 +98,17 @@ static void visit_entry(struct session *session, const struct session_search *se
                         uint32_t asked, LDAPMessage *message)
 {
     LDAP *ldap = session->tunnel.ldap;
-    BerElement *cursor = NULL;
+    BerElement *cursor = nullptr;
     struct berval name = {0};
     int code = ldap_get_dn_ber(ldap, message, &cursor, &name);
-    struct dialect_entry entry = {.dn = name.bv_val != NULL ? name.bv_val : "", .missing = asked};
+    struct dialect_entry entry = {.dn = name.bv_val != nullptr ? name.bv_val : "",
+                                  .missing = asked};
     BerVarray taken[DIALECT_ATTRIBUTES];
     size_t count = 0;
     while (code == LDAP_SUCCESS) {
-        BerVarray values = NULL;
+        BerVarray values = nullptr;
         code = ldap_get_attribute_ber(ldap, message, cursor, &name, &values);
-        if (code != LDAP_SUCCESS || name.bv_val == NULL)
+        if (code != LDAP_SUCCESS || name.bv_val == nullptr)
             break;
         if (take_values(&session->dialect, &entry, name.bv_val, values))
             taken[count++] = values;
@@ -119,7 +120,7 @@ static void visit_entry(struct session *session, const struct session_search *se
         fail_with(session, code, "The LDAP server sent a damaged entry");
     else if (hidden != 0 && !search->partial)
         session_fail_hidden(session, (enum dialect_attribute)__builtin_ctz(hidden), entry.dn);
-    else if (search->visit != NULL)
+    else if (search->visit != nullptr)
         search->visit(search->context, &entry);
     for (size_t i = 0; i < count; i++)
         ber_memfree(taken[i]);
@@ -145,22 +146,22 @@ static int request_page(struct session *session, const struct session_search *se
              search->first_member + RANGE_MEMBERS - 1);
     const char *names[DIALECT_ATTRIBUTES + 1] = {LDAP_NO_ATTRS};
     for (uint32_t i = 0, count = 0; i < DIALECT_ATTRIBUTES; i++) {
-        if (!(search->attributes >> i & 1) || session->dialect.name[i] == NULL)
+        if (!(search->attributes >> i & 1) || session->dialect.name[i] == nullptr)
             continue;
         bool ranged = i == DIALECT_MEMBER && session->dialect.server == DIALECT_ACTIVE_DIRECTORY;
         names[count++] = ranged ? range : session->dialect.name[i];
         paging->asked |= 1u << i;
     }
     LDAP *ldap = tunnel_begin(&session->tunnel);
-    LDAPControl *controls[2] = {NULL, NULL};
+    LDAPControl *controls[2] = {nullptr, nullptr};
     int code = LDAP_SUCCESS;
     if (search->scope == LDAP_SCOPE_SUBTREE)
         code = ldap_create_page_control(ldap, session->page_size, &paging->cookie, 0, controls);
     if (code == LDAP_SUCCESS)
-        code =
-            ldap_search_ext(ldap, search->base, search->scope, search->filter, (char **)names, 0,
-                            controls, NULL, &(struct timeval){.tv_sec = session->tunnel.timeout_s},
-                            search->scope == LDAP_SCOPE_ONELEVEL, &paging->request);
+        code = ldap_search_ext(ldap, search->base, search->scope, search->filter, (char **)names, 0,
+                               controls, nullptr,
+                               &(struct timeval){.tv_sec = session->tunnel.timeout_s},
+                               search->scope == LDAP_SCOPE_ONELEVEL, &paging->request);
     ldap_control_free(controls[0]);
     return code;
 }
@@ -169,19 +170,20 @@ static int request_page(struct session *session, const struct session_search *se
 static int end_page(LDAP *ldap, LDAPMessage *message, struct berval *cookie)
 {
     int code = LDAP_OTHER;
-    char *detail = NULL;
-    LDAPControl **controls = NULL;
-    if (ldap_parse_result(ldap, message, &code, NULL, &detail, NULL, &controls, 1) != LDAP_SUCCESS)
+    char *detail = nullptr;
+    LDAPControl **controls = nullptr;
+    if (ldap_parse_result(ldap, message, &code, nullptr, &detail, nullptr, &controls, 1) !=
+        LDAP_SUCCESS)
         code = LDAP_DECODING_ERROR;
     /* Samba answers "no such object" for a hidden entry too, so detect it by the message text. */
-    if (code == LDAP_NO_SUCH_OBJECT && detail != NULL && strstr(detail, "Access check failed"))
+    if (code == LDAP_NO_SUCH_OBJECT && detail != nullptr && strstr(detail, "Access check failed"))
         code = LDAP_INSUFFICIENT_ACCESS;
-    LDAPControl *control = ldap_control_find(LDAP_CONTROL_PAGEDRESULTS, controls, NULL);
-    if (code == LDAP_SUCCESS && control == NULL && cookie->bv_len > 0)
+    LDAPControl *control = ldap_control_find(LDAP_CONTROL_PAGEDRESULTS, controls, nullptr);
+    if (code == LDAP_SUCCESS && control == nullptr && cookie->bv_len > 0)
         code = LDAP_CONTROL_NOT_FOUND;
     ber_memfree(cookie->bv_val);
     *cookie = (struct berval){0};
-    if (code == LDAP_SUCCESS && control != NULL)
+    if (code == LDAP_SUCCESS && control != nullptr)
         code = ldap_parse_pageresponse_control(ldap, control, &(ber_int_t){0}, cookie);
     ldap_controls_free(controls);
     ldap_memfree(detail);
@@ -194,7 +196,7 @@ static int read_page(struct session *session, const struct session_search *searc
     int code = may_ask(session) ? request_page(session, search, paging) : LDAP_OTHER;
     while (code == LDAP_SUCCESS && !session->failed) {
         LDAPMessage *message = tunnel_receive(&session->tunnel, paging->request);
-        if (message == NULL)
+        if (message == nullptr)
             return LDAP_SERVER_DOWN;
         int type = ldap_msgtype(message);
         if (type == LDAP_RES_SEARCH_RESULT)
@@ -229,7 +231,7 @@ enum session_outcome session_search(struct session *session, const struct sessio
         if (code == LDAP_NO_SUCH_OBJECT || code == LDAP_INVALID_DN_SYNTAX || code == LDAP_REFERRAL)
             return SESSION_ABSENT;
         /* For an absent entry, 389 Directory Server returns success with no results. */
-        if (code == LDAP_SUCCESS && !paging.found && search->filter == NULL &&
+        if (code == LDAP_SUCCESS && !paging.found && search->filter == nullptr &&
             session->dialect.server == DIALECT_389)
             return SESSION_ABSENT;
         if (code == LDAP_INSUFFICIENT_ACCESS)
@@ -270,7 +272,7 @@ bool session_search_all(struct session *session, const struct dn_index *bases,
 
 bool session_has_base(struct session *session, const char *dn)
 {
-    if (session_test(session, dn, NULL) != SESSION_ABSENT)
+    if (session_test(session, dn, nullptr) != SESSION_ABSENT)
         return true;
     /*
      * 389 Directory Server may hide a base entry and still show the entries below it, so search the
@@ -294,7 +296,7 @@ static int compare(struct session *session, const char *dn, const char *name, co
     if (!may_ask(session))
         return LDAP_OTHER;
     int code = ldap_compare_ext_s(tunnel_begin(&session->tunnel), dn, name,
-                                  &(struct berval){strlen(value), (char *)value}, NULL, NULL);
+                                  &(struct berval){strlen(value), (char *)value}, nullptr, nullptr);
     if (code < 0)
         fail_with(session, code, "A comparison on the LDAP server failed");
     return code;
@@ -303,7 +305,7 @@ static int compare(struct session *session, const char *dn, const char *name, co
 bool session_compare(struct session *session, const char *dn, enum dialect_attribute attribute,
                      const char *value)
 {
-    if (session->dialect.name[attribute] == NULL || *value == '\0')
+    if (session->dialect.name[attribute] == nullptr || *value == '\0')
         return false;
     int code = compare(session, dn, session->dialect.name[attribute], value);
     if (code == LDAP_INSUFFICIENT_ACCESS)
@@ -323,9 +325,9 @@ struct type_query {
 static void visit_types(void *context, const struct dialect_entry *entry)
 {
     struct type_query *query = context;
-    query->known = entry->values[DIALECT_TYPES] == NULL;
+    query->known = entry->values[DIALECT_TYPES] == nullptr;
     for (BerVarray type = entry->values[DIALECT_TYPES]; type && type->bv_val; type++)
-        query->known |= strcasestr(type->bv_val, query->quoted) != NULL;
+        query->known |= strcasestr(type->bv_val, query->quoted) != nullptr;
 }
 
 bool session_knows(struct session *session, const char *name)
@@ -367,10 +369,10 @@ static const char *refusal_of(LDAP *ldap)
         {"data 775", "the account is locked out"},
     };
     const char *reason = "the password in --password-file is wrong, or --bind-dn is";
-    char *detail = NULL;
+    char *detail = nullptr;
     (void)ldap_get_option(ldap, LDAP_OPT_DIAGNOSTIC_MESSAGE, &detail);
-    for (size_t i = 0; detail != NULL && i < ARRAY_LEN(reasons); i++)
-        if (strstr(detail, reasons[i][0]) != NULL)
+    for (size_t i = 0; detail != nullptr && i < ARRAY_LEN(reasons); i++)
+        if (strstr(detail, reasons[i][0]) != nullptr)
             reason = reasons[i][1];
     ldap_memfree(detail);
     return reason;
@@ -394,7 +396,7 @@ static void sign_in(struct session *session, const char *dn, char *password)
 {
     LDAP *ldap = tunnel_begin(&session->tunnel);
     struct berval secret = {strlen(password), password};
-    int code = ldap_sasl_bind_s(ldap, dn, LDAP_SASL_SIMPLE, &secret, NULL, NULL, NULL);
+    int code = ldap_sasl_bind_s(ldap, dn, LDAP_SASL_SIMPLE, &secret, nullptr, nullptr, nullptr);
     if (code == LDAP_INVALID_CREDENTIALS)
         session_fail(session, "The LDAP server refused the credentials of %s: %s.%s", dn,
                      refusal_of(ldap), hint_for(password));
@@ -408,8 +410,8 @@ static void visit_root(void *context, const struct dialect_entry *entry)
     snprintf(session->schema, sizeof session->schema, "%s", dialect_text(entry, DIALECT_SCHEMA));
     snprintf(session->suffix, sizeof session->suffix, "%s", dialect_text(entry, DIALECT_CONTEXTS));
     const char *vendor = dialect_text(entry, DIALECT_VENDOR);
-    session->is_samba = strstr(vendor, "Samba") != NULL;
-    if (strstr(vendor, "389") != NULL || strstr(vendor, "Red Hat") != NULL)
+    session->is_samba = strstr(vendor, "Samba") != nullptr;
+    if (strstr(vendor, "389") != nullptr || strstr(vendor, "Red Hat") != nullptr)
         session->dialect = dialect_389;
 }
 
@@ -424,13 +426,13 @@ static void recognise_server(struct session *session)
     if (*session->schema == '\0' && session->dialect.server != DIALECT_389)
         session->dialect = dialect_openldap;
     const char *key = session->settings->name[DIALECT_KEY];
-    if (key != NULL && strcasecmp(key, session->dialect.name[DIALECT_KEY]) != 0 &&
+    if (key != nullptr && strcasecmp(key, session->dialect.name[DIALECT_KEY]) != 0 &&
         (session->dialect.server != DIALECT_389 ||
          (strcasecmp(key, "entryUUID") != 0 && strcasecmp(key, DIALECT_FREEIPA_KEY) != 0)))
         session_fail(session, "--key-attribute chooses only between nsUniqueId, entryUUID and "
                               "ipaUniqueID, on 389 Directory Server.");
     for (size_t i = 0; i < DIALECT_ATTRIBUTES; i++)
-        if (session->settings->name[i] != NULL)
+        if (session->settings->name[i] != nullptr)
             session->dialect.name[i] = session->settings->name[i];
 }
 
@@ -466,7 +468,7 @@ static void set_bases(struct session *session, enum record_class kind)
 
 static void set_filter(struct session *session, enum record_class kind, const char *given)
 {
-    const char *filter = given != NULL ? given + strspn(given, " ") : "";
+    const char *filter = given != nullptr ? given + strspn(given, " ") : "";
     if (*filter == '\0')
         filter = session->dialect.standard[kind];
     bool bare = *filter != '\0' && *filter != '(';
@@ -508,7 +510,7 @@ void session_open(struct session *session, const struct session_settings *settin
         set_filter(session, kind, settings->filter[kind]);
     }
     for (size_t i = 0; i < DIALECT_ATTRIBUTES; i++)
-        if (settings->name[i] != NULL && !session_knows(session, settings->name[i]))
+        if (settings->name[i] != nullptr && !session_knows(session, settings->name[i]))
             session_fail(session,
                          "The LDAP server has no attribute %s. Correct the option that names it.",
                          settings->name[i]);
@@ -535,7 +537,7 @@ void session_add_scope(const struct session *session, struct source_memo *memo)
             memo_add_scope(memo, kind == RECORD_USER ? "--base" : "--group-base",
                            dn_fold(session->bases[kind].at[i].name, &folded));
         const char *given = session->settings->filter[kind];
-        if (given != NULL && given[strspn(given, " ")] != '\0')
+        if (given != nullptr && given[strspn(given, " ")] != '\0')
             memo_add_scope(memo, session_filter_option(kind),
                            session->filter[kind] + strlen("(&") +
                                strlen(session->dialect.classes[kind]));
@@ -550,7 +552,7 @@ const struct dn_index *session_roots(struct session *session)
         const struct dn_index *given = &session->settings->bases[kind];
         for (size_t i = 0; i < given->count; i++) {
             for (const char *dn = given->at[i].name; *dn != '\0'; dn = dn_parent(dn)) {
-                enum session_outcome outcome = session_test(session, dn, NULL);
+                enum session_outcome outcome = session_test(session, dn, nullptr);
                 bool exists = outcome == SESSION_FOUND || outcome == SESSION_EMPTY;
                 if (!session_recover(session) && exists)
                     dn_index_add_base(&session->roots, dn);

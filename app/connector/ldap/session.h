@@ -20,8 +20,9 @@
 struct session_settings {
     const char *url, *bind_dn, *password_file, *ca;
     struct dn_index bases[2]; /* for users and for groups; groups default to the users' bases */
-    const char *name[DIALECT_ATTRIBUTES]; /* overrides the dialect's attribute names unless NULL */
-    /* The values of --user-filter and --group-filter. NULL or "" selects the default filter. */
+    const char
+        *name[DIALECT_ATTRIBUTES]; /* overrides the dialect's attribute names unless nullptr */
+    /* The values of --user-filter and --group-filter. nullptr or "" selects the default filter. */
     const char *filter[2];
     uint32_t timeout_s;
 };
@@ -52,7 +53,8 @@ struct session_search {
     uint32_t attributes;
     bool partial; /* If set, an entry with a hidden required attribute is visited without error. */
     unsigned long first_member;
-    /* Called for each entry, unless NULL. It may make further requests, except subtree searches. */
+    /* Called for each entry, unless nullptr. It may make further requests, except subtree searches.
+     */
     void (*visit)(void *context, const struct dialect_entry *entry);
     void *context;
 };
@@ -85,7 +87,7 @@ bool session_search_all(struct session *session, const struct dn_index *bases,
                         struct session_search search);
 /* Returns false if neither this entry nor any below it seems to exist. */
 bool session_has_base(struct session *session, const char *dn);
-/* Tests whether the entry at `dn` matches the filter. A NULL filter tests whether it exists. */
+/* Tests whether the entry at `dn` matches the filter. A nullptr filter tests whether it exists. */
 enum session_outcome session_test(struct session *session, const char *dn, const char *filter);
 /* Returns true if the entry has the value. If access is denied, the session fails. */
 bool session_compare(struct session *session, const char *dn, enum dialect_attribute attribute,

@@ -94,7 +94,7 @@ static Sockbuf_IO tls_layer = {.sbi_setup = layer_setup,
 
 LDAPMessage *tunnel_receive(struct tunnel *tunnel, int request)
 {
-    LDAPMessage *message = NULL;
+    LDAPMessage *message = nullptr;
     struct timeval limit = {.tv_sec = (left_ms(tunnel) + 999) / 1000};
     if (limit.tv_sec > 0)
         (void)ldap_result(tunnel->ldap, request, LDAP_MSG_ONE, &limit, &message);
@@ -108,24 +108,24 @@ int tunnel_explain(struct tunnel *tunnel, int code, const char *what, struct err
                          tunnel->timeout_s);
     if (code == LDAP_SERVER_DOWN)
         return error_set(ret_error, "%s: the connection was lost.", what);
-    char *detail = NULL;
+    char *detail = nullptr;
     (void)ldap_get_option(tunnel->ldap, LDAP_OPT_DIAGNOSTIC_MESSAGE, &detail);
     error_set(ret_error, "%s: %s (%d)%s%.300s.", what, ldap_err2string(code), code,
-              detail != NULL && *detail != '\0' ? ", " : "", detail != NULL ? detail : "");
+              detail != nullptr && *detail != '\0' ? ", " : "", detail != nullptr ? detail : "");
     ldap_memfree(detail);
     return -EIO;
 }
 
 const char *tunnel_url_fault(const char *url)
 {
-    LDAPURLDesc *parts = NULL;
+    LDAPURLDesc *parts = nullptr;
     bool good =
-        strpbrk(url, " ,@?") == NULL && ldap_url_parse(url, &parts) == 0 &&
+        strpbrk(url, " ,@?") == nullptr && ldap_url_parse(url, &parts) == 0 &&
         (strcmp(parts->lud_scheme, "ldaps") == 0 || strcmp(parts->lud_scheme, "ldap") == 0) &&
-        parts->lud_host != NULL && parts->lud_port > 0 && parts->lud_port <= UINT16_MAX &&
-        (parts->lud_dn == NULL || *parts->lud_dn == '\0');
+        parts->lud_host != nullptr && parts->lud_port > 0 && parts->lud_port <= UINT16_MAX &&
+        (parts->lud_dn == nullptr || *parts->lud_dn == '\0');
     ldap_free_urldesc(parts);
-    return good ? NULL : "expected one server, as ldaps://HOST[:PORT] or ldap://HOST[:PORT]";
+    return good ? nullptr : "expected one server, as ldaps://HOST[:PORT] or ldap://HOST[:PORT]";
 }
 
 /* Returns a connected socket that does not block, or -errno. */
@@ -156,7 +156,7 @@ static int dial(struct tunnel *tunnel, const LDAPURLDesc *url, struct error_text
     if (error != 0)
         return error_set(ret_error, "The host name %s in --url cannot be resolved: %s.",
                          url->lud_host, gai_strerror(error));
-    for (const struct addrinfo *at = found; at != NULL && fd < 0; at = at->ai_next)
+    for (const struct addrinfo *at = found; at != nullptr && fd < 0; at = at->ai_next)
         fd = connect_to(tunnel, at);
     freeaddrinfo(found);
     if (fd < 0)
@@ -165,7 +165,7 @@ static int dial(struct tunnel *tunnel, const LDAPURLDesc *url, struct error_text
                          "--url and the firewall.",
                          url->lud_host, port, strerror(-fd));
     if (SSL_set_fd(tunnel->tls, fd) != 1 ||
-        ldap_init_fd(fd, LDAP_PROTO_TCP, NULL, &tunnel->ldap) != LDAP_SUCCESS) {
+        ldap_init_fd(fd, LDAP_PROTO_TCP, nullptr, &tunnel->ldap) != LDAP_SUCCESS) {
         close(fd);
         return error_set(ret_error, "The connector is out of memory.");
     }
@@ -174,13 +174,14 @@ static int dial(struct tunnel *tunnel, const LDAPURLDesc *url, struct error_text
 
 static int trust(SSL_CTX *context, const char *ca, struct error_text *ret_error)
 {
-    if (ca == NULL) {
+    if (ca == nullptr) {
         (void)SSL_CTX_set_default_verify_paths(context);
         return 0;
     }
     BIO *pem = BIO_new(BIO_s_mem());
     int result = credentials_certificates("--ca", ca, pem, ret_error);
-    for (X509 *one; (one = PEM_read_bio_X509(pem, NULL, NULL, NULL)) != NULL; X509_free(one))
+    for (X509 *one; (one = PEM_read_bio_X509(pem, nullptr, nullptr, nullptr)) != nullptr;
+         X509_free(one))
         (void)X509_STORE_add_cert(SSL_CTX_get_cert_store(context), one);
     BIO_free(pem);
     return result;
@@ -192,9 +193,9 @@ static int prepare_tls(struct tunnel *tunnel, char *host, const char *ca,
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     SSL *tls = tunnel->tls = SSL_new(context);
     SSL_CTX_free(context);
-    if (tls == NULL)
+    if (tls == nullptr)
         return error_set(ret_error, "The connector is out of memory.");
-    SSL_set_verify(tls, SSL_VERIFY_PEER, NULL);
+    SSL_set_verify(tls, SSL_VERIFY_PEER, nullptr);
     SSL_set_read_ahead(tls, 1);
     (void)SSL_set_min_proto_version(tls, TLS1_2_VERSION);
     /* Trust a configured certificate even if it is not a root CA. */
@@ -213,7 +214,7 @@ static int explain_certificate(SSL *tls, const char *host, struct error_text *re
     X509 *leaf = sk_X509_value(SSL_get_peer_cert_chain(tls), 0);
     BIO *out = BIO_new(BIO_s_mem());
     char names[300] = "";
-    if (leaf != NULL && out != NULL) {
+    if (leaf != nullptr && out != nullptr) {
         int alternatives = X509_get_ext_by_NID(leaf, NID_subject_alt_name, -1);
         if (misnamed && alternatives >= 0)
             (void)X509V3_EXT_print(out, X509_get_ext(leaf, alternatives), 0, 0);
@@ -241,7 +242,7 @@ static int explain_certificate(SSL *tls, const char *host, struct error_text *re
 static int secure(struct tunnel *tunnel, const LDAPURLDesc *url, struct error_text *ret_error)
 {
     LDAP *ldap = tunnel_begin(tunnel);
-    Sockbuf *buffer = NULL;
+    Sockbuf *buffer = nullptr;
     struct timeval limit = {.tv_sec = tunnel->timeout_s};
     if (ldap_set_option(ldap, LDAP_OPT_PROTOCOL_VERSION, &(int){LDAP_VERSION3}) != 0 ||
         ldap_set_option(ldap, LDAP_OPT_REFERRALS, LDAP_OPT_OFF) != 0 ||
@@ -251,7 +252,8 @@ static int secure(struct tunnel *tunnel, const LDAPURLDesc *url, struct error_te
     (void)ber_sockbuf_ctrl(buffer, LBER_SB_OPT_SET_MAX_INCOMING, &(ber_len_t){MESSAGE_BYTES_MAX});
     int result = LDAP_SUCCESS;
     if (strcmp(url->lud_scheme, "ldap") == 0)
-        result = ldap_extended_operation_s(ldap, LDAP_EXOP_START_TLS, NULL, NULL, NULL, NULL, NULL);
+        result = ldap_extended_operation_s(ldap, LDAP_EXOP_START_TLS, nullptr, nullptr, nullptr,
+                                           nullptr, nullptr);
     if (result != LDAP_SUCCESS)
         return tunnel_explain(tunnel, result,
                               "The password is sent only over TLS. Give the LDAP "
@@ -272,7 +274,7 @@ static int secure(struct tunnel *tunnel, const LDAPURLDesc *url, struct error_te
     return error_set(ret_error,
                      "TLS with the LDAP server failed: %s. It needs a certificate and "
                      "TLS 1.2 or later. The usual port is 636 for ldaps://, and 389 for ldap://.",
-                     reason != NULL ? reason : "it closed the connection");
+                     reason != nullptr ? reason : "it closed the connection");
 }
 
 int tunnel_open(struct tunnel *tunnel, const char *url, const char *ca,
@@ -290,8 +292,8 @@ int tunnel_open(struct tunnel *tunnel, const char *url, const char *ca,
 void tunnel_close(struct tunnel *tunnel)
 {
     tunnel->deadline_ms = 0;
-    if (tunnel->ldap != NULL)
-        (void)ldap_unbind_ext(tunnel->ldap, NULL, NULL);
+    if (tunnel->ldap != nullptr)
+        (void)ldap_unbind_ext(tunnel->ldap, nullptr, nullptr);
     SSL_free(tunnel->tls);
     ERR_clear_error();
     *tunnel = (struct tunnel){.timeout_s = tunnel->timeout_s};

@@ -21,10 +21,10 @@ struct tunnel {
     uint64_t deadline_ms;
 };
 
-/* Returns why the URL cannot be used, or NULL. */
+/* Returns why the URL cannot be used, or nullptr. */
 const char *tunnel_url_fault(const char *url);
 /*
- * Connects over TLS, using StartTLS for an ldap:// URL. If `ca` is NULL, the system's CA
+ * Connects over TLS, using StartTLS for an ldap:// URL. If `ca` is nullptr, the system's CA
  * certificates are trusted. Call tunnel_close even after a failure.
  */
 [[nodiscard]] int tunnel_open(struct tunnel *tunnel, const char *url, const char *ca,
@@ -33,7 +33,8 @@ void tunnel_close(struct tunnel *tunnel);
 
 /* Sets the deadline for the next request, and returns the handle for it. */
 LDAP *tunnel_begin(struct tunnel *tunnel);
-/* Returns the next message of that request, or NULL if it is late or the connection has failed. */
+/* Returns the next message of that request, or nullptr if it is late or the connection has failed.
+ */
 LDAPMessage *tunnel_receive(struct tunnel *tunnel, int request);
 /* Sets the error to `what`, followed by the meaning of a result code. Returns -EIO. */
 int tunnel_explain(struct tunnel *tunnel, int code, const char *what, struct error_text *ret_error);

@@ -41,7 +41,7 @@ int journal_open(const char *path, struct journal *ret_journal)
         journal.cluster[0] = get_hex(&in, 16);
         journal.cluster[1] = get_hex(&in, 16);
         JOURNAL_NUMBERS(GET)
-        if (memmem(at, (size_t)got, " users=", strlen(" users=")) != NULL) {
+        if (memmem(at, (size_t)got, " users=", strlen(" users=")) != nullptr) {
             JOURNAL_LATER_NUMBERS(GET)
         }
         json_get_literal(&in, " ");

@@ -25,7 +25,7 @@
 static bool settle(struct linker *linker, uint64_t left)
 {
     struct users_answer answer;
-    while (linker->patches > left && linker->why == NULL) {
+    while (linker->patches > left && linker->why == nullptr) {
         if (!pipeline_take(linker->pipeline, &answer)) {
             if (pipeline_turn(linker->pipeline) != 0)
                 linker->why = pipeline_failure(linker->pipeline);
@@ -37,7 +37,7 @@ static bool settle(struct linker *linker, uint64_t left)
         else if (answer.kind != USERS_SCIM_DONE && answer.kind != USERS_NOT_FOUND)
             linker->why = "the directory refuses them";
     }
-    return linker->why == NULL;
+    return linker->why == nullptr;
 }
 
 static struct request_id next_id(struct linker *linker)
@@ -55,7 +55,7 @@ static void send_patch(struct linker *linker, uint64_t ref, struct bytes change,
         .scope = linker->scope,
         .kind = USERS_SCIM,
         .scim = {SCIM_PATCH, (uint8_t)ref_type(ref), ref_id(ref), change, members}};
-    if (linker->pipeline == NULL || !settle(linker, PATCHES_MAX - 1))
+    if (linker->pipeline == nullptr || !settle(linker, PATCHES_MAX - 1))
         return;
     struct request_id id = next_id(linker);
     pipeline_add(linker->pipeline, &id, &command);
@@ -101,7 +101,7 @@ static bool may_be_missing(const struct managers *managers, const struct relink_
 static bool is_lost_in_tie(const struct linker *linker, enum manager_use use,
                            struct relink_target target, uint64_t number)
 {
-    bool has_new_id = linker->pipeline != NULL && target.ref != NULL && *target.ref != number;
+    bool has_new_id = linker->pipeline != nullptr && target.ref != nullptr && *target.ref != number;
     return use == MANAGER_DROPPED || (use == MANAGER_IF_SAME && has_new_id);
 }
 
@@ -135,7 +135,7 @@ static void send_manager(struct linker *linker, struct row_links *links,
     linker->tied_managers += is_tied;
     *links->lost += is_tied;
     /* The directory would take such an id for an external ID. A dry run knows no new ids. */
-    if (is_found && linker->pipeline != NULL && managers_is_external_id(managers, *target.ref)) {
+    if (is_found && linker->pipeline != nullptr && managers_is_external_id(managers, *target.ref)) {
         is_found = !managers->is_doubtful || *target.ref == number;
         linker->misleading_managers++;
         linker->dropped_managers += !is_found;
@@ -152,7 +152,7 @@ void linker_add(struct linker *linker, const struct relink_file *file, const cha
     struct line line;
     struct user_texts texts;
     lines_rewind(file->lines);
-    while (linker->why == NULL && lines_next(file->lines, &line, &texts)) {
+    while (linker->why == nullptr && lines_next(file->lines, &line, &texts)) {
         struct row_links links = {linker->relink, &file->refs[line.row], file->done, .lost = lost};
         if (*links.ref == 0)
             continue;
@@ -183,7 +183,7 @@ static int find_named(void *memberships, struct reader *in)
         return -EBADMSG;
     struct bytes name = document_member(item.resource.document, "displayName");
     struct named_group *group = memberships_find_group(memberships, document_text(name, &texts));
-    if (group != NULL) {
+    if (group != nullptr) {
         group->is_shared |= group->ref != 0;
         group->ref = item.resource.ref;
     }
@@ -197,7 +197,7 @@ static void create_named(struct linker *linker, struct named_group *group)
     struct writer out = writer_of(store, sizeof(store));
     struct users_answer answer;
     struct request_id id = next_id(linker);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_string(&out, "displayName", group->name);
     if (group->external_id.len > 0)
         json_add_string(&out, "externalId", group->external_id);
@@ -224,17 +224,17 @@ static void settle_named(struct linker *linker)
     if (result == 0)
         result = caller_resources(&caller, linker->scope, 1u << ITEM_GROUP, false, find_named,
                                   &linker->memberships);
-    if (result != 0 && linker->pipeline != NULL)
+    if (result != 0 && linker->pipeline != nullptr)
         linker->why = caller_text(&caller, result);
     for (struct named_group *group = linker->memberships.first;
-         group != NULL && linker->why == NULL; group = group->next) {
+         group != nullptr && linker->why == nullptr; group = group->next) {
         if (group->is_shared) {
             group->ref = 0;
             *group->lost += group->members;
             log_event("import_links_dropped",
                       "links=%" PRIu64 " text=\"different groups are called `%.*s`\"",
                       group->members, (int)group->name.len, (const char *)group->name.at);
-        } else if (group->ref == 0 && linker->pipeline != NULL) {
+        } else if (group->ref == 0 && linker->pipeline != nullptr) {
             create_named(linker, group);
         }
     }
@@ -282,10 +282,10 @@ bool linker_finish(struct linker *linker)
                   linker->misleading_managers, linker->dropped_managers);
     if (all->no_memory)
         linker->why = strerror(ENOMEM);
-    if (settle(linker, 0) && all->first != NULL)
+    if (settle(linker, 0) && all->first != nullptr)
         settle_named(linker);
     memberships_sort(all);
-    for (size_t i = 0; i < all->count && linker->why == NULL;)
+    for (size_t i = 0; i < all->count && linker->why == nullptr;)
         i = send_members(linker, i);
     memberships_done(all);
     return settle(linker, 0);

@@ -6,7 +6,7 @@
 #include "app/ctl/import/pipeline.h"
 
 struct linker {
-    struct pipeline *pipeline; /* NULL in a dry run */
+    struct pipeline *pipeline; /* nullptr in a dry run */
     const char *socket;
     struct scope scope;
     const struct relink *relink;

@@ -31,7 +31,7 @@ static bool add(struct manager_numbers *set, uint64_t number)
     if (set->count == set->capacity) {
         size_t capacity = set->capacity > 0 ? 2 * set->capacity : 1024;
         uint64_t *at = reallocarray(set->at, capacity, sizeof(*at));
-        if (at == NULL)
+        if (at == nullptr)
             return false;
         set->at = at;
         set->capacity = capacity;
@@ -54,7 +54,8 @@ static void sort(struct manager_numbers *set)
 
 static bool contains(const struct manager_numbers *set, uint64_t number)
 {
-    return set->count > 0 && bsearch(&number, set->at, set->count, sizeof(number), compare) != NULL;
+    return set->count > 0 &&
+           bsearch(&number, set->at, set->count, sizeof(number), compare) != nullptr;
 }
 
 /* --- collecting ------------------------------------------------------------------------------- */
@@ -187,7 +188,7 @@ static enum manager_reading reading_of(struct manager_counts matches)
 
 static void report_reading(const struct managers *managers, size_t ids, size_t external)
 {
-    const char *text = NULL;
+    const char *text = nullptr;
     if (managers->is_doubtful)
         text = "the managers' numbers match both ids and external IDs, and are taken for ids";
     else if (!managers->has_unstated || managers->reading == READING_TIE)
@@ -197,7 +198,7 @@ static void report_reading(const struct managers *managers, size_t ids, size_t e
                "IDs";
     else if (ids + external == 0 && managers->external_ids.count > 0)
         text = "the managers' numbers match no external ID, and are taken for ids";
-    if (text != NULL)
+    if (text != nullptr)
         log_event("import_unclear_managers",
                   "ids=%zu external_ids=%zu text=\"%s. To decide, import with --manager-by id or "
                   "--manager-by externalId\"",

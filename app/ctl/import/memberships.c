@@ -20,8 +20,8 @@ static void add(struct memberships *all, const uint64_t *group, uint64_t member)
 {
     if (all->count == all->capacity) {
         struct group_member *more = reallocarray(all->at, 2 * all->count + 64, sizeof(*more));
-        all->no_memory |= more == NULL;
-        if (more == NULL)
+        all->no_memory |= more == nullptr;
+        if (more == nullptr)
             return;
         all->at = more;
         all->capacity = 2 * all->count + 64;
@@ -62,26 +62,26 @@ struct named_group *memberships_find_group(const struct memberships *all, struct
 {
     struct named_group key = {.hash = hash_of(name)};
     struct named_group **found = tfind(&key, &all->by_name, compare_groups);
-    return found != NULL ? *found : NULL;
+    return found != nullptr ? *found : nullptr;
 }
 
 static struct named_group *add_group(struct memberships *all, struct bytes name,
                                      struct bytes external_id, uint64_t *lost)
 {
     struct named_group *group = malloc(sizeof(*group) + name.len + external_id.len);
-    if (group == NULL)
-        return NULL;
+    if (group == nullptr)
+        return nullptr;
     *group = (struct named_group){.hash = hash_of(name), .name = bytes_of(group + 1, name.len)};
     group->lost = lost;
     struct writer texts = writer_of((uint8_t *)(group + 1), name.len + external_id.len);
     put_raw(&texts, name);
     put_raw(&texts, external_id);
     group->external_id = bytes_from(writer_bytes(&texts), name.len);
-    if (tsearch(group, &all->by_name, compare_groups) == NULL) {
+    if (tsearch(group, &all->by_name, compare_groups) == nullptr) {
         free(group);
-        return NULL;
+        return nullptr;
     }
-    *(all->last != NULL ? &all->last->next : &all->first) = group;
+    *(all->last != nullptr ? &all->last->next : &all->first) = group;
     return all->last = group;
 }
 
@@ -93,7 +93,7 @@ static void join(struct memberships *all, struct row_links *links, struct bytes 
                  struct bytes name, struct bytes external_id)
 {
     struct relink_target target = relink_find(links->relink, ITEM_GROUP, id);
-    if (target.ref != NULL || hash_of(name) == 0 || external_id.len > NAME_BYTES_MAX) {
+    if (target.ref != nullptr || hash_of(name) == 0 || external_id.len > NAME_BYTES_MAX) {
         if (memberships_accept(links, target, id))
             add(all, target.ref, *links->ref);
         return;
@@ -101,9 +101,9 @@ static void join(struct memberships *all, struct row_links *links, struct bytes 
     if (links->done)
         return;
     struct named_group *group = memberships_find_group(all, name);
-    group = group != NULL ? group : add_group(all, name, external_id, links->lost);
-    all->no_memory |= group == NULL;
-    if (group == NULL)
+    group = group != nullptr ? group : add_group(all, name, external_id, links->lost);
+    all->no_memory |= group == nullptr;
+    if (group == nullptr)
         return;
     uint64_t origin = bytes_equal(id, name) ? 0 : hash_of(id);
     group->is_shared |= origin != 0 && group->origin != 0 && origin != group->origin;
@@ -237,7 +237,7 @@ static void join_cell(struct memberships *all, struct row_links *links, const st
     bool has_commas = !cell->column->holds_lists && !begins(text, 0, "cn=");
     const char *separators = has_commas ? "," : LINES_GROUP_SEPARATORS;
     for (size_t begin = 0, end = 0; text.len > 0 && end <= text.len; end++) {
-        if (end < text.len && strchr(separators, text.at[end]) == NULL)
+        if (end < text.len && strchr(separators, text.at[end]) == nullptr)
             continue;
         join_text(all, links, bytes_of(text.at + begin, end - begin));
         begin = end + 1;

@@ -51,7 +51,7 @@ struct row_links {
 bool memberships_accept(struct row_links *links, struct relink_target target, struct bytes id);
 void memberships_add_row(struct memberships *all, struct row_links *links,
                          const struct import_row *row);
-/* Returns the group of this name, or NULL if no row has named it. */
+/* Returns the group of this name, or nullptr if no row has named it. */
 struct named_group *memberships_find_group(const struct memberships *all, struct bytes name);
 /* Sorts the memberships by group and member. First set each named_group.ref, the sort key. */
 void memberships_sort(struct memberships *all);

@@ -18,7 +18,7 @@
 
 struct pipeline;
 
-/* Connects with the first turn. `path` is borrowed. NULL: no memory. */
+/* Connects with the first turn. `path` is borrowed. nullptr: no memory. */
 struct pipeline *pipeline_new(const char *path);
 void pipeline_free(struct pipeline *pipeline);
 
@@ -29,7 +29,7 @@ void pipeline_add(struct pipeline *pipeline, const struct request_id *id,
 
 /* Sends and receives what can be; waits until something can. -ETIMEDOUT: given up. */
 [[nodiscard]] int pipeline_turn(struct pipeline *pipeline);
-/* Why nothing goes on at the moment, for people; NULL: it does. */
+/* Why nothing goes on at the moment, for people; nullptr: it does. */
 const char *pipeline_trouble(const struct pipeline *pipeline);
 /* Returns the reason for which a turn has given up. */
 const char *pipeline_failure(const struct pipeline *pipeline);

@@ -37,7 +37,7 @@ static void add_element(struct writer *out, struct bytes value, const char *type
 {
     if (value.len == 0)
         return;
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     json_add_string(out, "value", value);
     json_add_string(out, "type", bytes_of_text(type));
     if (primary)
@@ -87,7 +87,7 @@ struct profile profile_of(const struct import_row *row, struct user_texts texts,
     struct profile profile = {0};
     for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++)
         profile.inactive |= status_read_for_import(cell->column, cell->text) == STATUS_DISABLED;
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     if (!add_attributes(out, row->fields.at) && !profile.inactive && !is_derived(row, texts))
         return profile;
     if (!is_derived(row, texts))

@@ -206,7 +206,7 @@ static void put_object(FILE *file, const struct line *line)
             raw.len--;
     }
     struct reader in = reader_of(raw);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_u64(&out, "line", line->number);
     json_add_string(&out, "reason", bytes_of_text(line->why));
     if (json_check(raw, &error) == 0 && json_open_object(&in))

@@ -30,7 +30,7 @@ struct old_id {
     uint64_t content; /* a hash of the row, to check whether rows with one id are identical */
     uint64_t order;
     uint64_t row;
-    const struct relink_file *file; /* the row's file, or NULL if different rows have this id */
+    const struct relink_file *file; /* the row's file, or nullptr if different rows have this id */
 };
 
 static enum item_type type_of(const struct import_row *row)
@@ -46,7 +46,7 @@ static struct old_id key_of(enum item_type type, struct bytes id)
 
 static int compare_hashes(const void *a, const void *b)
 {
-    return memcmp(a, b, sizeof(((struct old_id *)NULL)->hash));
+    return memcmp(a, b, sizeof(((struct old_id *)nullptr)->hash));
 }
 
 static int compare_ids(const void *left, const void *right)
@@ -100,7 +100,7 @@ static bool note_external_ids(struct relink *relink, struct lines *lines)
 {
     struct line line;
     struct user_texts texts;
-    if (columns_find(&lines->columns, COLUMN_EXTERNAL_ID) == NULL)
+    if (columns_find(&lines->columns, COLUMN_EXTERNAL_ID) == nullptr)
         return true;
     while (lines_next(lines, &line, &texts)) {
         if (!managers_add_row(&relink->managers, &lines->row, (struct bytes){0}))
@@ -117,13 +117,13 @@ bool relink_add(struct relink *relink, struct relink_file *file)
     struct line line;
     struct user_texts texts;
     relink->has_users |= lines->rows > lines->entities;
-    if (lines->entities == 0 && columns_find(&lines->columns, COLUMN_ID) == NULL &&
-        columns_find(&lines->columns, COLUMN_GROUPS) == NULL)
+    if (lines->entities == 0 && columns_find(&lines->columns, COLUMN_ID) == nullptr &&
+        columns_find(&lines->columns, COLUMN_GROUPS) == nullptr)
         return note_external_ids(relink, lines);
     file->refs = calloc(lines->rows + 1, sizeof(*file->refs));
     struct old_id *ids = reallocarray(relink->ids, relink->count + lines->rows + 1, sizeof(*ids));
-    relink->ids = ids != NULL ? ids : relink->ids;
-    if (file->refs == NULL || ids == NULL)
+    relink->ids = ids != nullptr ? ids : relink->ids;
+    if (file->refs == nullptr || ids == nullptr)
         return false;
     while (lines_next(lines, &line, &texts)) {
         uint8_t store[RELINK_ID_BYTES];
@@ -168,7 +168,7 @@ void relink_sort(struct relink *relink)
         if (kept == 0 || compare_hashes(&ids[kept - 1], &ids[i]) != 0)
             ids[kept++] = ids[i];
         else if (ids[kept - 1].content != ids[i].content)
-            ids[kept - 1].file = NULL;
+            ids[kept - 1].file = nullptr;
     }
     relink->count = kept;
 }
@@ -184,7 +184,7 @@ void relink_done(struct relink *relink)
 static const struct old_id *find(const struct relink *relink, enum item_type type, struct bytes id)
 {
     if (relink->count == 0 || id.len == 0)
-        return NULL;
+        return nullptr;
     struct old_id key = key_of(type, id);
     return bsearch(&key, relink->ids, relink->count, sizeof(key), compare_hashes);
 }
@@ -192,7 +192,7 @@ static const struct old_id *find(const struct relink *relink, enum item_type typ
 struct relink_target relink_find(const struct relink *relink, enum item_type type, struct bytes id)
 {
     const struct old_id *old = find(relink, type, id);
-    if (old == NULL || old->file == NULL)
+    if (old == nullptr || old->file == nullptr)
         return (struct relink_target){.is_lost = true};
     const uint64_t *ref = &old->file->refs[old->row];
     return (struct relink_target){ref, *ref == 0 && old->row < old->file->settled, old->file->done};
@@ -205,7 +205,7 @@ uint64_t relink_keepable(const struct relink *relink, const struct import_row *r
     struct bytes id = relink_old_id(row, &text);
     uint64_t ref = id.len > 0 ? ref_read(id) : 0;
     bool fits = ref != 0 && ref_type(ref) == type_of(row) && ref_id(ref) <= USERS_KEPT_ID_MAX;
-    return fits && relink_find(relink, type_of(row), id).ref != NULL ? ref : 0;
+    return fits && relink_find(relink, type_of(row), id).ref != nullptr ? ref : 0;
 }
 
 /* Returns true if the element's `type` equals `type`, or its `$ref` contains `endpoint`. */
@@ -215,7 +215,7 @@ static bool says(struct bytes element, const char *type, const char *endpoint)
     struct writer text = writer_of((uint8_t *)url, sizeof(url) - 1);
     (void)entity_text(entity_member(element, "$ref"), &text);
     return attribute_name_is(entity_member(element, "type"), type) ||
-           strcasestr(url, endpoint) != NULL;
+           strcasestr(url, endpoint) != nullptr;
 }
 
 struct relink_target relink_member(const struct relink *relink, struct bytes element)
@@ -223,8 +223,9 @@ struct relink_target relink_member(const struct relink *relink, struct bytes ele
     uint8_t store[RELINK_ID_BYTES];
     struct writer text = writer_of(store, sizeof(store));
     struct bytes id = entity_text(entity_link(element), &text);
-    bool is_group = says(element, "\"Group\"", "Groups/") ||
-                    (find(relink, ITEM_USER, id) == NULL && !says(element, "\"User\"", "Users/"));
+    bool is_group =
+        says(element, "\"Group\"", "Groups/") ||
+        (find(relink, ITEM_USER, id) == nullptr && !says(element, "\"User\"", "Users/"));
     return relink_find(relink, is_group ? ITEM_GROUP : ITEM_USER, id);
 }
 
@@ -249,7 +250,7 @@ struct bytes relink_manager(const struct relink *relink, const struct import_row
     struct writer text = writer_of(store, sizeof(store));
     struct bytes manager = managers_object(document);
     struct bytes id = entity_text(entity_member(manager, "value"), &text);
-    bool is_id = id.len > 0 && (find(relink, ITEM_USER, id) != NULL || ref_read(id) != 0);
+    bool is_id = id.len > 0 && (find(relink, ITEM_USER, id) != nullptr || ref_read(id) != 0);
     bool is_kept = !is_id || managers_use(&relink->managers, row, id) == MANAGER_KEPT;
     if (is_kept)
         return (struct bytes){0};

@@ -15,7 +15,8 @@
 
 struct relink_file {
     struct lines *lines;
-    /* Each row's id in the directory, or 0. The array is NULL if the file has no ids or groups. */
+    /* Each row's id in the directory, or 0. The array is nullptr if the file has no ids or groups.
+     */
     uint64_t *refs;
     uint64_t settled; /* This many entries at the start of `refs` are final. */
     bool done;        /* An earlier run has imported the whole file. */
@@ -52,7 +53,7 @@ struct bytes relink_old_id(const struct import_row *row, struct writer *store);
  */
 uint64_t relink_keepable(const struct relink *relink, const struct import_row *row);
 
-/* The row that an id names. `ref` is NULL if there is no such row, or more than one. */
+/* The row that an id names. `ref` is nullptr if there is no such row, or more than one. */
 struct relink_target {
     const uint64_t *ref;
     bool is_lost; /* There is no such row, or it is known to be refused. */

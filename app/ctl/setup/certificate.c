@@ -43,15 +43,15 @@ static bool take_text(BIO *text, struct pem *ret_pem)
     return BIO_read_ex(text, ret_pem->at, sizeof(ret_pem->at), &ret_pem->len) == 1 && BIO_eof(text);
 }
 
-/* Certificate `i`; NULL: there are fewer. */
+/* Certificate `i`; nullptr: there are fewer. */
 static X509 *read_certificate(struct bytes pem, uint32_t i)
 {
     BIO *text = BIO_new_mem_buf(pem.at, (int)pem.len);
-    X509 *certificate = NULL;
-    for (uint32_t at = 0; text != NULL && at <= i; at++) {
+    X509 *certificate = nullptr;
+    for (uint32_t at = 0; text != nullptr && at <= i; at++) {
         X509_free(certificate);
-        certificate = PEM_read_bio_X509(text, NULL, NULL, NULL);
-        if (certificate == NULL)
+        certificate = PEM_read_bio_X509(text, nullptr, nullptr, nullptr);
+        if (certificate == nullptr)
             break;
     }
     BIO_free(text);
@@ -63,10 +63,10 @@ static int read_pair(struct bytes certificates, struct bytes key, struct made *m
 {
     BIO *text = BIO_new_mem_buf(key.at, (int)key.len);
     made->certificate = read_certificate(certificates, 0);
-    if (text != NULL)
-        made->key = PEM_read_bio_PrivateKey(text, NULL, NULL, (char *)(uintptr_t)"");
+    if (text != nullptr)
+        made->key = PEM_read_bio_PrivateKey(text, nullptr, nullptr, (char *)(uintptr_t)"");
     BIO_free(text);
-    if (made->certificate == NULL || made->key == NULL)
+    if (made->certificate == nullptr || made->key == nullptr)
         return -EBADMSG;
     return X509_check_private_key(made->certificate, made->key) == 1 ? 0 : -EKEYREJECTED;
 }
@@ -82,9 +82,9 @@ int certificate_judge(struct bytes certificates, struct bytes key)
 static bool set_serial(X509 *certificate)
 {
     BIGNUM *number = BN_new();
-    bool set = number != NULL &&
+    bool set = number != nullptr &&
                BN_rand(number, SERIAL_BITS, BN_RAND_TOP_ANY, BN_RAND_BOTTOM_ANY) == 1 &&
-               BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != NULL;
+               BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != nullptr;
     BN_free(number);
     return set;
 }
@@ -102,12 +102,12 @@ static bool add_extensions(X509 *certificate, X509 *issuer, const struct extensi
                            size_t count)
 {
     X509V3_CTX context;
-    X509V3_set_ctx(&context, issuer, certificate, NULL, NULL, 0);
+    X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
     X509V3_set_ctx_nodb(&context);
     for (size_t i = 0; i < count; i++) {
         X509_EXTENSION *extension =
-            X509V3_EXT_conf_nid(NULL, &context, extensions[i].nid, extensions[i].value);
-        bool added = extension != NULL && X509_add_ext(certificate, extension, -1) == 1;
+            X509V3_EXT_conf_nid(nullptr, &context, extensions[i].nid, extensions[i].value);
+        bool added = extension != nullptr && X509_add_ext(certificate, extension, -1) == 1;
         X509_EXTENSION_free(extension);
         if (!added)
             return false;
@@ -120,11 +120,11 @@ static bool begin(struct made *made, const char *cluster, const char *who, uint3
 {
     X509 *certificate = X509_new();
     *made = (struct made){certificate, EVP_EC_gen("P-256")};
-    return made->key != NULL && certificate != NULL &&
+    return made->key != nullptr && certificate != nullptr &&
            X509_set_version(certificate, X509_VERSION_3) == 1 && set_serial(certificate) &&
            set_subject(certificate, cluster, who) && X509_set_pubkey(certificate, made->key) == 1 &&
-           X509_gmtime_adj(X509_getm_notBefore(certificate), -EARLIER_S) != NULL &&
-           X509_time_adj_ex(X509_getm_notAfter(certificate), (int)days, 0, NULL) != NULL;
+           X509_gmtime_adj(X509_getm_notBefore(certificate), -EARLIER_S) != nullptr &&
+           X509_time_adj_ex(X509_getm_notAfter(certificate), (int)days, 0, nullptr) != nullptr;
 }
 
 /* Signs the certificate, and writes it, followed by `more`, and its key. */
@@ -133,14 +133,14 @@ static int finish(struct made *made, const struct made *issuer, const struct ext
 {
     BIO *text = BIO_new(BIO_s_mem());
     bool good =
-        text != NULL &&
+        text != nullptr &&
         X509_set_issuer_name(made->certificate, X509_get_subject_name(issuer->certificate)) == 1 &&
         add_extensions(made->certificate, issuer->certificate, extensions, count) &&
         X509_sign(made->certificate, issuer->key, EVP_sha256()) != 0 &&
         PEM_write_bio_X509(text, made->certificate) == 1 &&
         (more.len == 0 || BIO_write(text, more.at, (int)more.len) > 0) &&
         take_text(text, &ret_pair->certificates) &&
-        PEM_write_bio_PrivateKey(text, made->key, NULL, NULL, 0, NULL, NULL) == 1 &&
+        PEM_write_bio_PrivateKey(text, made->key, nullptr, nullptr, 0, nullptr, nullptr) == 1 &&
         take_text(text, &ret_pair->key);
     BIO_free(text);
     return good ? 0 : -EIO;
@@ -157,7 +157,7 @@ int certificate_authority(const char *cluster, uint32_t days, struct bytes older
     [[gnu::cleanup(made_free)]] struct made made = {0};
     char who[64];
     /* With the moment, so that one that replaces another has another name. */
-    snprintf(who, sizeof(who), "authority for nodes %" PRId64, (int64_t)time(NULL));
+    snprintf(who, sizeof(who), "authority for nodes %" PRId64, (int64_t)time(nullptr));
     if (!begin(&made, cluster, who, days))
         return -EIO;
     return finish(&made, &made, extensions, ARRAY_LEN(extensions), older, ret_authority);
@@ -209,7 +209,7 @@ int certificate_node(const struct certificate_pair *authority, uint64_t node, ui
 
 static void name_of(const X509 *certificate, char ret_name[CERTIFICATE_NAME_BYTES])
 {
-    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
     bool found = false;
     for (int i = 0; i < sk_GENERAL_NAME_num(names) && !found; i++) {
         int kind;
@@ -228,7 +228,7 @@ int certificate_facts(struct bytes certificates, uint32_t i, struct certificate_
 {
     struct tm tm;
     X509 *certificate = read_certificate(certificates, i);
-    if (certificate == NULL)
+    if (certificate == nullptr)
         return i == 0 ? -EBADMSG : -ENOENT;
     name_of(certificate, ret_facts->name);
     ret_facts->is_node = X509_check_ca(certificate) == 0;
@@ -240,10 +240,11 @@ int certificate_facts(struct bytes certificates, uint32_t i, struct certificate_
 int certificate_first(struct bytes certificates, struct pem *ret_first)
 {
     X509 *first = read_certificate(certificates, 0);
-    if (first == NULL)
+    if (first == nullptr)
         return -EBADMSG;
     BIO *text = BIO_new(BIO_s_mem());
-    bool good = text != NULL && PEM_write_bio_X509(text, first) == 1 && take_text(text, ret_first);
+    bool good =
+        text != nullptr && PEM_write_bio_X509(text, first) == 1 && take_text(text, ret_first);
     BIO_free(text);
     X509_free(first);
     return good ? 0 : -EIO;

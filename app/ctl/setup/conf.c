@@ -46,7 +46,7 @@ static struct bytes trim(struct bytes text)
 static bool split(struct bytes line, struct bytes *ret_key, struct bytes *ret_value)
 {
     const uint8_t *equals = memchr(line.at, '=', line.len);
-    if (equals == NULL)
+    if (equals == nullptr)
         return false;
     size_t key_len = (size_t)(equals - line.at);
     *ret_key = trim(bytes_of(line.at, key_len));
@@ -79,10 +79,10 @@ bool conf_set(struct conf *conf, const char *key, const char *value)
 {
     char line[CONF_VALUE_MAX + 80];
     size_t at = find(conf, key), end = at != SIZE_MAX ? end_of_line(conf, at) : conf->len;
-    if (value == NULL && (at == SIZE_MAX || conf->text[at] == '#'))
+    if (value == nullptr && (at == SIZE_MAX || conf->text[at] == '#'))
         return true;
-    int len = value != NULL ? snprintf(line, sizeof(line), "%s=%s", key, value)
-                            : snprintf(line, sizeof(line), "#%s=", key);
+    int len = value != nullptr ? snprintf(line, sizeof(line), "%s=%s", key, value)
+                               : snprintf(line, sizeof(line), "#%s=", key);
     if (at == SIZE_MAX) { /* a line of its own */
         at = end;
         len = snprintf(line, sizeof(line), "%s%s=%s\n",
@@ -94,7 +94,7 @@ bool conf_set(struct conf *conf, const char *key, const char *value)
     memmove(conf->text + at + len, conf->text + end, rest);
     memcpy(conf->text + at, line, (size_t)len);
     conf->len = at + (size_t)len + rest;
-    return value != NULL || conf_set(conf, key, NULL); /* further lines that set it */
+    return value != nullptr || conf_set(conf, key, nullptr); /* further lines that set it */
 }
 
 /* systemd removes one pair of quotes around a value. */
@@ -109,9 +109,10 @@ static struct bytes unquoted(struct bytes value)
 static const char *validate_prose(struct bytes written, const char *value)
 {
     bool begins_with_quote = bytes_begin(written, "\"") || bytes_begin(written, "'");
-    if (strchr(value, '\\') != NULL || (begins_with_quote && strchr(value, written.at[0]) != NULL))
+    if (strchr(value, '\\') != nullptr ||
+        (begins_with_quote && strchr(value, written.at[0]) != nullptr))
         return "this text must not contain a backslash, or the kind of quote that it begins with";
-    return NULL;
+    return nullptr;
 }
 
 static const char *read_line(struct bytes text, struct conf_line *line)
@@ -132,9 +133,9 @@ static const char *read_line(struct bytes text, struct conf_line *line)
     snprintf(line->value, sizeof(line->value), "%.*s", (int)value.len, (const char *)value.at);
     if (strcmp(line->key, "ROLLCALL_BRAND") == 0 || strcmp(line->key, "ROLLCALL_ATTRIBUTES") == 0)
         return validate_prose(written, line->value);
-    if (strpbrk(line->value, "\"'\\") != NULL)
+    if (strpbrk(line->value, "\"'\\") != nullptr)
         return "the value must not contain quotes, backslashes or carriage returns";
-    return NULL;
+    return nullptr;
 }
 
 /* systemd passes over a line without a valid key, so invisible characters do no harm here. */
@@ -149,7 +150,7 @@ bool conf_get(const struct conf *conf, const char *key, char ret_value[CONF_VALU
     bool found = false;
     struct conf_line line = {.number = 0};
     while (conf_next(conf, &line)) {
-        if (line.fault != NULL || strcmp(line.key, key) != 0)
+        if (line.fault != nullptr || strcmp(line.key, key) != 0)
             continue;
         memcpy(ret_value, line.value, sizeof(line.value)); /* the last one counts, as for systemd */
         found = true;
@@ -166,7 +167,7 @@ bool conf_next(const struct conf *conf, struct conf_line *line)
         line->next =
             end + (bytes_begin(bytes_of(conf->text + end, conf->len - end), "\r\n") ? 2 : 1);
         line->key[0] = line->value[0] = '\0';
-        if (memchr(text.at, '\0', text.len) != NULL) {
+        if (memchr(text.at, '\0', text.len) != nullptr) {
             line->fault = "it contains a NUL, as UTF-16 does: save the file as UTF-8";
             line->next = conf->len;
             return true;

@@ -25,14 +25,15 @@ struct conf {
 void conf_init(struct conf *conf);
 /* −errno. */
 [[nodiscard]] int conf_read(struct conf *conf, const char *path);
-/* The key has this value from now on, where it stood, or at the end; NULL: none. False: no room. */
+/* The key has this value from now on, where it stood, or at the end; nullptr: none. False: no room.
+ */
 [[nodiscard]] bool conf_set(struct conf *conf, const char *key, const char *value);
 
 struct conf_line {
     unsigned number; /* 0 before the first */
     size_t next;     /* where the next line begins */
     char key[64], value[CONF_VALUE_MAX];
-    const char *fault; /* what is wrong with the line; NULL: nothing */
+    const char *fault; /* what is wrong with the line; nullptr: nothing */
 };
 /* What the key is set to; false: it is not. */
 [[nodiscard]] bool conf_get(const struct conf *conf, const char *key,

@@ -31,14 +31,14 @@ static void set_unchecked(struct setup_finding *finding, const char *why)
 }
 
 /* Returns true if a token file exists at `path` but the workers do not read it. `used_path` is the
- * file that they read, or NULL. */
+ * file that they read, or nullptr. */
 static bool is_unused(const char *path, const char *used_path)
 {
     struct stat file, used;
     if (stat(path, &file) != 0 || !S_ISREG(file.st_mode))
         return false;
-    return used_path == NULL || (stat(used_path, &used) == 0 &&
-                                 (used.st_dev != file.st_dev || used.st_ino != file.st_ino));
+    return used_path == nullptr || (stat(used_path, &used) == 0 &&
+                                    (used.st_dev != file.st_dev || used.st_ino != file.st_ino));
 }
 
 static const char *how_to_get_tokens(const struct options *app)
@@ -57,7 +57,7 @@ void exposure_check_tokens(const struct edge *edge, const struct options *app, c
 {
     char path[SETUP_PATH_BYTES], unused[SETUP_PATH_BYTES + 80] = "";
     const char *url = getenv("ROLLCALL_PUBLIC_URL");
-    bool is_public = url != NULL && url[0] != '\0';
+    bool is_public = url != nullptr && url[0] != '\0';
     bool has_unused = setup_beside(conf, "tokens", path) && is_unused(path, app->tokens);
     if (has_unused)
         snprintf(unused, sizeof(unused), "; %s is unused, because ROLLCALL_TOKENS is not set",
@@ -66,7 +66,7 @@ void exposure_check_tokens(const struct edge *edge, const struct options *app, c
     finding->state = SETUP_OK;
     if (edge->front_of[0] != '\0')
         set_unchecked(finding, "a front leaves tokens to its nodes");
-    else if (app->tokens != NULL && has_unused)
+    else if (app->tokens != nullptr && has_unused)
         set_problem(finding,
                     "Move the lines that you need to the file in use, and delete the other.",
                     "%s is unused, because ROLLCALL_TOKENS is %s", path, app->tokens);
@@ -80,7 +80,7 @@ void exposure_check_tokens(const struct edge *edge, const struct options *app, c
                     unused);
     else if (app->open_access)
         set_unchecked(finding, "ROLLCALL_OPEN_ACCESS=yes lets everybody in");
-    else if (app->tokens == NULL)
+    else if (app->tokens == nullptr)
         set_problem(finding, how_to_get_tokens(app),
                     "there is no token file, so requests without a token are refused%s", unused);
 }

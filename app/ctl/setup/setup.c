@@ -27,15 +27,15 @@ static enum ctl_exit refuse_words(const char *option, const char *why)
 
 /* --- questions, on a terminal ----------------------------------------------------------------- */
 
-/* NULL: nothing but Enter. */
+/* nullptr: nothing but Enter. */
 static const char *ask(const char *question, char answer[CONF_VALUE_MAX])
 {
     printf("%s\n> ", question);
     fflush(stdout);
-    if (fgets(answer, CONF_VALUE_MAX, stdin) == NULL)
+    if (fgets(answer, CONF_VALUE_MAX, stdin) == nullptr)
         answer[0] = '\0';
     answer[strcspn(answer, "\n")] = '\0';
-    return answer[0] != '\0' ? answer : NULL;
+    return answer[0] != '\0' ? answer : nullptr;
 }
 
 static void ask_all(struct ctl_arguments *a, bool is_first)
@@ -44,7 +44,7 @@ static void ask_all(struct ctl_arguments *a, bool is_first)
     a->join = ask("If `rollcallctl setup` on another host wrote a file for this one, enter its "
                   "path; else press Enter.",
                   typed[0]);
-    if (a->join != NULL)
+    if (a->join != nullptr)
         return;
     a->token = is_first; /* A token file may be left over, whose secrets nobody has. */
     a->hosts = ask("Enter the addresses of all hosts of the new cluster, including this one, "
@@ -53,7 +53,7 @@ static void ask_all(struct ctl_arguments *a, bool is_first)
     a->http = ask("Enter the address for clients, ADDR:PORT; Enter: port 8080 at every address of "
                   "this host.",
                   typed[2]);
-    if (a->http == NULL && a->hosts == NULL)
+    if (a->http == nullptr && a->hosts == nullptr)
         a->http = "0.0.0.0:8080";
 }
 
@@ -77,7 +77,7 @@ static enum ctl_exit take_certificate(const struct ctl_arguments *a, struct setu
     if (apart && !setup_add(files, SETUP_HTTPS, bytes_of(key.text, key.len)))
         return refuse(a->certificate, "it is too long");
     const char *why = setup_https_fault(&files->file[SETUP_HTTPS]);
-    return why == NULL ? CTL_DONE : refuse(a->certificate, why);
+    return why == nullptr ? CTL_DONE : refuse(a->certificate, why);
 }
 
 /* This port at every address, of the kind that the hosts have. */
@@ -92,13 +92,13 @@ static enum ctl_exit see_to_edge(const struct ctl_arguments *a, struct setup_fil
     struct conf *conf = &files->file[SETUP_CONF];
     char value[CONF_VALUE_MAX];
     const char *http = a->http;
-    if (http == NULL && a->hosts != NULL && !conf_get(conf, "ROLLCALL_HTTP", value))
+    if (http == nullptr && a->hosts != nullptr && !conf_get(conf, "ROLLCALL_HTTP", value))
         http = everywhere(conf, "0.0.0.0:8080", "[::]:8080");
-    if (http != NULL && !conf_set(conf, "ROLLCALL_HTTP", http))
+    if (http != nullptr && !conf_set(conf, "ROLLCALL_HTTP", http))
         return refuse_words("--http", "it is too long");
-    if ((a->certificate == NULL) != (a->key == NULL))
+    if ((a->certificate == nullptr) != (a->key == nullptr))
         return refuse_words("--certificate, --key", "give both or neither");
-    if (a->certificate == NULL)
+    if (a->certificate == nullptr)
         return CTL_DONE;
     enum ctl_exit code = take_certificate(a, files);
     if (code == CTL_DONE && !conf_get(conf, "ROLLCALL_HTTPS", value) &&
@@ -131,7 +131,7 @@ static bool add_admin(struct setup_files *files, struct issued_token *ret_token)
 {
     const struct conf *file = &files->file[SETUP_TOKENS];
     char name[32] = "admin";
-    for (unsigned n = 2; memmem(file->text, file->len, name, strlen(name)) != NULL; n++)
+    for (unsigned n = 2; memmem(file->text, file->len, name, strlen(name)) != nullptr; n++)
         snprintf(name, sizeof(name), "admin-%u", n);
     if (!issue_token(TOKEN_ADMIN, name, ret_token))
         return false;
@@ -180,7 +180,7 @@ static bool set_host(struct conf *conf, unsigned id, const char *raft, const cha
     snprintf(number, sizeof(number), "%u", id);
     return conf_set(conf, "ROLLCALL_ID", number) && conf_set(conf, "ROLLCALL_RAFT", raft) &&
            conf_set(conf, "ROLLCALL_MEMBERS", members) && conf_set(conf, "ROLLCALL_JOIN", join) &&
-           conf_set(conf, "ROLLCALL_MOVED", NULL);
+           conf_set(conf, "ROLLCALL_MOVED", nullptr);
 }
 
 static bool set_founders(struct conf *conf, const struct setup_cluster *cluster, unsigned id)
@@ -190,7 +190,7 @@ static bool set_founders(struct conf *conf, const struct setup_cluster *cluster,
     for (unsigned i = 0; i < cluster->count && len < CONF_VALUE_MAX; i++)
         len += (size_t)snprintf(members + len, sizeof(members) - len, "%s%u=%s", i > 0 ? "," : "",
                                 i + 1, cluster->address[i]);
-    return len < CONF_VALUE_MAX && set_host(conf, id, cluster->address[id - 1], members, NULL);
+    return len < CONF_VALUE_MAX && set_host(conf, id, cluster->address[id - 1], members, nullptr);
 }
 
 /* Where clients find another host: as here, but for an address that only this one has. */
@@ -202,7 +202,7 @@ static bool set_http(struct conf *conf, const char *raft)
         return true;
     const char *port = strrchr(here, ':');
     snprintf(there, sizeof(there), "%.*s%s", (int)(strrchr(raft, ':') - raft), raft,
-             port != NULL ? port : "");
+             port != nullptr ? port : "");
     return conf_set(conf, "ROLLCALL_HTTP", there);
 }
 
@@ -246,11 +246,11 @@ static enum ctl_exit write_for(unsigned id, const char *raft, struct setup_files
     char path[64];
     struct conf *conf = &files->file[SETUP_CONF];
     files->file[SETUP_HTTPS].len = 0;
-    if (!set_http(conf, raft) || !conf_set(conf, "ROLLCALL_HTTPS", NULL))
+    if (!set_http(conf, raft) || !conf_set(conf, "ROLLCALL_HTTPS", nullptr))
         return refuse("ROLLCALL_HTTP", "it is too long");
     snprintf(path, sizeof(path), "rollcall-host-%u", id);
     const char *why = setup_files_pack(files, path);
-    if (why != NULL)
+    if (why != nullptr)
         return refuse(path, why);
     return CTL_DONE;
 }
@@ -323,27 +323,27 @@ static enum ctl_exit found(const struct ctl_arguments *a, const char *path,
     struct issued_token token = {.line = ""};
     struct conf *conf = &files->file[SETUP_CONF];
     bool may_run = access(path, F_OK) == 0, had_tokens = has_tokens(conf);
-    const char *why = a->hosts != NULL ? setup_found(a->hosts, a->id, &cluster) : NULL;
-    if (why != NULL)
+    const char *why = a->hosts != nullptr ? setup_found(a->hosts, a->id, &cluster) : nullptr;
+    if (why != nullptr)
         return refuse_words("--hosts", why);
-    if (a->hosts != NULL && setup_is_cut_off(&cluster))
+    if (a->hosts != nullptr && setup_is_cut_off(&cluster))
         return refuse_words("--hosts", "this host's own address is a loopback address here (see "
                                        "/etc/hosts for a name), so the others cannot connect to "
                                        "it: use the address that they use");
-    if (a->hosts != NULL && !(set_founders(conf, &cluster, cluster.self) &&
-                              conf_set(conf, "ROLLCALL_PEER_TLS", "require")))
+    if (a->hosts != nullptr && !(set_founders(conf, &cluster, cluster.self) &&
+                                 conf_set(conf, "ROLLCALL_PEER_TLS", "require")))
         return refuse_words("--hosts", "the addresses are too long");
-    if (a->cluster != NULL && a->hosts == NULL && has_certificates(conf))
+    if (a->cluster != nullptr && a->hosts == nullptr && has_certificates(conf))
         return refuse_words("--cluster", "the certificates between the hosts name the cluster: say "
                                          "--hosts as well, for new ones");
-    if (a->cluster != NULL && !conf_set(conf, "ROLLCALL_CLUSTER", a->cluster))
+    if (a->cluster != nullptr && !conf_set(conf, "ROLLCALL_CLUSTER", a->cluster))
         return refuse_words("--cluster", "it is too long");
     enum ctl_exit code = see_to_edge(a, files);
     if (code == CTL_DONE)
         code = see_to_tokens(a, files, &token);
     if (code == CTL_DONE && !setup_validate(conf, path))
         code = CTL_FAILED;
-    if (code == CTL_DONE && a->hosts != NULL)
+    if (code == CTL_DONE && a->hosts != nullptr)
         code = certify_all(&cluster, path, files);
     if (token.shown[0] == '\0') /* a file that is there stays as it is, where it is */
         files->file[SETUP_TOKENS].len = 0;
@@ -353,11 +353,11 @@ static enum ctl_exit found(const struct ctl_arguments *a, const char *path,
         code = show_token(&token);
     if (code != CTL_DONE)
         return code;
-    if (a->hosts != NULL && cluster.count > 1)
+    if (a->hosts != nullptr && cluster.count > 1)
         show_steps_for_others(&cluster);
     setup_warn(conf, path);
-    printf(a->hosts != NULL && cluster.count > 1 ? "Then on every host, in any order:\n    %s\n"
-                                                 : "Next:\n    %s\n",
+    printf(a->hosts != nullptr && cluster.count > 1 ? "Then on every host, in any order:\n    %s\n"
+                                                    : "Next:\n    %s\n",
            is_front(conf) ? START_FRONT : START);
     /* Workers that were started without tokens look for no file at a reload. */
     if (may_run && (has_tokens(conf) != had_tokens || a->token))
@@ -390,7 +390,7 @@ static enum ctl_exit keep_settings(struct conf *own, struct setup_files *files)
             return CTL_FAILED;
     }
     for (size_t i = 0; i < ARRAY_LEN(of_cluster); i++)
-        if (!conf_set(own, of_cluster[i], conf_get(new, of_cluster[i], value) ? value : NULL))
+        if (!conf_set(own, of_cluster[i], conf_get(new, of_cluster[i], value) ? value : nullptr))
             return CTL_FAILED;
     *new = *own;
     return CTL_DONE;
@@ -442,7 +442,7 @@ static enum ctl_exit join(const struct ctl_arguments *a, const char *path, struc
     static struct setup_files files;
     struct conf *conf = &files.file[SETUP_CONF];
     const char *why = setup_files_unpack(a->join, &files);
-    if (why != NULL)
+    if (why != nullptr)
         return refuse(a->join, why);
     enum ctl_exit code = own->len > 0 ? keep_settings(own, &files) : CTL_DONE;
     if (code == CTL_DONE)
@@ -471,8 +471,8 @@ static bool list_others(const struct conf *conf, const char *key, const char *ow
     size_t len = 0;
     if (!conf_get(conf, key, value))
         return false;
-    while ((word = strsep(&next, ",")) != NULL) {
-        const char *equals = strchr(word, '='), *address = equals != NULL ? equals + 1 : word;
+    while ((word = strsep(&next, ",")) != nullptr) {
+        const char *equals = strchr(word, '='), *address = equals != nullptr ? equals + 1 : word;
         if (strcmp(address, own) != 0 && address[0] != '\0')
             len += (size_t)snprintf(ret_join + len, CONF_VALUE_MAX - len, "%s%s",
                                     len > 0 ? "," : "", address);
@@ -487,9 +487,9 @@ static bool has_no_log(const char *conf)
 {
     char path[SETUP_PATH_BYTES];
     const char *dir = getenv("ROLLCALL_DIR");
-    if (dir == NULL && strcmp(conf, CTL_CONFIG) != 0)
+    if (dir == nullptr && strcmp(conf, CTL_CONFIG) != 0)
         return false;
-    snprintf(path, sizeof(path), "%s/hardstate", dir != NULL ? dir : "/var/lib/rollcall/wal");
+    snprintf(path, sizeof(path), "%s/hardstate", dir != nullptr ? dir : "/var/lib/rollcall/wal");
     return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
@@ -502,7 +502,7 @@ static enum ctl_exit find_others(const struct conf *conf, const char *path, unsi
     if (!conf_get(conf, "ROLLCALL_RAFT", own) || own[0] == '\0')
         return refuse("ROLLCALL_RAFT", "this host has no address for other hosts: set it with "
                                        "`rollcallctl setup --hosts ADDR`");
-    if (id != (conf_get(conf, "ROLLCALL_ID", value) ? strtoul(value, NULL, 10) : 1)) {
+    if (id != (conf_get(conf, "ROLLCALL_ID", value) ? strtoul(value, nullptr, 10) : 1)) {
         memcpy(ret_join, own, sizeof(own));
         return CTL_DONE;
     }
@@ -541,7 +541,7 @@ enum ctl_exit ctl_setup_host(const struct ctl_arguments *arguments)
     if (code == CTL_DONE && has_certificates(conf))
         code =
             find_authority(conf, path, &authority) ? certify(&authority, id, &files) : CTL_FAILED;
-    if (code == CTL_DONE && join_at[0] != '\0' && !set_host(conf, id, raft, NULL, join_at))
+    if (code == CTL_DONE && join_at[0] != '\0' && !set_host(conf, id, raft, nullptr, join_at))
         code = refuse_words(raft, "it is too long");
     if (code != CTL_DONE)
         return code;
@@ -574,9 +574,10 @@ enum ctl_exit ctl_setup(const struct ctl_arguments *arguments)
     if (arguments->token && strcmp(path, CTL_CONFIG) == 0 && setup_in_container())
         return refuse_words("--token", "in a container, run `rollcall-container token`, or set "
                                        "ROLLCALL_ADMIN_TOKEN and create the container again");
-    bool nothing_said = answers.hosts == NULL && answers.join == NULL && answers.id == NULL &&
-                        answers.http == NULL && answers.certificate == NULL &&
-                        answers.cluster == NULL && !answers.token;
+    bool nothing_said = answers.hosts == nullptr && answers.join == nullptr &&
+                        answers.id == nullptr && answers.http == nullptr &&
+                        answers.certificate == nullptr && answers.cluster == nullptr &&
+                        !answers.token;
     files = (struct setup_files){.file = {{.len = 0}}};
     int result = conf_read(conf, path);
     if (result != 0 && result != -ENOENT)
@@ -585,16 +586,16 @@ enum ctl_exit ctl_setup(const struct ctl_arguments *arguments)
         ask_all(&answers, result == -ENOENT);
     else if (nothing_said && result == 0)
         return refuse(path, "it exists already: give the options to change (--help), or --check");
-    if (answers.join != NULL && answers.hosts != NULL)
+    if (answers.join != nullptr && answers.hosts != nullptr)
         return refuse_words("--hosts, --join",
                             "use only one of the two: --hosts founds a cluster, --join joins one");
-    if (answers.id != NULL && answers.hosts == NULL)
+    if (answers.id != nullptr && answers.hosts == nullptr)
         return refuse_words("--id", "it says which of --hosts this host is: give both");
-    if (answers.join != NULL && answers.cluster != NULL)
+    if (answers.join != nullptr && answers.cluster != nullptr)
         return refuse_words("--cluster", "the file of --join says which cluster it is");
-    if (answers.join != NULL && answers.token)
+    if (answers.join != nullptr && answers.token)
         return refuse_words("--token", "the file of --join brings the cluster's tokens");
-    if (answers.join != NULL)
+    if (answers.join != nullptr)
         return join(&answers, path, conf);
     if (result == -ENOENT)
         conf_init(conf);

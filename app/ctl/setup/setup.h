@@ -29,7 +29,7 @@ extern const struct settings setup_edge_settings;
 [[nodiscard]] bool setup_validate(const struct conf *conf, const char *path);
 /* Prints the check's warnings about the host that these settings and their files make. */
 void setup_warn(const struct conf *conf, const char *path);
-/* Why nginx would not take this text for ROLLCALL_HTTPS: certificates and their key. NULL: it
+/* Why nginx would not take this text for ROLLCALL_HTTPS: certificates and their key. nullptr: it
  * would.
  */
 const char *setup_https_fault(const struct conf *text);

@@ -80,8 +80,8 @@ static bool is_loopback_here(const char *address)
     if (!resolve(address, &found))
         return false;
     bool loopback = true;
-    for (const struct addrinfo *at = found; at != NULL && loopback; at = at->ai_next)
-        loopback = getnameinfo(at->ai_addr, at->ai_addrlen, host, sizeof(host), NULL, 0,
+    for (const struct addrinfo *at = found; at != nullptr && loopback; at = at->ai_next)
+        loopback = getnameinfo(at->ai_addr, at->ai_addrlen, host, sizeof(host), nullptr, 0,
                                NI_NUMERICHOST) == 0 &&
                    address_is_loopback(host);
     freeaddrinfo(found);
@@ -108,7 +108,7 @@ const char *setup_found(const char *hosts, const char *id, struct setup_cluster 
         if (!next_address(&hosts, address))
             return NOT_HOSTS;
         snprintf(number, sizeof(number), "%u", cluster.count);
-        if (id != NULL ? strcmp(id, number) != 0 : !is_here(address))
+        if (id != nullptr ? strcmp(id, number) != 0 : !is_here(address))
             continue;
         if (cluster.self != 0)
             return "more than one of these addresses belongs to this host: choose one with --id (1 "
@@ -116,9 +116,9 @@ const char *setup_found(const char *hosts, const char *id, struct setup_cluster 
         cluster.self = cluster.count;
     }
     if (cluster.self == 0)
-        return id != NULL ? "--id must be the place of this host in the list"
-                          : "none of these addresses belongs to this host: say which one it is "
-                            "with --id (1 for the first)";
+        return id != nullptr ? "--id must be the place of this host in the list"
+                             : "none of these addresses belongs to this host: say which one it is "
+                               "with --id (1 for the first)";
     *ret_cluster = cluster;
-    return NULL;
+    return nullptr;
 }

@@ -14,8 +14,8 @@ struct setup_cluster {
     char address[CONFIG_MEMBERS_MAX][SETUP_ADDRESS_BYTES]; /* ADDR:PORT */
 };
 
-/* Reads "10.0.0.1,10.0.0.2,10.0.0.3". `id` is this host's; NULL: the one whose address this machine
- * has. Returns NULL, or what is wrong. */
+/* Reads "10.0.0.1,10.0.0.2,10.0.0.3". `id` is this host's; nullptr: the one whose address this
+ * machine has. Returns nullptr, or what is wrong. */
 [[nodiscard]] const char *setup_found(const char *hosts, const char *id,
                                       struct setup_cluster *ret_cluster);
 

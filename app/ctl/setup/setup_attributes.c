@@ -12,7 +12,7 @@
 static struct declared declared_of(const char *setting)
 {
     struct declared declared = {.count = 0};
-    if (setting != NULL)
+    if (setting != nullptr)
         (void)declared_read(bytes_of_text(setting), &declared);
     return declared;
 }
@@ -43,7 +43,8 @@ static enum label_doubt find_entry(const char *label, const char **ret_entry)
     bool has_colon = false;
     int brackets = 0;
     for (const char *at = label; *at != '\0'; at++) {
-        brackets += (strchr("([{", *at) != NULL) - (brackets > 0 && strchr(")]}", *at) != NULL);
+        brackets +=
+            (strchr("([{", *at) != nullptr) - (brackets > 0 && strchr(")]}", *at) != nullptr);
         has_colon |= *at == ':' && at[1] == ' ';
         size_t separator_bytes = strncmp(at, "\xc2\xa0", 2) == 0 ? 2 : strspn(at, " ;");
         const char *name = at + separator_bytes, *end = name;
@@ -51,7 +52,7 @@ static enum label_doubt find_entry(const char *label, const char **ret_entry)
             end++;
         if (separator_bytes == 0 || !isalpha((unsigned char)*name) || *end != '=')
             continue;
-        bool is_enclosed = brackets > 0 && strpbrk(end, ")]}") != NULL;
+        bool is_enclosed = brackets > 0 && strpbrk(end, ")]}") != nullptr;
         enum label_doubt doubt = is_enclosed                                  ? LABEL_PLAIN
                                  : !has_colon && is_like_entry(name, end + 1) ? LABEL_HAS_ENTRY
                                                                               : LABEL_DOUBTFUL;
@@ -93,13 +94,13 @@ static bool find_core_path(struct bytes name, char *path, size_t size)
     static const char *const parents[] = {"name", "addresses"};
     const struct attribute *core = scim_schemas[ITEM_USER].attributes;
     const struct attribute *found = attribute_find(core, name);
-    if (found != NULL) {
+    if (found != nullptr) {
         snprintf(path, size, "%s", found->name);
         return true;
     }
     for (size_t i = 0; i < ARRAY_LEN(parents); i++) {
         found = attribute_find(attribute_find(core, bytes_of_text(parents[i]))->sub, name);
-        if (found != NULL) {
+        if (found != nullptr) {
             snprintf(path, size, "%s.%s", parents[i], found->name);
             return true;
         }

@@ -1,5 +1,5 @@
 /* Finds likely mistakes in a value of ROLLCALL_ATTRIBUTES that the workers accept. The value is
- * NULL if the setting is absent. */
+ * nullptr if the setting is absent. */
 #ifndef ROLLCALL_CTL_SETUP_ATTRIBUTES_H
 #define ROLLCALL_CTL_SETUP_ATTRIBUTES_H
 

@@ -100,9 +100,9 @@ static const char *validate_key(const char *key)
             return "the units set this, not this file";
     for (size_t i = 0; i < ARRAY_LEN(readers); i++)
         for (uint32_t row = 0; row < readers[i]->rows; row++)
-            if (readers[i]->row[row].environment != NULL &&
+            if (readers[i]->row[row].environment != nullptr &&
                 strcmp(key, readers[i]->row[row].environment) == 0)
-                return NULL;
+                return nullptr;
     return "this key is unknown: is it misspelt, or from a later release?";
 }
 
@@ -110,7 +110,7 @@ static void for_each_variable(void (*visit)(const char *name))
 {
     for (size_t i = 0; i < ARRAY_LEN(readers); i++)
         for (uint32_t row = 0; row < readers[i]->rows; row++)
-            if (readers[i]->row[row].environment != NULL)
+            if (readers[i]->row[row].environment != nullptr)
                 visit(readers[i]->row[row].environment);
 }
 
@@ -129,11 +129,11 @@ static bool become_environment(const struct conf *conf, const char *path)
     for_each_variable(forget);
     (void)setenv("ROLLCALL_WORKERS", "2", 1); /* of rollcall-app.service */
     while (conf_next(conf, &line)) {
-        const char *fault = line.fault != NULL ? line.fault : validate_key(line.key);
-        if (fault == NULL && setenv(line.key, line.value, 1) == 0)
+        const char *fault = line.fault != nullptr ? line.fault : validate_key(line.key);
+        if (fault == nullptr && setenv(line.key, line.value, 1) == 0)
             continue;
         message_error("rollcallctl: %s, line %u: %s\n", path, line.number,
-                      fault != NULL ? fault : strerror(errno));
+                      fault != nullptr ? fault : strerror(errno));
         good = false;
     }
     return good;
@@ -159,7 +159,7 @@ static bool is_origin(const char *word)
 {
     const char *path = options_url_path(word);
     const char *default_port = strncasecmp(word, "https", strlen("https")) == 0 ? ":443" : ":80";
-    return path != NULL && *path == '\0' && strcmp(strrchr(word, ':'), default_port) != 0;
+    return path != nullptr && *path == '\0' && strcmp(strrchr(word, ':'), default_port) != 0;
 }
 
 /* As nginx writes it, which compares texts: the shortest, in small letters. */
@@ -167,10 +167,10 @@ static bool is_exact_address(const char *word)
 {
     uint8_t address[sizeof(struct in6_addr)];
     char text[INET6_ADDRSTRLEN] = "";
-    int family = strchr(word, ':') != NULL ? AF_INET6 : AF_INET;
+    int family = strchr(word, ':') != nullptr ? AF_INET6 : AF_INET;
     return inet_pton(family, word, address) == 1 &&
            strcmp(word, inet_ntop(family, address, text, sizeof(text))) == 0 &&
-           (family == AF_INET || strchr(word, '.') == NULL);
+           (family == AF_INET || strchr(word, '.') == nullptr);
 }
 
 static bool is_network(const char *word)
@@ -178,29 +178,30 @@ static bool is_network(const char *word)
     char address[INET6_ADDRSTRLEN];
     struct in6_addr binary;
     const char *slash = strchrnul(word, '/');
-    bool v6 = strchr(word, ':') != NULL;
+    bool v6 = strchr(word, ':') != nullptr;
     int len = snprintf(address, sizeof(address), "%.*s", (int)(slash - word), word);
     return len < (int)sizeof(address) &&
            inet_pton(v6 ? AF_INET6 : AF_INET, address, &binary) == 1 &&
            (*slash == '\0' ||
             (slash[1] != '\0' && strspn(slash + 1, "0123456789") == strlen(slash + 1) &&
-             strtoul(slash + 1, NULL, 10) <= (v6 ? 128u : 32u)));
+             strtoul(slash + 1, nullptr, 10) <= (v6 ? 128u : 32u)));
 }
 
 static bool is_host_and_port(const char *word)
 {
     char host[ADDRESS_HOST_BYTES];
     uint16_t port;
-    return address_read(word, host, &port) == 0 && (strchr(host, ':') != NULL || is_name(host));
+    return address_read(word, host, &port) == 0 && (strchr(host, ':') != nullptr || is_name(host));
 }
 
 /* Words that are parted by spaces. */
 static bool validate_words(const char *key, const char *words, bool (*fits)(const char *word),
                            const char *wanted)
 {
-    char all[WORDS_BYTES_MAX + 1], text[320], *rest = NULL;
+    char all[WORDS_BYTES_MAX + 1], text[320], *rest = nullptr;
     snprintf(all, sizeof(all), "%s", words);
-    for (char *word = strtok_r(all, " ", &rest); word != NULL; word = strtok_r(NULL, " ", &rest)) {
+    for (char *word = strtok_r(all, " ", &rest); word != nullptr;
+         word = strtok_r(nullptr, " ", &rest)) {
         if (fits(word))
             continue;
         snprintf(text, sizeof(text), "'%.80s' is %s", redact(word).text, wanted);
@@ -239,7 +240,7 @@ static bool validate_edge(const struct edge *edge, const struct options *app)
     near = near && (edge->https[0] == '\0' || address_is_loopback(host));
     if (!validate_lists(edge))
         return false;
-    return near || app->tokens != NULL || app->open_access || edge->front_of[0] != '\0' ||
+    return near || app->tokens != nullptr || app->open_access || edge->front_of[0] != '\0' ||
            refuse("ROLLCALL_HTTP",
                   "other machines can reach this address, and there are no tokens: set "
                   "ROLLCALL_TOKENS, or ROLLCALL_OPEN_ACCESS=yes to let everybody in");
@@ -256,7 +257,7 @@ static bool is_hidden(const char *path)
 static bool validate_tokens(const char *path)
 {
     char what[SETUP_PATH_BYTES + 32];
-    struct token *tokens = NULL;
+    struct token *tokens = nullptr;
     size_t count;
     struct token_file_fault fault;
     if (is_hidden(path))
@@ -275,7 +276,7 @@ const char *setup_https_fault(const struct conf *text)
     int result = certificate_judge(pem, pem);
     return result == -EBADMSG ? "it needs a certificate and its key, as PEM and without a password"
            : result != 0      ? "the key does not belong to the first certificate"
-                              : NULL;
+                              : nullptr;
 }
 
 static bool validate_https(const char *conf)
@@ -288,7 +289,7 @@ static bool validate_https(const char *conf)
         return true;
     int result = conf_read(&text, path);
     const char *why = result != 0 ? strerror(-result) : setup_https_fault(&text);
-    return why == NULL || refuse(path, why);
+    return why == nullptr || refuse(path, why);
 }
 
 /* What an expired peer certificate means. The doctor hears of it from the node. */
@@ -318,11 +319,11 @@ static bool validate_certificates(const struct config *node, enum expiry expiry)
 /* The host serves without Google, so these faults are warnings. The connector validates the key. */
 static void warn_of_google(void)
 {
-    char name[] = "rollcallctl", *no_options[] = {name, NULL};
-    struct daemon_options options = {.key_file = NULL};
-    if (settings_read(&daemon_options_settings, 1, no_options, &options, NULL) != SETTINGS_RUN)
+    char name[] = "rollcallctl", *no_options[] = {name, nullptr};
+    struct daemon_options options = {.key_file = nullptr};
+    if (settings_read(&daemon_options_settings, 1, no_options, &options, nullptr) != SETTINGS_RUN)
         fputs("rollcallctl: warning: Google is off until you correct its settings\n", stderr);
-    else if (options.key_file != NULL && access(options.key_file, R_OK) != 0 && errno != EACCES)
+    else if (options.key_file != nullptr && access(options.key_file, R_OK) != 0 && errno != EACCES)
         message_error("rollcallctl: warning: Google is off: ROLLCALL_GOOGLE_KEY_FILE: %s\n",
                       strerror(errno));
 }
@@ -332,13 +333,13 @@ static bool validate_files(const struct all *all, const char *conf, enum expiry 
     if (all->edge.https[0] != '\0' && !validate_https(conf))
         return false;
     const char *ca = all->webhook_ca;
-    const char *fault = ca != NULL && !is_hidden(ca) ? authorities_fault(ca) : NULL;
-    if (fault != NULL && access(ca, R_OK) != 0)
+    const char *fault = ca != nullptr && !is_hidden(ca) ? authorities_fault(ca) : nullptr;
+    if (fault != nullptr && access(ca, R_OK) != 0)
         return refuse("ROLLCALL_WEBHOOK_CA", fault);
-    if (fault != NULL)
+    if (fault != nullptr)
         message_error("rollcallctl: warning: ROLLCALL_WEBHOOK_CA is ignored: %s\n", fault);
     warn_of_google();
-    return (all->app.tokens == NULL || validate_tokens(all->app.tokens)) &&
+    return (all->app.tokens == nullptr || validate_tokens(all->app.tokens)) &&
            validate_certificates(&all->node, expiry);
 }
 
@@ -365,7 +366,7 @@ static void advise(void)
         const struct limit *limit = &limits[i];
         char text[32] = "";
         bool known = file_read(limit->path, text, sizeof(text) - 1) > 0;
-        unsigned long value = strtoul(text, NULL, 10);
+        unsigned long value = strtoul(text, nullptr, 10);
         if (!known || value >= limit->least)
             continue;
         message_error(
@@ -384,16 +385,17 @@ static void advise(void)
 
 static bool validate(const struct conf *conf, const char *path, struct all *ret_all)
 {
-    char name[] = "rollcallctl", *nobody[] = {name, NULL}; /* the environment alone speaks */
-    if (conf == NULL) {
+    char name[] = "rollcallctl", *nobody[] = {name, nullptr}; /* the environment alone speaks */
+    if (conf == nullptr) {
         for_each_variable(setup_container_join_lines);
         setup_container_add_defaults();
     }
-    bool good = conf == NULL || become_environment(conf, path);
+    bool good = conf == nullptr || become_environment(conf, path);
     good = config_read(1, nobody, &ret_all->node) == SETTINGS_RUN && good;
     good = options_read(1, nobody, &ret_all->app) == SETTINGS_RUN && good;
-    good = settings_read(&setup_edge_settings, 1, nobody, &ret_all->edge, NULL) == SETTINGS_RUN &&
-           good;
+    good =
+        settings_read(&setup_edge_settings, 1, nobody, &ret_all->edge, nullptr) == SETTINGS_RUN &&
+        good;
     good = good && setup_sender_read(&ret_all->webhook_ca);
     /* Without a supervisor nobody tells systemd that the workers are ready. */
     if (good && ret_all->app.workers == 0)
@@ -427,7 +429,7 @@ void setup_warn(const struct conf *conf, const char *path)
     exposure_warn(&all.edge, &all.app, path);
 }
 
-/* The settings are NULL in a container that has only variables. */
+/* The settings are nullptr in a container that has only variables. */
 static int read_settings(const char *path, const struct conf **ret_conf)
 {
     static struct conf conf;
@@ -435,7 +437,7 @@ static int read_settings(const char *path, const struct conf **ret_conf)
     bool has_variables = result == -ENOENT && strcmp(path, CTL_CONFIG) == 0 && setup_in_container();
     if (result != 0 && !has_variables)
         return result;
-    *ret_conf = has_variables ? NULL : &conf;
+    *ret_conf = has_variables ? nullptr : &conf;
     return 0;
 }
 
@@ -460,11 +462,11 @@ static enum ctl_exit check(const char *path, bool is_start)
         setup_attributes_warn(all.app.attributes);
         exposure_warn(&all.edge, &all.app, path);
     }
-    if (geteuid() == 0 && conf != NULL) /* nobody else could follow it */
+    if (geteuid() == 0 && conf != nullptr) /* nobody else could follow it */
         advise();
     if (can_back_up)
         message_error("rollcallctl: %s is valid\n",
-                      conf != NULL ? path : "the container's environment");
+                      conf != nullptr ? path : "the container's environment");
     else if (good && is_start)
         fputs("rollcallctl: warning: NO BACKUPS ARE TAKEN until you correct their settings\n",
               stderr);
@@ -492,7 +494,7 @@ static void read_messages(int file, char *text, size_t size)
     char all[4096] = "", *rest = all;
     size_t len = 0;
     (void)!pread(file, all, sizeof(all) - 1, 0);
-    for (char *line; len < size && (line = strsep(&rest, "\n")) != NULL;) {
+    for (char *line; len < size && (line = strsep(&rest, "\n")) != nullptr;) {
         if (strncmp(line, prefix, strlen(prefix)) == 0)
             line += strlen(prefix);
         if (line[0] != '\0')
@@ -527,7 +529,7 @@ static bool examine_settings(const struct conf *conf, const char *path, struct a
     if (saved >= 0)
         close(saved);
     finding->state = good && finding->cause[0] == '\0' ? SETUP_OK : SETUP_PROBLEM;
-    finding->remedy = conf == NULL
+    finding->remedy = conf == nullptr
                           ? "Correct the variable or its file, and create the container again."
                           : "Correct rollcall.conf or the file that it names, and run `rollcallctl "
                             "setup --check && systemctl restart rollcall.target`.";

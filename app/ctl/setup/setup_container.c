@@ -12,7 +12,7 @@
 static const char *variable(const char *name)
 {
     const char *value = getenv(name);
-    return value != NULL ? value : "";
+    return value != nullptr ? value : "";
 }
 
 static bool find_on_volume(const char *name, char ret_path[SETUP_PATH_BYTES])
@@ -34,7 +34,7 @@ void setup_container_join_lines(const char *name)
     size_t len = (size_t)snprintf(value, sizeof(value), "%s", variable(name));
     if (len == 0 || len >= sizeof(value))
         return;
-    for (char *at = value; (at = strchr(at, '\n')) != NULL;)
+    for (char *at = value; (at = strchr(at, '\n')) != nullptr;)
         *at = ' ';
     while (len > 0 && value[len - 1] == ' ')
         value[--len] = '\0';

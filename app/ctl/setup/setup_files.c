@@ -16,18 +16,18 @@ static const struct {
     const char *name, *setting[2], *group;
     mode_t mode;
 } parts[] = {
-    [SETUP_CONF] = {"rollcall.conf", {NULL}, NULL, 0644},
+    [SETUP_CONF] = {"rollcall.conf", {nullptr}, nullptr, 0644},
     [SETUP_TOKENS] = {"tokens", {"ROLLCALL_TOKENS"}, "rollcall-app", 0640},
     [SETUP_NODE] = {"tls/node.pem", {"ROLLCALL_PEER_CERT", "ROLLCALL_PEER_KEY"}, "rollcall", 0640},
-    [SETUP_AUTHORITIES] = {"tls/ca.crt", {"ROLLCALL_PEER_CA"}, NULL, 0644},
-    [SETUP_HTTPS] = {"tls/certificate.pem", {NULL}, "rollcall-edge", 0640},
+    [SETUP_AUTHORITIES] = {"tls/ca.crt", {"ROLLCALL_PEER_CA"}, nullptr, 0644},
+    [SETUP_HTTPS] = {"tls/certificate.pem", {nullptr}, "rollcall-edge", 0640},
 };
 static_assert(ARRAY_LEN(parts) == SETUP_FILES, "each file has a row");
 
 bool setup_beside(const char *conf, const char *name, char ret_path[SETUP_PATH_BYTES])
 {
     const char *slash = strrchr(conf, '/');
-    int folder = slash != NULL ? (int)(slash - conf) + 1 : 0;
+    int folder = slash != nullptr ? (int)(slash - conf) + 1 : 0;
     int len = snprintf(ret_path, SETUP_PATH_BYTES, "%.*s%s", folder, conf, name);
     return len > 0 && (size_t)len < SETUP_PATH_BYTES;
 }
@@ -65,7 +65,7 @@ const char *setup_files_pack(const struct setup_files *files, const char *path)
             target_write(&target, bytes_of_text("\n"));
     }
     result = target_finish(&target, target_write(&target, bytes_of_text(END)));
-    return result == 0 ? NULL : target_text(result);
+    return result == 0 ? nullptr : target_text(result);
 }
 
 /* Which file this line begins; SETUP_FILES: none that this version knows. */
@@ -80,7 +80,7 @@ static enum setup_file begun_by(const char *line, size_t len)
 const char *setup_files_unpack(const char *path, struct setup_files *ret_files)
 {
     static struct conf all;
-    struct conf *to = NULL;
+    struct conf *to = nullptr;
     int result = conf_read(&all, path);
     if (result != 0)
         return strerror(-result);
@@ -92,18 +92,18 @@ const char *setup_files_unpack(const char *path, struct setup_files *ret_files)
     *ret_files = (struct setup_files){.file = {{.len = 0}}};
     for (size_t at = 0, len; at < all.len; at += len) {
         const char *line = all.text + at, *end = memchr(line, '\n', all.len - at);
-        len = end != NULL ? (size_t)(end - line) + 1 : all.len - at;
-        if (end != NULL && bytes_begin(bytes_of(line, len), MARK)) {
+        len = end != nullptr ? (size_t)(end - line) + 1 : all.len - at;
+        if (end != nullptr && bytes_begin(bytes_of(line, len), MARK)) {
             enum setup_file file = begun_by(line + strlen(MARK), len - 1 - strlen(MARK));
             if (file == SETUP_FILES)
                 return "a newer version wrote it: install that version here";
             to = &ret_files->file[file];
-        } else if (to != NULL) { /* there is room: it is part of such a text */
+        } else if (to != nullptr) { /* there is room: it is part of such a text */
             memcpy(to->text + to->len, line, len);
             to->len += len;
         }
     }
-    return ret_files->file[SETUP_CONF].len > 0 ? NULL : "it holds no settings";
+    return ret_files->file[SETUP_CONF].len > 0 ? nullptr : "it holds no settings";
 }
 
 /* --- in their places -------------------------------------------------------------------------- */
@@ -123,7 +123,7 @@ static bool install(struct setup_files *files, enum setup_file part, const char 
     else if (!setup_beside(conf, parts[part].name, path))
         return refuse(conf, -ENAMETOOLONG);
     for (size_t i = 0; i < ARRAY_LEN(parts[part].setting); i++)
-        if (parts[part].setting[i] != NULL &&
+        if (parts[part].setting[i] != nullptr &&
             !conf_set(&files->file[SETUP_CONF], parts[part].setting[i], path))
             return refuse(conf, -ENAMETOOLONG);
     int result =

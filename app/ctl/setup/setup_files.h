@@ -37,7 +37,7 @@ struct setup_files {
 /* Lines more for a file. False: it is too long. */
 [[nodiscard]] bool setup_add(struct setup_files *files, enum setup_file file, struct bytes text);
 
-/* One for all. NULL, or what is wrong. */
+/* One for all. nullptr, or what is wrong. */
 [[nodiscard]] const char *setup_files_pack(const struct setup_files *files, const char *path);
 [[nodiscard]] const char *setup_files_unpack(const char *path, struct setup_files *ret_files);
 

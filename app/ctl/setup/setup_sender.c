@@ -7,9 +7,9 @@
 
 bool setup_sender_read(const char **ret_ca)
 {
-    char name[] = "rollcallctl", *no_options[] = {name, NULL};
+    char name[] = "rollcallctl", *no_options[] = {name, nullptr};
     struct sender_options options = {.networks_text = ""};
-    if (settings_read(&sender_options_settings, 1, no_options, &options, NULL) != SETTINGS_RUN)
+    if (settings_read(&sender_options_settings, 1, no_options, &options, nullptr) != SETTINGS_RUN)
         return false;
     if (!networks_read(options.networks_text, &options.networks)) {
         fprintf(stderr,
@@ -23,7 +23,7 @@ bool setup_sender_read(const char **ret_ca)
         return false;
     }
     const char *fault = sender_options_proxy_fault(options.proxy);
-    if (fault != NULL)
+    if (fault != nullptr)
         message_error("rollcallctl: warning: every webhook will fail: ROLLCALL_WEBHOOK_PROXY: %s\n",
                       fault);
     *ret_ca = options.ca;

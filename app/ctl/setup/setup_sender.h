@@ -7,8 +7,8 @@
 extern const struct settings sender_options_settings;
 
 /* Validates the sender's settings in the environment, and prints what is wrong. Sets `*ret_ca` to
- * the path of the CA file, or NULL. That file is not opened here, because it may be readable only
- * by the sender's user. */
+ * the path of the CA file, or nullptr. That file is not opened here, because it may be readable
+ * only by the sender's user. */
 [[nodiscard]] bool setup_sender_read(const char **ret_ca);
 
 #endif

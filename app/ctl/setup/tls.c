@@ -26,7 +26,7 @@
 
 static const char *folder_of(const struct ctl_arguments *arguments)
 {
-    return arguments->dir != NULL ? arguments->dir : FOLDER;
+    return arguments->dir != nullptr ? arguments->dir : FOLDER;
 }
 
 /* --- files ------------------------------------------------------------------------------------ */
@@ -67,8 +67,8 @@ static bool write_file(const char *folder, const char *name, const struct pem *p
 {
     char path[TARGET_PATH_BYTES];
     snprintf(path, sizeof(path), "%s/%s", folder, name);
-    mode_t mode = strstr(name, ".crt") != NULL ? 0644 : 0600;
-    return check(folder, name, target_put(path, pem_bytes(pem), mode, NULL));
+    mode_t mode = strstr(name, ".crt") != nullptr ? 0644 : 0600;
+    return check(folder, name, target_put(path, pem_bytes(pem), mode, nullptr));
 }
 
 static bool make_folder(const char *path)
@@ -112,7 +112,7 @@ enum ctl_exit ctl_tls_init(const struct ctl_arguments *arguments)
         return CTL_FAILED;
     if (older.len > 0 && !check(folder, "ca.crt", certificate_facts(pem_bytes(&older), 0, &before)))
         return CTL_FAILED;
-    const char *cluster = arguments->cluster != NULL ? arguments->cluster : before.name;
+    const char *cluster = arguments->cluster != nullptr ? arguments->cluster : before.name;
     uint32_t days = arguments->days != 0 ? arguments->days : CERTIFICATE_AUTHORITY_DAYS;
     if (!make_authority(folder, cluster, days, pem_bytes(&older)))
         return CTL_FAILED;
@@ -146,7 +146,7 @@ static void say_shortened(struct bytes certificate, uint32_t days)
     struct certificate_facts facts;
     if (certificate_facts(certificate, 0, &facts) != 0)
         return;
-    int64_t left = (facts.end_s - (int64_t)time(NULL)) / DAY_S;
+    int64_t left = (facts.end_s - (int64_t)time(nullptr)) / DAY_S;
     if (left + 1 < days)
         fprintf(stderr,
                 "rollcallctl: it expires in %" PRId64 " days, with its authority: `tls init "
@@ -224,7 +224,7 @@ bool issue_authority(const char *folder, const char *cluster,
 static void show(const char *path, const struct certificate_facts *facts)
 {
     char date[32];
-    int64_t left_s = facts->end_s - (int64_t)time(NULL);
+    int64_t left_s = facts->end_s - (int64_t)time(nullptr);
     time_t end = (time_t)facts->end_s;
     struct tm tm;
     (void)strftime(date, sizeof(date), "%Y-%m-%d", gmtime_r(&end, &tm));
@@ -256,11 +256,11 @@ enum ctl_exit ctl_tls_show(const struct ctl_arguments *arguments)
     glob_t found = {.gl_pathc = 0};
     /* An authority's folder, or a host's. */
     snprintf(pattern, sizeof(pattern), "%s/*.crt", folder);
-    (void)glob(pattern, 0, NULL, &found);
+    (void)glob(pattern, 0, nullptr, &found);
     snprintf(pattern, sizeof(pattern), "%s/node.pem", folder);
-    (void)glob(pattern, GLOB_APPEND, NULL, &found);
+    (void)glob(pattern, GLOB_APPEND, nullptr, &found);
     snprintf(pattern, sizeof(pattern), "%s/node-*/node.crt", folder);
-    (void)glob(pattern, GLOB_APPEND, NULL, &found);
+    (void)glob(pattern, GLOB_APPEND, nullptr, &found);
     bool good = found.gl_pathc > 0;
     if (!good)
         message_error("rollcallctl: there is no certificate in %s (--dir)\n", folder);

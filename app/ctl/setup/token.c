@@ -28,7 +28,7 @@ bool issue_secret(const char *prefix, char ret_secret[TOKEN_SECRET_BYTES],
     for (; *digit != '='; digit++)
         *digit = *digit == '+' ? '-' : *digit == '/' ? '_' : *digit;
     *digit = '\0';
-    if (EVP_Digest(ret_secret, strlen(ret_secret), ret_hash, NULL, EVP_sha256(), NULL) == 1)
+    if (EVP_Digest(ret_secret, strlen(ret_secret), ret_hash, nullptr, EVP_sha256(), nullptr) == 1)
         return true;
     fprintf(stderr, "rollcallctl: SHA-256 is not available\n");
     return false;

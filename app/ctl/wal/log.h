@@ -8,7 +8,7 @@
 struct ctl_log {
     struct overlay *overlay;
     struct runner runner;
-    struct wal *wal;                /* NULL: it would not open */
+    struct wal *wal;                /* nullptr: it would not open */
     struct wal_recovered recovered; /* `fresh`: there was none */
     /* Whose it is, as a segment says, or else only the hard state. */
     bool owned;

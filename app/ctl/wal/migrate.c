@@ -33,7 +33,7 @@ struct migration {
     struct legacy_log old;
     struct disk_posix disk;
     struct runner runner;
-    struct wal *wal; /* NULL before the first record */
+    struct wal *wal; /* nullptr before the first record */
     raft_index start;
     uint8_t bytes[WAL_SEGMENT_BYTES];
 };
@@ -87,7 +87,7 @@ static int copy_record(void *context, const struct record *record)
 {
     struct migration *migration = context;
     const struct legacy_log *old = &migration->old;
-    if (migration->wal == NULL)
+    if (migration->wal == nullptr)
         create_log(migration);
     struct wal *wal = migration->wal;
     if (wal_room(wal) < wal_entry_bytes(record->length))
@@ -141,13 +141,13 @@ enum ctl_exit ctl_wal_migrate(const struct ctl_arguments *arguments)
         refuse(&migration, HARD_STATE_FILE, -EBADMSG);
     for (int i = 0; i < count; i++) {
         const char *name = segments[i]->d_name;
-        if (legacy_log_segment(old, strtoull(name, NULL, 16), read_file(&migration, name),
+        if (legacy_log_segment(old, strtoull(name, nullptr, 16), read_file(&migration, name),
                                copy_record, &migration) != 0)
             refuse(&migration, name, -EBADMSG);
         free(segments[i]);
     }
     free((void *)segments);
-    if (!legacy_log_is_whole(old) || migration.wal == NULL)
+    if (!legacy_log_is_whole(old) || migration.wal == nullptr)
         refuse(&migration, "the newest segment", -EBADMSG);
     wal_flush(migration.wal, true);
     wal_close(migration.wal);

@@ -63,7 +63,7 @@ static int add(struct overlay *overlay, const char *name)
 {
     struct overlay_file *larger =
         reallocarray(overlay->file, overlay->count + 1, sizeof(*overlay->file));
-    if (larger == NULL)
+    if (larger == nullptr)
         return -ENOMEM;
     overlay->file = larger;
     larger[overlay->count] = (struct overlay_file){.fd = -1};
@@ -170,8 +170,8 @@ static int grow(struct overlay_file *file, uint64_t size)
 {
     if (size <= file->size)
         return 0;
-    uint8_t *larger = size <= SIZE_MAX ? realloc(file->bytes, (size_t)size) : NULL;
-    if (larger == NULL)
+    uint8_t *larger = size <= SIZE_MAX ? realloc(file->bytes, (size_t)size) : nullptr;
+    if (larger == nullptr)
         return -ENOMEM;
     memset(larger + file->size, 0, (size_t)(size - file->size));
     file->bytes = larger;
@@ -271,7 +271,7 @@ static const struct disk_ops overlay_ops = {
 static int add_names(struct overlay *overlay)
 {
     struct dirent **entries;
-    int count = scandirat(overlay->directory, ".", &entries, NULL, alphasort), result = 0;
+    int count = scandirat(overlay->directory, ".", &entries, nullptr, alphasort), result = 0;
     if (count < 0)
         return -errno;
     for (int i = 0; i < count; i++) {
@@ -323,7 +323,7 @@ static int read_in_order(struct overlay *overlay)
 int overlay_open(const char *path, struct overlay **ret_overlay)
 {
     struct overlay *overlay = calloc(1, sizeof(*overlay));
-    if (overlay == NULL)
+    if (overlay == nullptr)
         return -ENOMEM;
     overlay->disk.ops = &overlay_ops;
     overlay->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -342,7 +342,7 @@ struct disk *overlay_disk(struct overlay *overlay)
 
 void overlay_close(struct overlay *overlay)
 {
-    if (overlay == NULL)
+    if (overlay == nullptr)
         return;
     for (size_t i = 0; i < overlay->count; i++) {
         struct overlay_file *file = &overlay->file[i];
@@ -378,7 +378,7 @@ pid_t overlay_warn_if_used(const char *path)
         return 0;
     FILE *locks = fopen("/proc/locks", "re");
     long holder = 0;
-    while (locks != NULL && holder == 0 && fgets(line, sizeof(line), locks) != NULL) {
+    while (locks != nullptr && holder == 0 && fgets(line, sizeof(line), locks) != nullptr) {
         long pid;
         unsigned major_number, minor_number;
         uint64_t inode;
@@ -390,7 +390,7 @@ pid_t overlay_warn_if_used(const char *path)
         if (same || is_node((pid_t)pid))
             holder = pid;
     }
-    if (locks != NULL)
+    if (locks != nullptr)
         fclose(locks);
     if (holder != 0)
         log_event("running", "pid=%ld dir=%s text=\"a node is running on this log: its end moves\"",

@@ -17,7 +17,7 @@ struct overlay;
 /* −errno. */
 [[nodiscard]] int overlay_open(const char *path, struct overlay **ret_overlay);
 struct disk *overlay_disk(struct overlay *overlay);
-void overlay_close(struct overlay *overlay); /* NULL is fine */
+void overlay_close(struct overlay *overlay); /* nullptr is fine */
 
 /* If a process holds the lock of this log's directory, logs that and returns its pid; else 0. */
 pid_t overlay_warn_if_used(const char *path);

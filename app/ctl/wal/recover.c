@@ -92,8 +92,8 @@ static int open_log(struct recovery *recovery)
 
 static struct raft_cluster_id cluster_id_of(const struct recovery *recovery)
 {
-    return recovery->log.wal != NULL ? wal_identity(recovery->log.wal).cluster
-                                     : (struct raft_cluster_id){.high = 0};
+    return recovery->log.wal != nullptr ? wal_identity(recovery->log.wal).cluster
+                                        : (struct raft_cluster_id){.high = 0};
 }
 
 /* Without Redis, or with an empty one, a log that is whole will do. */
@@ -103,7 +103,7 @@ static int load_snapshot(struct recovery *recovery)
     char text[512] = "no --redis was given";
     int result = -ENODATA;
     recovery->fsm = state_fsm(state_new(STATE_ANSWERS_MAX), &legacy_ops);
-    if (redis->at != NULL)
+    if (redis->at != nullptr)
         result =
             stored_load(redis, recovery->log.cluster, cluster_id_of(recovery), recovery->log.node,
                         recovery->fsm, &recovery->term, &recovery->members, text, sizeof(text));
@@ -240,7 +240,7 @@ static void describe(const struct recovery *recovery, char *ret_text, size_t siz
 static int keep_record(struct recovery *recovery, const char *description)
 {
     char line[2048], when[64];
-    time_t now = time(NULL);
+    time_t now = time(nullptr);
     struct tm utc;
     gmtime_r(&now, &utc);
     strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", &utc);
@@ -266,7 +266,7 @@ static int write_backup(struct recovery *recovery, struct target *target)
     if (recovery->members.count > 0)
         members_put(&members, &recovery->members);
     /* The node may have been cut off long ago, so the file is as old as its last write. */
-    uint64_t now_ms = (uint64_t)time(NULL) * 1000;
+    uint64_t now_ms = (uint64_t)time(nullptr) * 1000;
     uint64_t written_ms = ctl_last_write_ms(state_view(state_of(recovery->fsm)));
     struct backup_head head = {
         .cluster = bytes_of_text(recovery->log.cluster),
@@ -326,9 +326,10 @@ enum ctl_exit ctl_recover(const struct ctl_arguments *arguments)
     char description[1800] = "";
     const struct redis_server *redis = &arguments->redis;
     const char *open = getenv("ROLLCALL_OPEN_RAFT"); /* The node has the same rule. */
-    const char *why =
-        redis->at != NULL ? redis_judge(redis, open != NULL && strcmp(open, "yes") == 0) : NULL;
-    if (why != NULL)
+    const char *why = redis->at != nullptr
+                          ? redis_judge(redis, open != nullptr && strcmp(open, "yes") == 0)
+                          : nullptr;
+    if (why != nullptr)
         return ctl_report(CTL_USAGE, "--redis \"%s\" is invalid: %s", redact(redis->at).text, why);
     enum ctl_exit code = CTL_DONE;
     int result = recover(&recovery, description, sizeof(description));

@@ -31,7 +31,7 @@ static void end(struct stored *stored, int result, const char *text)
     stored->result = result;
     snprintf(stored->text, stored->text_bytes, "%s", text);
     redis_close(stored->redis);
-    uv_close((uv_handle_t *)&stored->patience, NULL);
+    uv_close((uv_handle_t *)&stored->patience, nullptr);
 }
 
 static void ask(void *context)
@@ -76,7 +76,7 @@ static void on_loaded(void *context, enum snapshots_found found, const char *tex
         end(stored, -EBADMSG, text);
         return;
     case SNAPSHOTS_REFUSED:
-        if (strstr(text, "LOADING") == NULL) {
+        if (strstr(text, "LOADING") == nullptr) {
             end(stored, -ENOTCONN, text);
             return;
         }
@@ -114,10 +114,10 @@ int stored_load(const struct redis_server *server, const char *cluster, struct r
         UNREACHABLE();
     stored.patience.data = &stored;
     stored.redis = redis_open(&stored.loop, server, &redis_hooks, &stored);
-    assert(stored.redis != NULL);
+    assert(stored.redis != nullptr);
     stored.snapshots =
         snapshots_new(redis_store(stored.redis), fsm->ops, cluster, node, &hooks, &stored);
-    assert(stored.snapshots != NULL);
+    assert(stored.snapshots != nullptr);
     snapshots_identify(stored.snapshots, id);
     (void)uv_run(&stored.loop, UV_RUN_DEFAULT);
     if (stored.result == 0) {

@@ -48,10 +48,10 @@ static int find_file(struct trim *trim)
     char line[1024], name[NAME_MAX + 1], type;
     snprintf(trim->path, sizeof(trim->path), "%s/" MANIFEST, trim->dir);
     FILE *manifest = fopen(trim->path, "re");
-    if (manifest == NULL)
+    if (manifest == nullptr)
         return -errno;
     int result = -ENOENT;
-    while (fgets(line, sizeof(line), manifest) != NULL) {
+    while (fgets(line, sizeof(line), manifest) != nullptr) {
         if (sscanf(line, "file %255[^/ ] seq %*s type %c", name, &type) == 2 && type == 'i') {
             snprintf(trim->path, sizeof(trim->path), "%s/appendonlydir/%s", trim->dir, name);
             result = 0;
@@ -81,7 +81,7 @@ static bool has_server(const struct trim *trim)
     struct stat folder;
     glob_t processes;
     bool found = false;
-    if (fstat(trim->folder, &folder) != 0 || glob("/proc/[0-9]*", 0, NULL, &processes) != 0)
+    if (fstat(trim->folder, &folder) != 0 || glob("/proc/[0-9]*", 0, nullptr, &processes) != 0)
         return false;
     for (size_t i = 0; i < processes.gl_pathc && !found; i++)
         found = is_server_of(processes.gl_pathv[i], &folder);
@@ -144,7 +144,7 @@ static enum ctl_exit trim_file(const struct trim *trim)
     size_t len = (size_t)status.st_size;
     if (len == 0)
         return CTL_DONE;
-    void *at = mmap(NULL, len, PROT_READ, MAP_PRIVATE, trim->file, 0);
+    void *at = mmap(nullptr, len, PROT_READ, MAP_PRIVATE, trim->file, 0);
     if (at == MAP_FAILED)
         return fail(trim->path, "read it", errno);
 

@@ -109,13 +109,13 @@ static void print_entry(const struct record *record)
 static const char *astray(const struct dump *dump, const struct record *record)
 {
     if (!dump->any)
-        return NULL;
+        return nullptr;
     if (record->generation != dump->before.generation)
         return "of another log";
     if (record->sequence != dump->before.sequence + 1)
         return "out of sequence";
     return record->previous_crc != dump->before.header_crc ? "not chained to the previous record"
-                                                           : NULL;
+                                                           : nullptr;
 }
 
 static void print_record(struct dump *dump, const char *name, size_t offset,
@@ -130,9 +130,9 @@ static void print_record(struct dump *dump, const char *name, size_t offset,
     else if (record->type == RECORD_SEGMENT)
         print_owner(record->payload);
     const char *why = astray(dump, record);
-    if (why != NULL)
+    if (why != nullptr)
         printf(" astray=\"%s\"", why);
-    dump->damages += why != NULL;
+    dump->damages += why != nullptr;
     printf("\n");
     dump->any = true;
     dump->before = *record;
@@ -265,10 +265,10 @@ static void dump_file(struct dump *dump, const char *name, uint64_t number)
     result = dump->disk->ops->size(dump->disk, file, &size);
     if (result == 0 && size > UINT32_MAX)
         result = -EFBIG;
-    uint8_t *bytes = result == 0 ? malloc((size_t)size + 1) : NULL;
+    uint8_t *bytes = result == 0 ? malloc((size_t)size + 1) : nullptr;
     if (result == 0)
-        result = bytes != NULL ? dump->disk->ops->read(dump->disk, file, 0, bytes, (size_t)size)
-                               : -ENOMEM;
+        result = bytes != nullptr ? dump->disk->ops->read(dump->disk, file, 0, bytes, (size_t)size)
+                                  : -ENOMEM;
     struct segment segment = {name, number, bytes, (size_t)size};
     if (result == 0)
         dump_segment(dump, &segment);

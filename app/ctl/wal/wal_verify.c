@@ -41,7 +41,7 @@ static void look(const char *path, struct verdict *verdict)
 {
     memset(verdict, 0, sizeof(*verdict));
     verdict->result = ctl_log_open(&verdict->log, path, CTL_LOG_ALONE);
-    verdict->there = verdict->log.overlay != NULL;
+    verdict->there = verdict->log.overlay != nullptr;
     const struct wal_recovered *recovered = &verdict->log.recovered;
     snprintf(verdict->text, sizeof(verdict->text), "%s", recovered->text);
     if (verdict->result == 0 && index_less(recovered->start, recovered->last)) {

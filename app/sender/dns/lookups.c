@@ -6,7 +6,7 @@
 struct lookups_directory {
     uint64_t number;
     TAILQ_HEAD(, lookups_claim) claims;
-    /* The idle claims that are due first, with and without a request, or NULL. */
+    /* The idle claims that are due first, with and without a request, or nullptr. */
     struct lookups_claim *requested, *repeated;
     uint64_t turn;        /* the value of `turns` at its last lookup */
     uint64_t refilled_ms; /* when it has its whole burst again */
@@ -18,29 +18,30 @@ struct lookups_directory {
 
 static void find_first_due(struct lookups_directory *d)
 {
-    d->requested = d->repeated = NULL;
-    for (struct lookups_claim *c = TAILQ_FIRST(&d->claims); c != NULL; c = TAILQ_NEXT(c, link)) {
+    d->requested = d->repeated = nullptr;
+    for (struct lookups_claim *c = TAILQ_FIRST(&d->claims); c != nullptr; c = TAILQ_NEXT(c, link)) {
         if (c->state != LOOKUPS_IDLE || !c->is_listed)
             continue;
-        if (c->is_requested && (d->requested == NULL || c->earliest_ms < d->requested->earliest_ms))
+        if (c->is_requested &&
+            (d->requested == nullptr || c->earliest_ms < d->requested->earliest_ms))
             d->requested = c;
-        if (!c->is_requested && (d->repeated == NULL || c->repeat_ms < d->repeated->repeat_ms))
+        if (!c->is_requested && (d->repeated == nullptr || c->repeat_ms < d->repeated->repeat_ms))
             d->repeated = c;
     }
 }
 
 void lookups_init(struct lookups *lookups)
 {
-    *lookups = (struct lookups){.cursor = NULL};
+    *lookups = (struct lookups){.cursor = nullptr};
     TAILQ_INIT(&lookups->directories);
 }
 
 void lookups_done(struct lookups *lookups)
 {
-    for (struct lookups_directory *d = TAILQ_FIRST(&lookups->directories), *after; d != NULL;
+    for (struct lookups_directory *d = TAILQ_FIRST(&lookups->directories), *after; d != nullptr;
          d = after) {
         after = TAILQ_NEXT(d, link);
-        for (struct lookups_claim *c = TAILQ_FIRST(&d->claims), *next; c != NULL; c = next) {
+        for (struct lookups_claim *c = TAILQ_FIRST(&d->claims), *next; c != nullptr; c = next) {
             next = TAILQ_NEXT(c, link);
             free(c);
         }
@@ -60,17 +61,17 @@ void lookups_begin_listing(struct lookups *lookups, enum domain_list queue)
 /* Moves the cursor to the directory, which is added if it is new. */
 static struct lookups_directory *seek(struct lookups *lookups, uint64_t number)
 {
-    while (lookups->cursor != NULL && lookups->cursor->number < number)
+    while (lookups->cursor != nullptr && lookups->cursor->number < number)
         lookups->cursor = TAILQ_NEXT(lookups->cursor, link);
-    if (lookups->cursor != NULL && lookups->cursor->number == number)
+    if (lookups->cursor != nullptr && lookups->cursor->number == number)
         return lookups->cursor;
 
     struct lookups_directory *d = calloc(1, sizeof(*d));
-    if (d == NULL)
+    if (d == nullptr)
         abort();
     d->number = number;
     TAILQ_INIT(&d->claims);
-    if (lookups->cursor != NULL)
+    if (lookups->cursor != nullptr)
         TAILQ_INSERT_BEFORE(lookups->cursor, d, link);
     else
         TAILQ_INSERT_TAIL(&lookups->directories, d, link);
@@ -96,12 +97,12 @@ void lookups_list(struct lookups *lookups, const struct admin_domain *domain, ui
 {
     struct lookups_directory *d = seek(lookups, domain->directory);
     struct lookups_claim *c = TAILQ_FIRST(&d->claims);
-    while (c != NULL && !is_same(c, domain))
+    while (c != nullptr && !is_same(c, domain))
         c = TAILQ_NEXT(c, link);
-    if (c != NULL) {
+    if (c != nullptr) {
         TAILQ_REMOVE(&d->claims, c, link);
     } else {
-        if ((c = calloc(1, sizeof(*c))) == NULL)
+        if ((c = calloc(1, sizeof(*c))) == nullptr)
             abort();
         snprintf(c->owner, sizeof(c->owner), "%.*s", (int)domain->owner.len, domain->owner.at);
         snprintf(c->name, sizeof(c->name), "%.*s", (int)domain->name.len, domain->name.at);
@@ -123,7 +124,7 @@ void lookups_list(struct lookups *lookups, const struct admin_domain *domain, ui
 static void sweep(const struct lookups *lookups, struct lookups_directory *d, uint64_t now_ms)
 {
     d->has_requests = false;
-    for (struct lookups_claim *c = TAILQ_FIRST(&d->claims), *next; c != NULL; c = next) {
+    for (struct lookups_claim *c = TAILQ_FIRST(&d->claims), *next; c != nullptr; c = next) {
         next = TAILQ_NEXT(c, link);
         d->has_requests |= c->is_requested;
         bool is_of_queue = c->is_requested == (lookups->queue == DOMAINS_REQUESTED);
@@ -139,7 +140,7 @@ static void sweep(const struct lookups *lookups, struct lookups_directory *d, ui
 
 void lookups_end_listing(struct lookups *lookups, uint64_t now_ms)
 {
-    for (struct lookups_directory *d = TAILQ_FIRST(&lookups->directories), *next; d != NULL;
+    for (struct lookups_directory *d = TAILQ_FIRST(&lookups->directories), *next; d != nullptr;
          d = next) {
         next = TAILQ_NEXT(d, link);
         if (lookups->queue == DOMAINS_REQUESTED && !d->has_requests)
@@ -151,7 +152,7 @@ void lookups_end_listing(struct lookups *lookups, uint64_t now_ms)
             free(d);
         }
     }
-    lookups->cursor = NULL;
+    lookups->cursor = nullptr;
 }
 
 /* --- lookups ---------------------------------------------------------------------------------- */
@@ -159,9 +160,9 @@ void lookups_end_listing(struct lookups *lookups, uint64_t now_ms)
 static struct lookups_claim *due_in(const struct lookups_directory *d, uint64_t now_ms)
 {
     bool has_budget = d->refilled_ms <= now_ms + (LOOKUPS_BURST - 1) * LOOKUPS_REFILL_MS;
-    if (d->requested != NULL && d->requested->earliest_ms <= now_ms && has_budget)
+    if (d->requested != nullptr && d->requested->earliest_ms <= now_ms && has_budget)
         return d->requested;
-    return d->repeated != NULL && d->repeated->repeat_ms <= now_ms ? d->repeated : NULL;
+    return d->repeated != nullptr && d->repeated->repeat_ms <= now_ms ? d->repeated : nullptr;
 }
 
 static bool precedes(const struct lookups_claim *a, const struct lookups_claim *b)
@@ -173,16 +174,16 @@ static bool precedes(const struct lookups_claim *a, const struct lookups_claim *
 
 struct lookups_claim *lookups_next(struct lookups *lookups, uint64_t now_ms)
 {
-    struct lookups_claim *first = NULL;
+    struct lookups_claim *first = nullptr;
     struct lookups_directory *d;
-    for (d = TAILQ_FIRST(&lookups->directories); d != NULL; d = TAILQ_NEXT(d, link)) {
+    for (d = TAILQ_FIRST(&lookups->directories); d != nullptr; d = TAILQ_NEXT(d, link)) {
         bool has_room = d->asking < LOOKUPS_OWN_MAX || lookups->asking < LOOKUPS_SHARED_MAX;
-        struct lookups_claim *c = has_room ? due_in(d, now_ms) : NULL;
-        if (c != NULL && (first == NULL || precedes(c, first)))
+        struct lookups_claim *c = has_room ? due_in(d, now_ms) : nullptr;
+        if (c != nullptr && (first == nullptr || precedes(c, first)))
             first = c;
     }
-    if (first == NULL)
-        return NULL;
+    if (first == nullptr)
+        return nullptr;
 
     first->state = LOOKUPS_ASKING;
     first->earliest_ms = now_ms + LOOKUPS_GAP_MS;
@@ -208,10 +209,10 @@ static bool is_news(const struct lookups_claim *c)
 
 static struct lookups_claim *next_write(struct lookups_directory *d)
 {
-    struct lookups_claim *c = d->is_writing ? NULL : TAILQ_FIRST(&d->claims);
-    while (c != NULL && c->state != LOOKUPS_UNWRITTEN)
+    struct lookups_claim *c = d->is_writing ? nullptr : TAILQ_FIRST(&d->claims);
+    while (c != nullptr && c->state != LOOKUPS_UNWRITTEN)
         c = TAILQ_NEXT(c, link);
-    if (c != NULL) {
+    if (c != nullptr) {
         c->state = LOOKUPS_WRITING;
         d->is_writing = true;
     }

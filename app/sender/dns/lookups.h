@@ -68,11 +68,11 @@ void lookups_list(struct lookups *lookups, const struct admin_domain *domain, ui
                   uint64_t wall_ms);
 void lookups_end_listing(struct lookups *lookups, uint64_t now_ms);
 
-/* Returns a claim whose lookup the caller must begin, or NULL. */
+/* Returns a claim whose lookup the caller must begin, or nullptr. */
 struct lookups_claim *lookups_next(struct lookups *lookups, uint64_t now_ms);
 
 /* These end a lookup, and a write whether or not it has succeeded. Each returns a claim whose
- * outcome the caller must write now, or NULL. */
+ * outcome the caller must write now, or nullptr. */
 struct lookups_claim *lookups_answered(struct lookups *lookups, struct lookups_claim *claim,
                                        enum domain_dns outcome);
 struct lookups_claim *lookups_written(const struct lookups *lookups, struct lookups_claim *claim);

@@ -65,14 +65,14 @@ static bool read_name(struct reader *in, struct bytes message, const char *host)
  */
 static bool is_attempt(struct bytes text, const char *value)
 {
-    if (memmem(text.at, text.len, value, strlen(value)) != NULL)
+    if (memmem(text.at, text.len, value, strlen(value)) != nullptr)
         return true;
     size_t run = 0, longest = 0;
     for (size_t i = 0; i < text.len; i++) {
         run = isxdigit(text.at[i]) ? run + 1 : 0;
         longest = run > longest ? run : longest;
     }
-    return longest >= DOMAIN_VALUE_BYTES / 2 && memchr(text.at, '=', text.len) == NULL;
+    return longest >= DOMAIN_VALUE_BYTES / 2 && memchr(text.at, '=', text.len) == nullptr;
 }
 
 /* Joins the strings of one record, and compares them with the value. */
@@ -132,9 +132,9 @@ static void on_answer(void *context, int status, int timeouts, unsigned char *an
     (void)timeouts;
     if (status == ARES_SUCCESS || status == ARES_ENOTFOUND || status == ARES_ENODATA) {
         /* c-ares denies a name below .onion without asking, so there is no message. */
-        lookup->outcome = answer == NULL ? DNS_MISSING
-                                         : txt_outcome(bytes_of(answer, (size_t)len), lookup->host,
-                                                       lookup->question.value);
+        lookup->outcome = answer == nullptr ? DNS_MISSING
+                                            : txt_outcome(bytes_of(answer, (size_t)len),
+                                                          lookup->host, lookup->question.value);
         lookup->error = ares_strerror(ARES_EBADRESP);
     } else {
         lookup->outcome = DNS_FAILED;
@@ -162,7 +162,7 @@ static void advance(struct txt_lookup *lookup, ares_socket_t readable, ares_sock
         ares_process_fd(lookup->channel, readable, writable);
     if (lookup->outcome == DNS_UNCHECKED && uv_now(lookup->timer.loop) < lookup->deadline_ms)
         return;
-    if (lookup->channel != NULL)
+    if (lookup->channel != nullptr)
         ares_destroy(lookup->channel); /* This closes the sockets, and fails an open query. */
     uv_close((uv_handle_t *)&lookup->timer, free_lookup);
     lookup->question.on_done(lookup->question.context, lookup->outcome, lookup->error);
@@ -185,11 +185,11 @@ static void on_socket(void *context, ares_socket_t fd, int reads, int writes)
 {
     struct txt_lookup *lookup = context;
     struct txt_socket *s = LIST_FIRST(&lookup->sockets);
-    while (s != NULL && s->fd != fd)
+    while (s != nullptr && s->fd != fd)
         s = LIST_NEXT(s, link);
-    if (s == NULL) {
+    if (s == nullptr) {
         s = malloc(sizeof(*s));
-        if (s == NULL || uv_poll_init_socket(lookup->timer.loop, &s->poll, fd) != 0) {
+        if (s == nullptr || uv_poll_init_socket(lookup->timer.loop, &s->poll, fd) != 0) {
             free(s);
             return;
         }
@@ -221,7 +221,7 @@ static int open_channel(struct txt_lookup *lookup, const struct resolvers *resol
 
     struct ares_addr_port_node servers[RESOLVERS_MAX] = {0};
     for (size_t i = 0; i < resolvers->count; i++) {
-        servers[i].next = i + 1 < resolvers->count ? &servers[i + 1] : NULL;
+        servers[i].next = i + 1 < resolvers->count ? &servers[i + 1] : nullptr;
         servers[i].family = resolvers->at[i].family;
         servers[i].udp_port = servers[i].tcp_port = resolvers->at[i].port;
         memcpy(&servers[i].addr, resolvers->at[i].address, sizeof(servers[i].addr));
@@ -232,7 +232,7 @@ static int open_channel(struct txt_lookup *lookup, const struct resolvers *resol
 void txt_ask(uv_loop_t *loop, const struct resolvers *resolvers, struct txt_question question)
 {
     struct txt_lookup *lookup = calloc(1, sizeof(*lookup));
-    if (lookup == NULL || uv_timer_init(loop, &lookup->timer) != 0)
+    if (lookup == nullptr || uv_timer_init(loop, &lookup->timer) != 0)
         abort();
     lookup->question = question;
     lookup->deadline_ms = uv_now(loop) + TXT_DEADLINE_MS;
@@ -244,7 +244,7 @@ void txt_ask(uv_loop_t *loop, const struct resolvers *resolvers, struct txt_ques
     if (status == ARES_SUCCESS) /* Unlike ares_search, this appends no search domain. */
         ares_query(lookup->channel, lookup->host, ns_c_in, ns_t_txt, on_answer, lookup);
     else
-        on_answer(lookup, status, 0, NULL, 0);
+        on_answer(lookup, status, 0, nullptr, 0);
 }
 
 bool txt_open(void)

@@ -92,10 +92,11 @@ struct node_call {
     /* Until this time of the loop, a write is sent again while the node applies a long entry. */
     uint64_t repeat_until_ms;
     void (*on_answer)(struct node_call *call, const struct node_answer *answer);
-    /* Unless it is NULL, this precedes on_answer once the node has granted or denied the call's
+    /* Unless it is nullptr, this precedes on_answer once the node has granted or denied the call's
      * scope. The token has a name if it is valid or has expired, and an id if it was granted. */
     void (*on_checked)(struct node_call *call, const struct token_info *token);
-    /* Unless it is NULL, this takes NODE_USERS and NODE_CHANGES, and passes them to on_answer. */
+    /* Unless it is nullptr, this takes NODE_USERS and NODE_CHANGES, and passes them to on_answer.
+     */
     void (*on_items)(struct node_call *call, const struct node_answer *answer);
 
     /* The client's. */

@@ -62,11 +62,11 @@ static void on_wire_closed(uv_handle_t *handle)
 
 static void close_wire(struct node_link *link)
 {
-    if (link->wire == NULL)
+    if (link->wire == nullptr)
         return;
     uv_close((uv_handle_t *)&link->wire->poll, on_wire_closed);
     close(link->wire->fd);
-    link->wire = NULL;
+    link->wire = nullptr;
     link->out_len = 0;
     link->full = false;
 }
@@ -108,7 +108,7 @@ bool node_link_put(struct node_link *link, const struct call *call, bool urgent)
 
 void node_link_flush(struct node_link *link)
 {
-    if (link->out_len == 0 || link->wire == NULL)
+    if (link->out_len == 0 || link->wire == nullptr)
         return;
     ssize_t sent = send(link->wire->fd, link->out, link->out_len, MSG_NOSIGNAL);
     if (sent < 0 && errno != EAGAIN && errno != EINTR) {
@@ -190,14 +190,14 @@ static void receive(struct node_link *link)
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct node_link *link = poll->data;
-    assert(link->wire != NULL && &link->wire->poll == poll);
+    assert(link->wire != nullptr && &link->wire->poll == poll);
     if (status < 0) {
         node_link_drop(link, uv_strerror(status));
         return;
     }
     if ((events & UV_WRITABLE) != 0)
         node_link_flush(link);
-    if ((events & UV_READABLE) != 0 && link->wire != NULL)
+    if ((events & UV_READABLE) != 0 && link->wire != nullptr)
         receive(link);
 }
 
@@ -226,7 +226,7 @@ static int open_wire(struct node_link *link)
     if (fd < 0)
         return fd;
     struct wire *wire = calloc(1, sizeof(*wire));
-    int error = wire != NULL ? uv_poll_init(link->loop, &wire->poll, fd) : -ENOMEM;
+    int error = wire != nullptr ? uv_poll_init(link->loop, &wire->poll, fd) : -ENOMEM;
     if (error != 0) {
         free(wire);
         close(fd);
@@ -269,7 +269,7 @@ int node_link_open(uv_loop_t *loop, const char *path, const struct node_link_eve
                    struct node_link **ret_link)
 {
     struct node_link *link = calloc(1, sizeof(*link));
-    if (link == NULL)
+    if (link == nullptr)
         return -ENOMEM;
     link->loop = loop;
     link->path = path;

@@ -95,7 +95,7 @@ void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES])
     ret_key[0] = ' ';
     while (name.len > 0 && len < COLUMN_NAME_BYTES - 2 && (name.at[0] != '[' || len == 1)) {
         size_t blanks = csv_blank_len(name);
-        if (blanks == 0 && strchr("-_.*:[]", name.at[0]) == NULL)
+        if (blanks == 0 && strchr("-_.*:[]", name.at[0]) == nullptr)
             ret_key[len++] = (char)user_text_lower(name.at[0]);
         name = bytes_from(name, blanks > 0 ? blanks : 1);
     }
@@ -105,7 +105,7 @@ void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES])
 struct bytes columns_last_part(const struct column *column)
 {
     const char *dot = strrchr(column->name, '.');
-    return bytes_of_text(dot != NULL ? dot + 1 : column->name);
+    return bytes_of_text(dot != nullptr ? dot + 1 : column->name);
 }
 
 bool columns_same_name(struct bytes a, struct bytes b)
@@ -120,7 +120,7 @@ bool columns_is_among(struct bytes name, const char *words)
 {
     char key[COLUMN_NAME_BYTES];
     columns_put_key(name, key);
-    return key[1] != ' ' && strstr(words, key) != NULL;
+    return key[1] != ' ' && strstr(words, key) != nullptr;
 }
 
 bool columns_has_stem(struct bytes name, const char *stems)
@@ -128,7 +128,7 @@ bool columns_has_stem(struct bytes name, const char *stems)
     char key[COLUMN_NAME_BYTES];
     columns_put_key(name, key);
     for (size_t len; (len = strcspn(stems, " ")) > 0; stems += len + 1) {
-        if (memmem(key, strlen(key), stems, len) != NULL)
+        if (memmem(key, strlen(key), stems, len) != nullptr)
             return true;
     }
     return false;
@@ -195,7 +195,7 @@ static uint64_t hash_name(struct bytes name)
 
 bool columns_init(struct columns *columns, const char *chosen, char why[static WHY_BYTES])
 {
-    columns->chosen = chosen != NULL ? chosen : "";
+    columns->chosen = chosen != nullptr ? chosen : "";
     columns->count = columns->choices = columns->chosen_fields = 0;
     struct bytes name;
     for (const char *at = columns->chosen; *at != '\0';) {
@@ -207,7 +207,7 @@ bool columns_init(struct columns *columns, const char *chosen, char why[static W
             return WHY(why, "over %u columns are chosen", COLUMNS_CHOICES_MAX);
         columns->choice[columns->choices++] = (struct columns_choice){hash_name(name), field};
     }
-    if (columns->roster != NULL)
+    if (columns->roster != nullptr)
         return !columns_is_chosen(columns, COLUMN_UNKNOWN) ||
                WHY(why, "`columns` takes FIELD=COLUMN,... with the fields externalId, email, name, "
                         "given, family, login, title, department, employeeNumber, manager, groups, "
@@ -224,10 +224,10 @@ static const struct columns_known *find_known(const struct columns_known *table,
                                               const char *key)
 {
     for (size_t i = 0; i < count; i++) {
-        if (strstr(table[i].keys, key) != NULL)
+        if (strstr(table[i].keys, key) != nullptr)
             return &table[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static void look_up(const struct columns_roster *roster, struct bytes name, struct column *column)
@@ -240,14 +240,14 @@ static void look_up(const struct columns_roster *roster, struct bytes name, stru
     columns_put_key(name, key);
     for (size_t i = 0; i < ARRAY_LEN(suffixes); i++) {
         char *suffix = strstr(key, suffixes[i]);
-        if (suffix != NULL)
+        if (suffix != nullptr)
             memcpy(suffix, " ", 2);
     }
     const struct columns_known *found =
-        roster != NULL ? find_known(roster->known, roster->known_count, key) : NULL;
-    if (found == NULL)
+        roster != nullptr ? find_known(roster->known, roster->known_count, key) : nullptr;
+    if (found == nullptr)
         found = find_known(known, ARRAY_LEN(known), key);
-    if (found != NULL) {
+    if (found != nullptr) {
         column->field = found->field;
         column->rank = found->rank;
     }
@@ -275,10 +275,10 @@ static struct bytes set_name(const struct columns *columns, struct bytes name,
         len--;
     if (len > 0)
         memcpy(column->name, name.at, len);
-    if (columns->roster == NULL)
+    if (columns->roster == nullptr)
         return name;
     /* A roster's choices are made from the stored names, and commas separate those choices. */
-    for (char *comma = column->name; (comma = strchr(comma, ',')) != NULL;)
+    for (char *comma = column->name; (comma = strchr(comma, ',')) != nullptr;)
         *comma = ' ';
     return bytes_of_text(column->name);
 }
@@ -298,7 +298,7 @@ unsigned columns_person_fields(const struct columns *columns, struct bytes name)
     columns_put_key(name, key);
     unsigned fields = chosen_fields_of(columns, name);
     for (size_t i = 0; i < ARRAY_LEN(known) && isalpha((unsigned char)key[1]); i++) {
-        if (known[i].field <= COLUMN_PRINCIPAL && strstr(known[i].keys, key) != NULL)
+        if (known[i].field <= COLUMN_PRINCIPAL && strstr(known[i].keys, key) != nullptr)
             fields |= 1u << known[i].field;
     }
     return fields & COLUMNS_PERSON_FIELDS;
@@ -322,10 +322,10 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
         return column;
     }
     column.is_secondary = columns_choose_status(columns);
-    column.is_type = roster == NULL && columns_is_among(name, TYPES);
-    column.is_of_groups = roster == NULL && columns_is_among(name, OF_GROUPS);
+    column.is_type = roster == nullptr && columns_is_among(name, TYPES);
+    column.is_of_groups = roster == nullptr && columns_is_among(name, OF_GROUPS);
     look_up(roster, name, &column);
-    if (roster != NULL && (roster->is_fixed || column.field == COLUMN_NOTE))
+    if (roster != nullptr && (roster->is_fixed || column.field == COLUMN_NOTE))
         leave_unused(&column);
     /*
      * --columns overrides the recognition by name: with `email=Contact`, a column called `Mail` is
@@ -345,7 +345,7 @@ const struct column *columns_find(const struct columns *columns, enum column_fie
         if (column_fills(&columns->at[i], field))
             return &columns->at[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool check_choices(const struct columns *columns, char why[static WHY_BYTES])
@@ -353,13 +353,13 @@ static bool check_choices(const struct columns *columns, char why[static WHY_BYT
     struct bytes name;
     for (const char *at = columns->chosen; *at != '\0';) {
         enum column_field field = take_choice(&at, &name);
-        bool found = columns->roster == NULL && !column_is_status(field) &&
-                     columns_find(columns, field) != NULL;
+        bool found = columns->roster == nullptr && !column_is_status(field) &&
+                     columns_find(columns, field) != nullptr;
         for (uint32_t i = 0; i < columns->count; i++)
             found |= columns_same_name(name, bytes_of_text(columns->at[i].name));
         if (name.len == 0 || found || field >= COLUMN_IGNORED)
             continue;
-        if (columns->roster != NULL)
+        if (columns->roster != nullptr)
             return WHY(why,
                        "it has no column `%.*s`: export that column too, or choose the "
                        "columns again",
@@ -378,8 +378,9 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
     if (columns_is_chosen(columns, COLUMN_NAME) || columns_is_chosen(columns, COLUMN_GIVEN) ||
         columns_is_chosen(columns, COLUMN_FAMILY))
         return true;
-    bool may_be_family = csv && name != NULL && name->rank == 1 && given != NULL && family == NULL;
-    if (may_be_family && columns->roster != NULL)
+    bool may_be_family =
+        csv && name != nullptr && name->rank == 1 && given != nullptr && family == nullptr;
+    if (may_be_family && columns->roster != nullptr)
         return WHY(why,
                    "beside `%s`, the column `%s` may be the full name or the last name: "
                    "choose its field",
@@ -389,13 +390,13 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
                    "beside `%s`, the column `%s` may be the full name or the family name: add "
                    "--columns 'name=%s' or --columns 'family=%s'",
                    given->name, name->name, name->name, name->name);
-    if (name != NULL || (given != NULL && family != NULL) ||
-        columns_find(columns, COLUMN_LOGIN) != NULL)
+    if (name != nullptr || (given != nullptr && family != nullptr) ||
+        columns_find(columns, COLUMN_LOGIN) != nullptr)
         return true;
     /* Without a name column the email is the name, unless some column seems to hold names. */
-    bool has_names = given != NULL || family != NULL;
-    bool has_email = columns_find(columns, COLUMN_EMAIL) != NULL ||
-                     columns_find(columns, COLUMN_PRINCIPAL) != NULL;
+    bool has_names = given != nullptr || family != nullptr;
+    bool has_email = columns_find(columns, COLUMN_EMAIL) != nullptr ||
+                     columns_find(columns, COLUMN_PRINCIPAL) != nullptr;
     for (const struct column *at = columns->at; at < columns->at + columns->count; at++) {
         if (at->holds_objects && at->holds_addresses && !has_email)
             return WHY(why,
@@ -407,7 +408,7 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
     }
     if (!has_names && has_email)
         return true;
-    if (columns->roster != NULL)
+    if (columns->roster != nullptr)
         return WHY(why, "no column is known to hold the whole name: choose the column of the full "
                         "name, or those of the first and the last name");
     return WHY(why, "no column is known to hold the whole name: call one `name`, or add --columns "
@@ -418,7 +419,7 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
 static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
 {
     char names[WHY_BYTES / 2] = "";
-    if (columns_find(columns, COLUMN_EMAIL) != NULL || columns_is_chosen(columns, COLUMN_EMAIL))
+    if (columns_find(columns, COLUMN_EMAIL) != nullptr || columns_is_chosen(columns, COLUMN_EMAIL))
         return true;
     for (uint32_t i = 0; i < columns->count; i++) {
         struct column *column = &columns->at[i];
@@ -439,7 +440,7 @@ static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
         if (column->holds_addresses)
             snprintf(names + len, sizeof(names) - len, "%s`%s`", len > 0 ? ", " : "", column->name);
     }
-    if (names[0] != '\0' && columns->roster != NULL)
+    if (names[0] != '\0' && columns->roster != nullptr)
         return WHY(why,
                    "no column is known to be the email, but there are addresses in %s: choose "
                    "the column of the email, or choose to ignore these",

@@ -120,7 +120,7 @@ struct columns_roster {
 #define COLUMNS_CHOICES_MAX 800u
 
 struct columns {
-    const struct columns_roster *roster; /* NULL for import; set it before columns_init() */
+    const struct columns_roster *roster; /* nullptr for import; set it before columns_init() */
     const char *chosen;                  /* the value of --columns, or "" without that option */
     /* `chosen` is parsed once into these fields, because any cell may be compared with it. */
     unsigned chosen_fields; /* a bit for each enum column_field */
@@ -159,7 +159,7 @@ bool columns_same_name(struct bytes a, struct bytes b);
 bool columns_is_among(struct bytes name, const char *words);
 /* Returns true if the name contains one of `stems`, a list of the form "one two ". */
 bool columns_has_stem(struct bytes name, const char *stems);
-/* Returns the first column of this field, or NULL. */
+/* Returns the first column of this field, or nullptr. */
 const struct column *columns_find(const struct columns *columns, enum column_field field);
 
 /* Completes the mapping after all rows were seen. Fails if it would lose the name or the email. */

@@ -30,18 +30,18 @@ const char *damage_of_key(struct bytes key)
     static size_t ready;
     char text[64];
     if (key.len == 0 || key.len >= sizeof(text))
-        return NULL;
+        return nullptr;
     memcpy(text, key.at, key.len);
     text[key.len] = '\0';
     /* Most keys begin with a letter or are short numbers, and the patterns are slow. */
     if (key.at[0] > '9' || (key.len < 20 && strspn(text, "0123456789") == key.len))
-        return NULL;
+        return nullptr;
     for (; ready < ARRAY_LEN(damages); ready++) {
         int result = regcomp(&compiled[ready], damages[ready].pattern, REG_EXTENDED | REG_NOSUB);
         assert(result == 0);
     }
     for (size_t i = 0; i < ARRAY_LEN(damages); i++)
-        if (regexec(&compiled[i], text, 0, NULL, 0) == 0)
+        if (regexec(&compiled[i], text, 0, nullptr, 0) == 0)
             return damages[i].phrase;
-    return NULL;
+    return nullptr;
 }

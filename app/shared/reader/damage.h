@@ -4,7 +4,7 @@
 
 #include "raft/base/bytes.h"
 
-/* Returns a phrase such as "has an exponent", or NULL if the key looks sound. */
+/* Returns a phrase such as "has an exponent", or nullptr if the key looks sound. */
 const char *damage_of_key(struct bytes key);
 
 #endif

@@ -48,7 +48,7 @@ static int month_of(struct bytes word)
 
 static int is_punctuation(int character)
 {
-    return character != '\0' && strchr("-/., ", character) != NULL;
+    return character != '\0' && strchr("-/., ", character) != nullptr;
 }
 
 /* Takes a part and the punctuation after it from `*text`. Returns false if there is no part. */
@@ -119,7 +119,7 @@ static int32_t read_parts(struct bytes text, struct day_form form)
 {
     struct date_part first, second, third;
     if (!take_part(&text, &first) || !take_part(&text, &second) || !take_part(&text, &third) ||
-        (third.mark != 0 && strchr(" ,TZ+-", third.mark) == NULL))
+        (third.mark != 0 && strchr(" ,TZ+-", third.mark) == nullptr))
         return DAY_BAD;
     if (first.digits == 4)
         return day_of_parts(first, second, third);
@@ -185,7 +185,7 @@ int32_t day_read(struct bytes text, enum day_order order)
 
 enum day_order day_order_of_dots(struct bytes text)
 {
-    if (text.len == 0 || memchr(text.at, '.', text.len) == NULL)
+    if (text.len == 0 || memchr(text.at, '.', text.len) == nullptr)
         return DAY_ORDER_UNKNOWN;
     int32_t dmy = day_read_as(text, (struct day_form){DAY_ORDER_MDY, DAY_ORDER_DMY, false});
     int32_t mdy = day_read_as(text, (struct day_form){DAY_ORDER_MDY, DAY_ORDER_MDY, false});

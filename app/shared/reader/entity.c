@@ -95,7 +95,8 @@ enum row_kind entity_kind_within(struct bytes name, struct bytes value,
 struct bytes entity_text(struct bytes json, struct writer *store)
 {
     if (!bytes_begin(json, "\""))
-        return json.len > 0 && strchr("-0123456789", json.at[0]) != NULL ? json : bytes_of("", 0);
+        return json.len > 0 && strchr("-0123456789", json.at[0]) != nullptr ? json
+                                                                            : bytes_of("", 0);
     struct reader in = reader_of(json);
     size_t begin = writer_len(store);
     json_get_string(&in, store);
@@ -105,7 +106,7 @@ struct bytes entity_text(struct bytes json, struct writer *store)
 struct bytes entity_link(struct bytes element)
 {
     struct bytes id = bytes_begin(element, "{") ? entity_member(element, "value") : element;
-    return id.len > 0 && strchr("\"0123456789", id.at[0]) != NULL ? id : (struct bytes){0};
+    return id.len > 0 && strchr("\"0123456789", id.at[0]) != nullptr ? id : (struct bytes){0};
 }
 
 struct entity_list entity_list_of(struct bytes json)

@@ -83,9 +83,9 @@ static void survey_cell(struct survey *survey, const struct cell *cell, struct b
 {
     struct column *column = cell->column;
     column->holds_objects |= !cell->string && bytes_begin(cell->text, "[") &&
-                             memchr(cell->text.at, '{', cell->text.len) != NULL;
+                             memchr(cell->text.at, '{', cell->text.len) != nullptr;
     for (size_t i = 0; column->field == COLUMN_GROUPS && cell->string && i < cell->text.len; i++)
-        column->holds_lists |= strchr(LINES_GROUP_SEPARATORS, cell->text.at[i]) != NULL;
+        column->holds_lists |= strchr(LINES_GROUP_SEPARATORS, cell->text.at[i]) != nullptr;
     if (column->field <= COLUMN_FAMILY && cell->text.len > 0) {
         survey->unprefixed |= !bytes_begin(csv_trim(written), "'");
         survey->prefixed_email |= cell->text.at[0] == '\'' && column->field == COLUMN_EMAIL;
@@ -113,7 +113,7 @@ static void survey_page(struct survey *survey, struct lines *lines)
 static void settle_letters(struct lines *lines)
 {
     struct import_row *row = &lines->row;
-    bool is_roster = lines->columns.roster != NULL;
+    bool is_roster = lines->columns.roster != nullptr;
     (void)status_settle_letters(row->status_field, row->status_fields, is_roster);
     if (!status_settle_letters(lines->columns.at, lines->columns.count, is_roster))
         return;
@@ -200,7 +200,7 @@ bool lines_open(struct lines *lines, struct bytes text, const char *chosen, bool
     lines->exact = exact;
     lines->has_groups = false;
     lines->row.status_fields = 0;
-    lines->row.of_roster = lines->columns.roster != NULL;
+    lines->row.of_roster = lines->columns.roster != nullptr;
     lines->paged[0] = lines->paged[1] = lines->total[0] = lines->total[1] = 0;
     lines->csv = !objects_recognize(text);
     lines->objects = (struct objects){.text = text};
@@ -231,7 +231,7 @@ static void advance(struct lines *lines, size_t to)
 /* Objects may differ in their members, so one of them may have its email under another name. */
 static void check_members(const struct columns *columns, struct import_row *row)
 {
-    const struct cell *address = NULL;
+    const struct cell *address = nullptr;
     for (uint32_t i = 0; i < row->cells; i++) {
         const struct cell *cell = &row->cell[i];
         if (cell->column->field == COLUMN_EMAIL)
@@ -239,7 +239,7 @@ static void check_members(const struct columns *columns, struct import_row *row)
         if (cell->column->field == COLUMN_UNKNOWN && row_holds_address(cell->text, "\""))
             address = cell;
     }
-    if (address != NULL && columns->chosen[0] == '\0' && row->why[0] == '\0')
+    if (address != nullptr && columns->chosen[0] == '\0' && row->why[0] == '\0')
         (void)WHY(row->why, "it has no email, but \"%s\" holds an address: rename or remove it",
                   address->column->name);
 }
@@ -255,7 +255,7 @@ static void check_escapes(const struct lines *lines, struct import_row *row)
         if (column->field > COLUMN_ID || text.len == 0 ||
             (column->field == COLUMN_NAME && row->fields.at[COLUMN_ID].text.len > 0))
             continue;
-        if (memmem(text.at, text.len, escape, strlen(escape)) != NULL)
+        if (memmem(text.at, text.len, escape, strlen(escape)) != nullptr)
             (void)WHY(row->why, "%s: it holds a terminal's escape codes: remove them",
                       column->name);
     }

@@ -51,7 +51,7 @@ struct lines {
 };
 
 /*
- * `text` and `chosen`, the value of --columns or NULL, are borrowed. For a roster, set
+ * `text` and `chosen`, the value of --columns or nullptr, are borrowed. For a roster, set
  * `lines->columns.roster` first. Its caller reads the statuses, and surveys the unused columns.
  */
 [[nodiscard]] bool lines_open(struct lines *lines, struct bytes text, const char *chosen,

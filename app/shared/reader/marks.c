@@ -23,7 +23,7 @@ size_t marks_find_formula(struct bytes text, size_t from, char separator)
     for (size_t at = from; at < text.len;) {
         struct bytes rest = bytes_from(text, at);
         size_t blanks = csv_blank_len(rest);
-        if (memchr(ends, rest.at[0], sizeof(ends)) != NULL)
+        if (memchr(ends, rest.at[0], sizeof(ends)) != nullptr)
             begins_cell = true;
         else if (begins_cell && csv_begins_with_sign(rest))
             return at;
@@ -76,7 +76,7 @@ static bool looks_like_value(struct bytes text)
     bool has_digit = false;
     for (size_t i = 0; i < text.len; i++) {
         uint8_t byte = text.at[i];
-        if (byte >= 0x80 || (isalpha(byte) && !(has_digit && strchr("eETZ", byte) != NULL)))
+        if (byte >= 0x80 || (isalpha(byte) && !(has_digit && strchr("eETZ", byte) != nullptr)))
             return columns_is_among(text, " true false ");
         has_digit |= isdigit(byte) != 0;
     }

@@ -52,7 +52,7 @@ bool objects_recognize(struct bytes text)
 {
     size_t at = skip_blanks(text, 0, ' ');
     return at == text.len || text.at[at] == '{' ||
-           (text.at[at] == '[' && strchr("{[]\"", next_byte(text, at + 1)) != NULL);
+           (text.at[at] == '[' && strchr("{[]\"", next_byte(text, at + 1)) != nullptr);
 }
 
 /* --- fields ----------------------------------------------------------------------------------- */
@@ -217,32 +217,32 @@ static void take_members(struct columns *columns, struct import_row *row)
 /* --- lists ------------------------------------------------------------------------------------ */
 
 /*
- * Finds the array of users in a valid JSON value such as {"users":[...]}. Returns its `[`, or NULL
- * if the value is itself a row. `within` is true if the value lies inside another one, which makes
- * the search stricter: the array must have a name from `lists`, and the fields beside it must not
- * look like those of a user.
+ * Finds the array of users in a valid JSON value such as {"users":[...]}. Returns its `[`, or
+ * nullptr if the value is itself a row. `within` is true if the value lies inside another one,
+ * which makes the search stricter: the array must have a name from `lists`, and the fields beside
+ * it must not look like those of a user.
  */
 static const uint8_t *find_list(struct bytes value, const struct columns *columns, bool within,
                                 struct import_row *row)
 {
     struct reader in = reader_of(value);
     struct json_member member;
-    const uint8_t *list = NULL, *inner = NULL;
+    const uint8_t *list = nullptr, *inner = nullptr;
     size_t best = ARRAY_LEN(lists) + !within;
     bool named = false, realm = false, is_user = false;
     if (value.at[0] == '[')
         return value.at;
-    if (memchr(value.at, '[', value.len) == NULL || !json_open_object(&in))
-        return NULL;
+    if (memchr(value.at, '[', value.len) == nullptr || !json_open_object(&in))
+        return nullptr;
     while (json_next_member(&in, &member)) {
         struct bytes name = bytes_of(member.key.at + 1, member.key.len - 2);
         enum column_field field = columns_describe(columns, name).field;
         if (field == COLUMN_EMAIL)
-            return NULL;
+            return nullptr;
         named |= field <= COLUMN_LOGIN || columns_same_name(name, bytes_of_text("profile"));
         is_user |= named || field == COLUMN_PRINCIPAL ||
                    columns_is_among(name, " user human traits ") || columns_enter(columns, name);
-        if (inner == NULL && member.value.at[0] == '{' && columns_is_among(name, WRAPPERS))
+        if (inner == nullptr && member.value.at[0] == '{' && columns_is_among(name, WRAPPERS))
             inner = find_list(member.value, columns, true, row);
         realm |= json_key_is(member.key, "realm");
         size_t rank = 0;
@@ -254,16 +254,16 @@ static const uint8_t *find_list(struct bytes value, const struct columns *column
         if (columns_is_among(name, OWN_PAIRS) && pairs_recognize(member.value))
             continue;
         if (rank <= best) /* If two arrays have the same rank, neither is used. */
-            list = rank < best ? member.value.at : NULL;
+            list = rank < best ? member.value.at : nullptr;
         best = rank < best ? rank : best;
     }
-    inner = is_user ? NULL : best < ARRAY_LEN(lists) ? list : inner;
-    if (within || (inner != NULL && !realm))
+    inner = is_user ? nullptr : best < ARRAY_LEN(lists) ? list : inner;
+    if (within || (inner != nullptr && !realm))
         return inner;
     row->fatal = realm && best > 0;
     if (row->fatal)
         (void)WHY(row->why, "this Keycloak realm has no `users`: import its files of users");
-    return best == 0 || (!named && !realm) ? list : NULL;
+    return best == 0 || (!named && !realm) ? list : nullptr;
 }
 
 static void read_page(struct objects_page *page, struct bytes object, const uint8_t *list)
@@ -352,7 +352,8 @@ static bool holds_pages(struct bytes value, const struct columns *columns, struc
 {
     struct entity_list pages = entity_list_of(value);
     return pages.is_array && entity_next(&pages, &value) &&
-           entity_kind(value, columns) == ROW_FLAT && find_list(value, columns, true, row) != NULL;
+           entity_kind(value, columns) == ROW_FLAT &&
+           find_list(value, columns, true, row) != nullptr;
 }
 
 bool objects_next(struct objects *objects, struct columns *columns, struct import_row *row)
@@ -384,8 +385,8 @@ bool objects_next(struct objects *objects, struct columns *columns, struct impor
             objects->at++;
             continue;
         }
-        const uint8_t *list = outermost ? find_list(value, columns, false, row) : NULL;
-        if (list != NULL) {
+        const uint8_t *list = outermost ? find_list(value, columns, false, row) : nullptr;
+        if (list != nullptr) {
             objects->after_array = objects->at + value.len;
             objects->at += (size_t)(list - value.at) + 1;
             objects->had_array = true;

@@ -16,10 +16,10 @@ void row_init(struct import_row *row, struct bytes raw, bool csv)
 
 bool row_holds_address(struct bytes text, const char *delimiters)
 {
-    if (text.len == 0 || memchr(text.at, '@', text.len) == NULL)
+    if (text.len == 0 || memchr(text.at, '@', text.len) == nullptr)
         return false;
     for (size_t begin = 0, end = 0; end <= text.len; end++) {
-        if (end < text.len && strchr(delimiters, text.at[end]) == NULL)
+        if (end < text.len && strchr(delimiters, text.at[end]) == nullptr)
             continue;
         struct bytes part = csv_trim(bytes_of(text.at + begin, end - begin));
         if (part.len > 0 && user_email_valid(part))
@@ -36,7 +36,7 @@ static bool choose(struct import_row *row, struct cell cell, unsigned field, str
         return WHY(row->why, "\"%s\": it must be a string", column->name);
     if (field <= COLUMN_LOGIN && column == best->column)
         return WHY(row->why, "\"%s\": it is repeated", column->name);
-    if (!cell.string && field != COLUMN_ID && strchr("[{tf", cell.text.at[0]) != NULL)
+    if (!cell.string && field != COLUMN_ID && strchr("[{tf", cell.text.at[0]) != nullptr)
         return true; /* An array, an object or a Boolean is ignored. */
     if (field != COLUMN_NAME || (column->rank != 1 && csv_trim(cell.text).len == 0))
         cell.text = csv_trim(cell.text);
@@ -79,10 +79,10 @@ static bool find_name(struct import_row *row, const struct row_fields *fields,
     bool has_id = fields->at[COLUMN_ID].text.len > 0;
     if (full.len == 0 && login.len > 0 && !row_holds_address(login, ""))
         *ret_name = login;
-    else if (column == NULL || (full.len == 0 && !(has_id && column->rank == 1)))
+    else if (column == nullptr || (full.len == 0 && !(has_id && column->rank == 1)))
         *ret_name = email.len > 0 ? email : login;
     /* An empty name is accepted only if there is a name column and, in CSV, the row has an id. */
-    return ret_name->len > 0 || (column != NULL && (!row->csv || has_id)) ||
+    return ret_name->len > 0 || (column != nullptr && (!row->csv || has_id)) ||
            WHY(row->why, "name: it is missing");
 }
 
@@ -105,7 +105,8 @@ static bool check_texts(struct import_row *row, const struct user_texts *texts)
  */
 static bool check_guest(struct import_row *row, const struct cell *email)
 {
-    return email->text.len == 0 || memmem(email->text.at, email->text.len, "#EXT#@", 6) == NULL ||
+    return email->text.len == 0 ||
+           memmem(email->text.at, email->text.len, "#EXT#@", 6) == nullptr ||
            columns_same_name(bytes_of_text(email->column->name), bytes_of_text("email")) ||
            WHY(row->why, "email: this is the principal name of a guest: enter the guest's address");
 }
@@ -118,7 +119,7 @@ static bool check_guest(struct import_row *row, const struct cell *email)
 static bool check_key(struct import_row *row, struct bytes key)
 {
     const char *damage = damage_of_key(key);
-    return damage == NULL ||
+    return damage == nullptr ||
            WHY(row->why,
                "externalId: a spreadsheet seems to have damaged `%.*s`, which %s: export the file "
                "again with this column as text%s",
@@ -137,8 +138,8 @@ static bool says_group(const struct cell *cell)
         return cell->column->is_of_groups && cell->text.len > 0;
     columns_put_key(cell->text, key);
     const char *word = strstr(key, "group");
-    return word != NULL &&
-           (strchr(" \",;|", word[strlen("group")]) != NULL || strstr(word, "groupof") != NULL);
+    return word != nullptr && (strchr(" \",;|", word[strlen("group")]) != nullptr ||
+                               strstr(word, "groupof") != nullptr);
 }
 
 struct user_texts row_user(struct import_row *row)

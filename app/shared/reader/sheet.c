@@ -28,7 +28,7 @@ static char declared_separator(struct bytes line)
     bool declares = line.len > 4 && line.at[4] < 0x80 && line.at[4] != '"' &&
                     user_text_compare(bytes_of(line.at, 4), bytes_of_text("sep=")) == 0;
     for (size_t i = 5; i < line.len && declares; i++)
-        declares = strchr(SEPARATORS "\" ", line.at[i]) != NULL;
+        declares = strchr(SEPARATORS "\" ", line.at[i]) != nullptr;
     return declares ? (char)line.at[4] : '\0';
 }
 
@@ -48,7 +48,7 @@ static void unguard_record(struct sheet *sheet, char separator)
 static unsigned count_fields(const struct csv_record *record, const struct columns *columns)
 {
     unsigned seen = 0;
-    for (uint32_t i = 0; i < record->fields && record->wrong == NULL; i++) {
+    for (uint32_t i = 0; i < record->fields && record->wrong == nullptr; i++) {
         struct column column = columns_describe(columns, record->field[i]);
         seen |= (1u << column.field | column.also) & COLUMNS_PERSON_FIELDS;
     }
@@ -61,7 +61,7 @@ static void read_header(struct sheet *sheet, const struct columns *columns, stru
     static uint8_t store[CSV_RECORD_BYTES_MAX];
     struct csv_record *record = &sheet->record;
     csv_read(text, separator, store, record);
-    sheet->has_reasons = record->wrong == NULL && record->fields > 2 &&
+    sheet->has_reasons = record->wrong == nullptr && record->fields > 2 &&
                          columns_describe(columns, record->field[0]).field == COLUMN_NOTE &&
                          columns_describe(columns, record->field[1]).field == COLUMN_NOTE;
     if (sheet->has_reasons)
@@ -79,7 +79,7 @@ static unsigned count_wrapped_fields(const struct csv_record *record, const stru
 {
     static uint8_t store[CSV_RECORD_BYTES_MAX];
     static struct csv_record inner;
-    if (record->wrong != NULL || !record->quoted[0])
+    if (record->wrong != nullptr || !record->quoted[0])
         return 0;
     for (uint32_t i = 1; i < record->fields; i++) {
         if (record->field[i].len > 0)
@@ -106,7 +106,7 @@ struct header_candidate {
 static uint32_t count_names(const struct csv_record *record)
 {
     uint32_t names = 0;
-    for (uint32_t i = 0; i < record->fields && record->wrong == NULL; i++)
+    for (uint32_t i = 0; i < record->fields && record->wrong == nullptr; i++)
         names += csv_trim(record->field[i]).len > 0;
     return names;
 }
@@ -130,7 +130,8 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
                                               .separator = *separators,
                                               .fields = fields,
                                               .columns = sheet->record.fields};
-        best->is_too_wide |= sheet->record.wrong != NULL && sheet->record.fields == CSV_FIELDS_MAX;
+        best->is_too_wide |=
+            sheet->record.wrong != nullptr && sheet->record.fields == CSV_FIELDS_MAX;
         /*
          * A wrapped header may pass for a header of one column: the cell `Name [Required],Email` is
          * recognized as `Name`, because all from `[` on is ignored. So the line counts as wrapped
@@ -189,7 +190,7 @@ static struct header_candidate search_header(struct sheet *sheet, const struct c
         sheet->at += line.len;
     }
     bool is_unknown = best.fields == 0 && !best.is_wrapped && !best.is_too_wide;
-    return is_unknown && columns->roster != NULL && widest.columns > 1 ? widest : best;
+    return is_unknown && columns->roster != nullptr && widest.columns > 1 ? widest : best;
 }
 
 /*
@@ -236,7 +237,7 @@ static bool refuse_header(struct sheet *sheet, const struct columns *columns,
                           char why[static WHY_BYTES])
 {
     static uint8_t store[CSV_RECORD_BYTES_MAX];
-    if (columns->roster != NULL)
+    if (columns->roster != nullptr)
         return WHY(why, "no header was found above the people: add a line that names the columns, "
                         "such as `Employee ID,Name,Email`");
     struct bytes first = source_first_line(csv_trim(sheet->text));
@@ -247,7 +248,7 @@ static bool refuse_header(struct sheet *sheet, const struct columns *columns,
                "such as `name,email`, or name the columns with --columns "
                "'name=COLUMN,email=COLUMN'",
                (int)(first.len < 120 ? first.len : 120), (const char *)first.at,
-               wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
+               wrong != nullptr ? ": " : "", wrong != nullptr ? wrong : "");
 }
 
 /* Notes whether `head`, which includes its line end, is this header of Rollcall's own exports. */
@@ -281,7 +282,7 @@ bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct colum
     sheet->verbatim = exact;
     recognize_export(sheet, head, USER_CSV_HEAD);
     /* A roster with these usual names comes from an HR system, and may have blanks and marks. */
-    if (columns->roster == NULL)
+    if (columns->roster == nullptr)
         recognize_export(sheet, head, USER_CSV_HEAD_WITH_STATUS);
     sheet->at = header.at + head.len;
     return true;
@@ -297,7 +298,7 @@ static bool is_blank(const struct csv_record *record)
 {
     for (uint32_t i = 0; i < record->fields; i++) {
         struct bytes text = csv_trim(record->field[i]);
-        while (text.len > 0 && strchr(record->fields == 1 ? SEPARATORS : "", text.at[0]) != NULL)
+        while (text.len > 0 && strchr(record->fields == 1 ? SEPARATORS : "", text.at[0]) != nullptr)
             text = csv_trim(bytes_from(text, 1));
         if (text.len > 0)
             return false;
@@ -308,7 +309,7 @@ static bool is_blank(const struct csv_record *record)
 /* Each cell of a roster without emails is tested, so the test must be cheap. */
 static bool names_fields(const struct csv_record *record, const struct columns *columns)
 {
-    if (columns->roster == NULL)
+    if (columns->roster == nullptr)
         return count_fields(record, columns) > 1;
     unsigned seen = 0;
     for (uint32_t i = 0; i < record->fields; i++)
@@ -321,7 +322,7 @@ static bool is_header(const struct sheet *sheet, const struct columns *columns,
                       struct import_row *row)
 {
     const struct csv_record *record = &sheet->record;
-    if (memchr(row->raw.at, '@', row->raw.len) != NULL)
+    if (memchr(row->raw.at, '@', row->raw.len) != nullptr)
         return false;
     bool same = record->fields == columns->count;
     for (uint32_t i = 0; i < record->fields && same; i++)
@@ -351,7 +352,7 @@ bool sheet_has_guard_note(const struct sheet *sheet, const struct csv_record *re
 {
     return sheet->has_reasons && record->fields > 1 &&
            memmem(record->field[1].at, record->field[1].len, SHEET_GUARD_NOTE,
-                  strlen(SHEET_GUARD_NOTE)) != NULL;
+                  strlen(SHEET_GUARD_NOTE)) != nullptr;
 }
 
 /*
@@ -413,7 +414,7 @@ bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row 
         csv_read(rest, sheet->separator, row->store, &sheet->record);
         sheet->at += record->len;
         row_init(row, without_end(bytes_of(rest.at, record->len)), true);
-        row->is_misaligned = row->torn = record->wrong != NULL;
+        row->is_misaligned = row->torn = record->wrong != nullptr;
         if (row->torn)
             return !WHY(row->why, "%s", record->wrong);
         if (is_blank(record) || declared_separator(row->raw) != '\0' ||
@@ -453,13 +454,13 @@ static bool is_remark(struct bytes name)
         if (bytes_begin(name, starts[i]))
             return true;
     }
-    return memmem(name.at, name.len, ": ", 2) != NULL;
+    return memmem(name.at, name.len, ": ", 2) != nullptr;
 }
 
 static bool holds_any(struct bytes text, const char *bytes, char except)
 {
     for (; *bytes != '\0'; bytes++) {
-        if (*bytes != except && memchr(text.at, *bytes, text.len) != NULL)
+        if (*bytes != except && memchr(text.at, *bytes, text.len) != nullptr)
             return true;
     }
     return false;
@@ -471,7 +472,7 @@ static bool is_footer_of_roster(const struct import_row *row)
     uint32_t filled = 0;
     for (uint32_t i = 0; i < row->cells; i++)
         filled += row->cell[i].text.len > 0;
-    if (filled == 0 || memchr(row->raw.at, '@', row->raw.len) != NULL)
+    if (filled == 0 || memchr(row->raw.at, '@', row->raw.len) != nullptr)
         return false;
     struct bytes first = row->cell[0].text;
     bool is_label = first.len > 0 && first.at[first.len - 1] == ':';
@@ -563,7 +564,7 @@ void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
     struct bytes name = texts->name;
     const struct column *id = columns_find(columns, COLUMN_ID);
     bool identified =
-        id != NULL && id - columns->at < row->cells && row->cell[id - columns->at].text.len > 0;
+        id != nullptr && id - columns->at < row->cells && row->cell[id - columns->at].text.len > 0;
     bool plausible = row->why[0] == '\0' && !sheet->exact && !identified && name.len > 0;
     bool joined = plausible && holds_any(name, SEPARATORS "\n", '\0') &&
                   row_holds_address(name, SEPARATORS "\r\n\"");

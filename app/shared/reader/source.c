@@ -39,7 +39,7 @@ bool source_is_ascii(struct bytes text)
 bool source_lacks_letters(struct bytes text)
 {
     return text.len > 0 &&
-           memmem(text.at, text.len, SOURCE_LOST_LETTER, strlen(SOURCE_LOST_LETTER)) != NULL;
+           memmem(text.at, text.len, SOURCE_LOST_LETTER, strlen(SOURCE_LOST_LETTER)) != nullptr;
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -98,7 +98,7 @@ bool source_read(struct source *source, int fd, char why[static WHY_BYTES])
         if (capacity - len < CHUNK_BYTES) {
             capacity += capacity / 2 + CHUNK_BYTES;
             uint8_t *more = realloc(source->memory, capacity);
-            if (more == NULL)
+            if (more == nullptr)
                 return WHY(why, "%s: split the file", strerror(ENOMEM));
             source->memory = more;
         }
@@ -123,7 +123,7 @@ bool source_read(struct source *source, int fd, char why[static WHY_BYTES])
 void source_done(struct source *source)
 {
     free(source->memory);
-    source->memory = NULL;
+    source->memory = nullptr;
 }
 
 /* --- encodings -------------------------------------------------------------------------------- */
@@ -140,7 +140,7 @@ static const char *wide_encoding(struct bytes text)
         return "UTF-16LE";
     if (text.len >= 2 && (bytes_begin(text, "\xfe\xff") || (at[0] == 0 && at[1] != 0)))
         return "UTF-16BE";
-    return NULL;
+    return nullptr;
 }
 
 static void replace_text(struct source *source, uint8_t *memory, size_t len)
@@ -154,7 +154,7 @@ static bool convert(struct source *source, const char *encoding, char why[static
 {
     /* Refuse iconv's suffixes //IGNORE and //TRANSLIT, which would lose characters silently. */
     const char *setting = source->is_roster ? "encoding" : "--encoding";
-    if (strchr(encoding, '/') != NULL)
+    if (strchr(encoding, '/') != nullptr)
         return WHY(why, "%s takes a name without `/`", setting);
     iconv_t converter = iconv_open("UTF-8", encoding);
     if ((intptr_t)converter == -1)
@@ -164,10 +164,10 @@ static bool convert(struct source *source, const char *encoding, char why[static
     size_t left = source->text.len, capacity = 4 * left + 1, room = capacity;
     uint8_t *memory = malloc(capacity);
     char *in = (char *)source->text.at, *out = (char *)memory;
-    bool good = memory != NULL && iconv(converter, &in, &left, &out, &room) != (size_t)-1 &&
-                iconv(converter, NULL, NULL, &out, &room) != (size_t)-1;
+    bool good = memory != nullptr && iconv(converter, &in, &left, &out, &room) != (size_t)-1 &&
+                iconv(converter, nullptr, nullptr, &out, &room) != (size_t)-1;
     iconv_close(converter);
-    if (memory == NULL)
+    if (memory == nullptr)
         return WHY(why, "%s: split the file", strerror(ENOMEM));
     if (!good) {
         uint64_t line = source_line_at(bytes_of(memory, capacity - room), capacity - room);
@@ -195,7 +195,7 @@ static bool lose_letters(struct source *source, size_t from, char why[static WHY
     struct bytes text = source->text;
     size_t capacity = strlen(SOURCE_LOST_LETTER) * text.len;
     uint8_t *memory = malloc(capacity);
-    if (memory == NULL)
+    if (memory == nullptr)
         return WHY(why, "%s: split the file", strerror(ENOMEM));
     struct writer out = writer_of(memory, capacity);
     put_raw(&out, bytes_of(text.at, from));
@@ -226,13 +226,13 @@ bool source_decode(struct source *source, const char *encoding, char why[static 
 {
     struct bytes text = source->text;
     source->encoding = "UTF-8";
-    if (wide_encoding(text) != NULL)
+    if (wide_encoding(text) != nullptr)
         encoding = wide_encoding(text);
     else if (bytes_begin(text, SOURCE_MARK) || (!source_is_ascii(text) && json_utf8_valid(text)))
-        encoding = NULL;
+        encoding = nullptr;
     bool may_lose_letters =
-        source->may_lose_letters && wide_encoding(text) == NULL && !source_is_ascii(text);
-    if (encoding != NULL && !convert(source, encoding, why) && !may_lose_letters)
+        source->may_lose_letters && wide_encoding(text) == nullptr && !source_is_ascii(text);
+    if (encoding != nullptr && !convert(source, encoding, why) && !may_lose_letters)
         return false;
     if (bytes_begin(source->text, SOURCE_MARK)) {
         source->text = bytes_from(source->text, strlen(SOURCE_MARK));

@@ -11,7 +11,7 @@
 #define SOURCE_LINE_BYTES_MAX (16u << 20)
 
 struct source {
-    uint8_t *memory;      /* owned; NULL if the text is borrowed */
+    uint8_t *memory;      /* owned; nullptr if the text is borrowed */
     struct bytes text;    /* after source_decode: valid UTF-8, without a byte order mark */
     const char *encoding; /* the name of the file's original encoding */
     bool marked;          /* the file had a byte order mark, or another encoding than UTF-8 */
@@ -26,8 +26,8 @@ struct source {
 /* Reads to the end of `fd`, into a zeroed source. Call source_done() after a failure, too. */
 [[nodiscard]] bool source_read(struct source *source, int fd, char why[static WHY_BYTES]);
 /*
- * Converts the text to UTF-8. `encoding` is a name for iconv, or NULL. It is ignored if the file is
- * recognizably UTF-8, UTF-16 or UTF-32.
+ * Converts the text to UTF-8. `encoding` is a name for iconv, or nullptr. It is ignored if the file
+ * is recognizably UTF-8, UTF-16 or UTF-32.
  */
 [[nodiscard]] bool source_decode(struct source *source, const char *encoding,
                                  char why[static WHY_BYTES]);

@@ -13,14 +13,14 @@
 #define COMMON    ATTRIBUTE_COMMON
 
 /* clang-format off */
-#define STRING(name, flags, about)           {name, ATTRIBUTE_STRING, flags, NULL, NULL, about}
-#define CHOICE(name, flags, values, about)   {name, ATTRIBUTE_STRING, flags, NULL, values, about}
-#define BOOLEAN(name, about)                 {name, ATTRIBUTE_BOOLEAN, 0, NULL, NULL, about}
-#define TIME(name, flags, about)             {name, ATTRIBUTE_TIME, flags, NULL, NULL, about}
-#define BINARY(name, about)                  {name, ATTRIBUTE_BINARY, EXACT, NULL, NULL, about}
-#define REFERENCE(name, flags, types, about) {name, ATTRIBUTE_REFERENCE, flags, NULL, types, about}
+#define STRING(name, flags, about)           {name, ATTRIBUTE_STRING, flags, nullptr, nullptr, about}
+#define CHOICE(name, flags, values, about)   {name, ATTRIBUTE_STRING, flags, nullptr, values, about}
+#define BOOLEAN(name, about)                 {name, ATTRIBUTE_BOOLEAN, 0, nullptr, nullptr, about}
+#define TIME(name, flags, about)             {name, ATTRIBUTE_TIME, flags, nullptr, nullptr, about}
+#define BINARY(name, about)                  {name, ATTRIBUTE_BINARY, EXACT, nullptr, nullptr, about}
+#define REFERENCE(name, flags, types, about) {name, ATTRIBUTE_REFERENCE, flags, nullptr, types, about}
 #define COMPLEX(name, flags, about, ...) \
-    {name, ATTRIBUTE_COMPLEX, flags, (const struct attribute[]){__VA_ARGS__, {0}}, NULL, about}
+    {name, ATTRIBUTE_COMPLEX, flags, (const struct attribute[]){__VA_ARGS__, {0}}, nullptr, about}
 
 #define TYPE(types) CHOICE("type", 0, types, "What kind of element this is; any text is accepted")
 #define PRIMARY     BOOLEAN("primary", "True for the one preferred element")
@@ -88,11 +88,11 @@ static const struct attribute user[] = {
         STRING("display", READ_ONLY, "The displayName of the group"),
         CHOICE("type", READ_ONLY, "direct indirect", "Always direct: groups are not expanded")),
     VALUES("entitlements", "What the person may have or use",
-        STRING("value", 0, "The name of an entitlement"), NULL),
+        STRING("value", 0, "The name of an entitlement"), nullptr),
     VALUES("roles", "The person's roles in the application",
-        STRING("value", 0, "The name of a role"), NULL),
+        STRING("value", 0, "The name of a role"), nullptr),
     VALUES("x509Certificates", "The person's certificates",
-        BINARY("value", "A certificate in DER, as base64"), NULL),
+        BINARY("value", "A certificate in DER, as base64"), nullptr),
     {0},
 };
 
@@ -128,7 +128,7 @@ const struct scim_schema scim_schemas[] = {
     [ITEM_USER] = {URN_USER, "User", "A person's account", "/Users", "groups", user},
     [ITEM_GROUP] = {URN_GROUP, "Group", "A group of users and other groups", "/Groups", "members",
                     group},
-    {URN_ENTERPRISE, "EnterpriseUser", "A person's place in an organization", NULL, NULL,
+    {URN_ENTERPRISE, "EnterpriseUser", "A person's place in an organization", nullptr, nullptr,
      enterprise},
 };
 
@@ -142,14 +142,14 @@ const struct attribute *attributes_of(enum item_type type, struct bytes extensio
 {
     if (extension.len == 0)
         return type == ITEM_USER ? user : group;
-    return type == ITEM_USER && attribute_name_is(extension, URN_ENTERPRISE) ? enterprise : NULL;
+    return type == ITEM_USER && attribute_name_is(extension, URN_ENTERPRISE) ? enterprise : nullptr;
 }
 
 const struct attribute *attribute_find(const struct attribute *list, struct bytes name)
 {
-    for (; list != NULL && list->name != NULL; list++)
+    for (; list != nullptr && list->name != nullptr; list++)
         if (name.len > 0 && (name.at[0] | 0x20) == (list->name[0] | 0x20) &&
             attribute_name_is(name, list->name))
             return list;
-    return NULL;
+    return nullptr;
 }

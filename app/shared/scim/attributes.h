@@ -39,7 +39,7 @@ struct attribute {
 };
 
 /* The User and Group schemas, indexed by enum item_type, followed by the enterprise extension,
- * whose `endpoint` is NULL. */
+ * whose `endpoint` is nullptr. */
 extern const struct scim_schema {
     const char *urn, *name, *description, *endpoint;
     const char *links; /* the attribute that holds memberships: "groups" or "members" */
@@ -48,9 +48,10 @@ extern const struct scim_schema {
 
 /* Returns true if the name is this text, without regard to ASCII case. */
 bool attribute_name_is(struct bytes name, const char *text);
-/* Returns the attributes of a type's core schema, or of an extension; NULL for an unknown one. */
+/* Returns the attributes of a type's core schema, or of an extension; nullptr for an unknown one.
+ */
 const struct attribute *attributes_of(enum item_type type, struct bytes extension);
-/* Returns the attribute with this name, ignoring ASCII case, or NULL. `list` may be NULL. */
+/* Returns the attribute with this name, ignoring ASCII case, or nullptr. `list` may be nullptr. */
 const struct attribute *attribute_find(const struct attribute *list, struct bytes name);
 
 #endif

@@ -25,7 +25,7 @@ static void hand_over(struct compiler *c, struct users_scim *write, struct compi
 {
     size_t capacity = writer_len(&c->change) + 1 + 9 * (size_t)c->members.count;
     uint8_t *memory = malloc(capacity);
-    if (memory == NULL) {
+    if (memory == nullptr) {
         compile_lack_memory(c);
         return;
     }
@@ -51,7 +51,7 @@ bool scim_compile(struct bytes body, struct users_scim *write, struct compiled *
         .members.replaces = write->type == ITEM_GROUP && !is_patch,
     };
     char *memory = malloc(room + body.len + RESOURCE_DOCUMENT_BYTES_MAX + 1);
-    if (memory != NULL) {
+    if (memory != nullptr) {
         c.change = writer_of(memory, room);
         c.texts = writer_of(memory + room, body.len);
         c.scratch = memory + room + body.len;

@@ -19,7 +19,7 @@ bool compile_is_members(const struct compiler *c, const struct scim_path *path)
 
 bool compile_is_reserved(const struct scim_path *path)
 {
-    return path->attribute == NULL && path->extension.len == 0 &&
+    return path->attribute == nullptr && path->extension.len == 0 &&
            (attribute_name_is(path->name, "members") || attribute_name_is(path->name, "groups"));
 }
 
@@ -36,7 +36,7 @@ static bool list_member(struct compiler *c, struct bytes id, bool remove)
     if (list->count == list->capacity) {
         uint32_t capacity = list->capacity > 0 ? 2 * list->capacity : 16;
         struct listed_member *grown = realloc(list->at, capacity * sizeof(*grown));
-        if (grown == NULL)
+        if (grown == nullptr)
             return compile_lack_memory(c);
         list->at = grown;
         list->capacity = capacity;

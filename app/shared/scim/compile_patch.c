@@ -73,7 +73,7 @@ static void put_template(const struct compiler *c, enum patch_verb verb,
 static void put_operation(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                           struct bytes value, struct bytes template)
 {
-    bool is_complex = path->attribute != NULL && path->attribute->type == ATTRIBUTE_COMPLEX;
+    bool is_complex = path->attribute != nullptr && path->attribute->type == ATTRIBUTE_COMPLEX;
     struct patch_operation operation = {
         .verb = (uint8_t)verb,
         .shape = (compile_has(path->attribute, ATTRIBUTE_PLURAL) ? PATCH_PLURAL : 0) |
@@ -114,7 +114,7 @@ static void remove_misplaced(struct compiler *c, const struct scim_path *path, s
 static void put_removal(struct compiler *c, const struct scim_path *path, struct bytes listed)
 {
     put_operation(c, PATCH_REMOVE, path, listed, (struct bytes){0});
-    if (path->attribute != NULL || path->extension.len == 0)
+    if (path->attribute != nullptr || path->extension.len == 0)
         return;
     /* A document may have both {"URN:name":…} and {"URN":{"name":…}}. The first removal then
      * deletes only the former, so the operation is written twice. */
@@ -156,7 +156,7 @@ static void forget_manager(struct compiler *c, const struct scim_path *manager, 
                     (struct filter_node){.kind = FILTER_AND, .operand = writer_bytes(&tests)});
     struct scim_path path = *manager;
     path.filter = writer_bytes(&filter);
-    for (const struct attribute *all = path.attribute->sub, *at = all; at->name != NULL; at++) {
+    for (const struct attribute *all = path.attribute->sub, *at = all; at->name != nullptr; at++) {
         path.sub = bytes_of_text(at->name);
         if (at != quirk_compared(path.attribute) && !(c->manager_parts >> (at - all) & 1))
             put_removal(c, &path, (struct bytes){0});
@@ -170,7 +170,7 @@ static void change_part(struct compiler *c, const struct scim_path *path, struct
     const struct attribute *part = attribute_find(path->attribute->sub, name);
     if (part == quirk_compared(path->attribute))
         forget_manager(c, path, value);
-    else if (part != NULL)
+    else if (part != nullptr)
         c->manager_parts |= 1u << (part - path->attribute->sub);
 }
 
@@ -195,7 +195,7 @@ static bool has_assigned(const struct compiler *c, const struct attribute *attri
 
 static void note_assigned(struct compiler *c, const struct attribute *attribute)
 {
-    if (attribute != NULL && !has_assigned(c, attribute) &&
+    if (attribute != nullptr && !has_assigned(c, attribute) &&
         c->assigned_count < ARRAY_LEN(c->assigned))
         c->assigned[c->assigned_count++] = attribute;
 }
@@ -217,7 +217,7 @@ static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim
         remove_misplaced(c, &path, bytes_of_text(verb == PATCH_ADD ? "[]" : ""));
     if (quirk_is_reference(path.attribute))
         change_reference(c, &path, value);
-    if (path.sub_attribute != NULL && value.at[0] == '{') {
+    if (path.sub_attribute != nullptr && value.at[0] == '{') {
         /* The client assigned a string to a path such as `roles[…].value`, and the string held a
          * role as JSON (see quirk_role). compile_value has decoded it into an object, whose fields
          * are added to the element itself instead of its `value`. */
@@ -235,7 +235,7 @@ static bool merges(const struct scim_path *path, struct bytes value)
     if (!quirk_is_reference(attribute))
         value = quirk_unwrapped(attribute, value);
     return value.at[0] == '{' && path->sub.len == 0 &&
-           (attribute == NULL || path->filter.len > 0 ||
+           (attribute == nullptr || path->filter.len > 0 ||
             (attribute->type == ATTRIBUTE_COMPLEX && !compile_has(attribute, ATTRIBUTE_PLURAL)));
 }
 
@@ -327,9 +327,9 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
         remove_target(c, &path);
         return;
     }
-    c->role_texts = is_whole && verb != PATCH_REPLACE ? &role_texts : NULL;
+    c->role_texts = is_whole && verb != PATCH_REPLACE ? &role_texts : nullptr;
     compile_value(c, verb, &path, value, &out);
-    c->role_texts = NULL;
+    c->role_texts = nullptr;
     if (writer_len(&out) == 0) {
         if (verb == PATCH_REPLACE && !merges(&path, value))
             remove_target(c, &path);
@@ -407,7 +407,8 @@ static void change_target(struct compiler *c, enum patch_verb verb, const struct
  * name. A URL is such a key. */
 static bool is_odd_name(const char *name)
 {
-    return strchr(name, '[') == NULL && (strchr(name, '.') == NULL || strchr(name, '/') != NULL);
+    return strchr(name, '[') == nullptr &&
+           (strchr(name, '.') == nullptr || strchr(name, '/') != nullptr);
 }
 
 static size_t path_cost(struct bytes text)
@@ -438,10 +439,10 @@ static bool remove_if_equal(struct compiler *c, struct bytes text)
     struct quirk_valued split;
     struct scim_path path;
     if (text.len > FILTER_TEXT_BYTES_MAX || !quirk_valued_path(text, &texts, &split) ||
-        !scim_parse_path(c->type, quirk_path(c->type, split.attribute), &no_filter, &path, NULL))
+        !scim_parse_path(c->type, quirk_path(c->type, split.attribute), &no_filter, &path, nullptr))
         return false;
     const struct attribute *target = path.sub.len > 0 ? path.sub_attribute : path.attribute;
-    if (target == NULL || target->type == ATTRIBUTE_COMPLEX ||
+    if (target == nullptr || target->type == ATTRIBUTE_COMPLEX ||
         compile_has(path.attribute, ATTRIBUTE_PLURAL | ATTRIBUTE_READ_ONLY))
         return false;
     if (quirk_stays(target) || compile_has(target, ATTRIBUTE_WRITE_ONLY))
@@ -465,12 +466,12 @@ static void change_path(struct compiler *c, enum patch_verb verb, struct bytes t
     bool may_be_name = is_member && is_odd_name((const char *)text.at);
     bool may_fail = may_be_name || compile_is_password(text);
     uint8_t *memory = malloc(SCIM_PATH_BYTES(text.len));
-    if (memory == NULL) {
+    if (memory == nullptr) {
         compile_lack_memory(c);
         return;
     }
     struct writer filter = writer_of(memory, SCIM_PATH_BYTES(text.len));
-    bool is_path = scim_parse_path(c->type, text, &filter, &path, may_fail ? NULL : &fault);
+    bool is_path = scim_parse_path(c->type, text, &filter, &path, may_fail ? nullptr : &fault);
     if (verb != PATCH_REMOVE && value.len == 0 &&
         !(is_path && compile_is_members(c, &path) &&
           quirk_adds_filtered(verb, path.filter, value))) {
@@ -482,8 +483,8 @@ static void change_path(struct compiler *c, enum patch_verb verb, struct bytes t
         bool is_likely_urn = is_member && !urn_ends_with_type(path.extension);
         if (verb != PATCH_REMOVE && path.name.len > 0 && bytes_begin(value, "{") &&
             urn_is_whole(text, !is_member))
-            path =
-                (struct scim_path){.name = text, .attribute = is_likely_urn ? &any_object : NULL};
+            path = (struct scim_path){.name = text,
+                                      .attribute = is_likely_urn ? &any_object : nullptr};
         if (compile_charge(c, path.spelled.len))
             change_target(c, verb, &path, text, value, is_member);
     } else if (may_be_name) {
@@ -504,7 +505,7 @@ static void change_member(struct compiler *c, struct bytes name, struct bytes va
         change_path(c, scope->verb, name, value, true);
     } else {
         path.attribute = attribute_find(attributes_of(c->type, scope->extension), name);
-        path.name = path.attribute != NULL ? bytes_of_text(path.attribute->name) : name;
+        path.name = path.attribute != nullptr ? bytes_of_text(path.attribute->name) : name;
         change_target(c, scope->verb, &path, name, value, true);
     }
 }

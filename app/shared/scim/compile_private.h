@@ -53,8 +53,8 @@ struct compiler {
     size_t tree_bytes;      /* a lower bound on the current tree's size as JSON text */
     uint16_t position;      /* the current PATCH operation, counted from 1; 0 if none */
     struct bytes attribute; /* the attribute that is being read, for error messages */
-    /* If this is not NULL, read_role appends `,{"value":TEXT}` to it for each role that was sent as
-     * JSON inside the string TEXT. */
+    /* If this is not nullptr, read_role appends `,{"value":TEXT}` to it for each role that was sent
+     * as JSON inside the string TEXT. */
     struct writer *role_texts;
     unsigned manager_parts; /* Bit i: this PATCH has set sub-attribute i of `manager`. */
     /* The known attributes that this PATCH has set. The attribute table has fewer rows. */
@@ -69,7 +69,7 @@ struct compiler {
 /* Returns true if the attribute is known and has the flag. */
 static inline bool compile_has(const struct attribute *attribute, enum attribute_flags flag)
 {
-    return attribute != NULL && (attribute->flags & flag) != 0;
+    return attribute != nullptr && (attribute->flags & flag) != 0;
 }
 
 /* --- compiler.c. The first three functions record an error and return false. ------------------ */

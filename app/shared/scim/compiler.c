@@ -23,10 +23,10 @@ bool compile_exceed(struct compiler *c, const char *what, unsigned limit, const 
     if (c->failed)
         return false;
     if (c->attribute.len > 0)
-        compile_refuse(c, NULL, "%s exceeds %u %s at `%.*s`", what, limit, unit,
+        compile_refuse(c, nullptr, "%s exceeds %u %s at `%.*s`", what, limit, unit,
                        QUOTED(c->attribute));
     else
-        compile_refuse(c, NULL, "%s exceeds %u %s", what, limit, unit);
+        compile_refuse(c, nullptr, "%s exceeds %u %s", what, limit, unit);
     c->fault.status = 413;
     return false;
 }
@@ -35,7 +35,7 @@ bool compile_lack_memory(struct compiler *c)
 {
     if (c->failed)
         return false;
-    compile_refuse(c, NULL, "there is not enough memory to read the body; try again later");
+    compile_refuse(c, nullptr, "there is not enough memory to read the body; try again later");
     c->fault.status = 503;
     return false;
 }

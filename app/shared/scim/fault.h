@@ -10,7 +10,7 @@
 
 struct scim_fault {
     unsigned status;
-    const char *type; /* the scimType, or NULL */
+    const char *type; /* the scimType, or nullptr */
     char detail[400]; /* names the attribute or the position, and says what is expected */
     bool lacks_name;  /* The userName, or a group's displayName, is missing or blank. */
 };

@@ -78,13 +78,13 @@ static bool take_word(struct scim_parser *p, const char *word)
 /* Reports a syntax error at the current position, in characters from 1, and returns false. */
 static bool expected(const struct scim_parser *p, const char *what)
 {
-    if (p->fault == NULL)
+    if (p->fault == nullptr)
         return false;
     struct bytes rest = bytes_from(p->text, p->at);
     size_t position = 1;
     for (size_t i = 0; i < p->at; i++)
         position += (p->text.at[i] & 0xC0) != 0x80;
-    const char *type = p->is_path && p->outer == NULL ? "invalidPath" : "invalidFilter";
+    const char *type = p->is_path && p->outer == nullptr ? "invalidPath" : "invalidFilter";
     const char *noun = p->is_path ? "path" : "filter";
     if (rest.len == 0)
         return scim_refuse(p->fault, type, "%s, position %zu: expected %s, but the %s ends", noun,
@@ -104,7 +104,7 @@ static bool expected_at(struct scim_parser *p, size_t at, const char *what)
 
 static bool is_simple(const struct attribute *attribute)
 {
-    return attribute != NULL && attribute->type != ATTRIBUTE_COMPLEX;
+    return attribute != nullptr && attribute->type != ATTRIBUTE_COMPLEX;
 }
 
 static bool parse_attribute(struct scim_parser *p, const struct attribute *list,
@@ -118,7 +118,7 @@ static bool parse_attribute(struct scim_parser *p, const struct attribute *list,
         p->at++;
     struct bytes name = bytes_of(p->text.at + start, p->at - start);
     *ret_attribute = attribute_find(list, name);
-    *ret_name = *ret_attribute != NULL ? bytes_of_text((*ret_attribute)->name) : name;
+    *ret_name = *ret_attribute != nullptr ? bytes_of_text((*ret_attribute)->name) : name;
     return true;
 }
 
@@ -129,8 +129,8 @@ static bool parse_sub(struct scim_parser *p, struct scim_path *path)
     if (is_simple(path->attribute))
         return expected(p, "no sub-attribute of an attribute that is not complex");
     p->at++;
-    return parse_attribute(p, path->attribute != NULL ? path->attribute->sub : NULL, &path->sub,
-                           &path->sub_attribute);
+    return parse_attribute(p, path->attribute != nullptr ? path->attribute->sub : nullptr,
+                           &path->sub, &path->sub_attribute);
 }
 
 static bool is_core(const struct scim_parser *p, struct bytes urn)
@@ -149,7 +149,7 @@ static bool parse_name(struct scim_parser *p, struct scim_path *path)
         path->extension = urn;
     /* Ping's SDK names a whole schema by its URN and a final colon. */
     bool has_final_colon = urn.len > 0 && urn.len + 1 == word.len && word.at[urn.len] == ':' &&
-                           memchr(urn.at, ':', urn.len) != NULL;
+                           memchr(urn.at, ':', urn.len) != nullptr;
     if (has_final_colon || (urn.len > 0 && urn.len == word.len)) {
         p->at += word.len;
         return true;
@@ -157,8 +157,9 @@ static bool parse_name(struct scim_parser *p, struct scim_path *path)
     p->at += urn.len + (urn.len > 0);
     if (!parse_attribute(p, attributes_of(p->type, path->extension), &path->name, &path->attribute))
         return false;
-    const char *implied = path->extension.len == 0 ? quirk_extension_of(p->type, path->name) : NULL;
-    if (implied != NULL) {
+    const char *implied =
+        path->extension.len == 0 ? quirk_extension_of(p->type, path->name) : nullptr;
+    if (implied != nullptr) {
         path->extension = bytes_of_text(implied);
         path->attribute = attribute_find(attributes_of(p->type, path->extension), path->name);
         path->name = bytes_of_text(path->attribute->name);
@@ -168,14 +169,14 @@ static bool parse_name(struct scim_parser *p, struct scim_path *path)
 
 static bool is_named(const struct attribute *attribute, const char *name)
 {
-    return attribute != NULL && strcmp(attribute->name, name) == 0;
+    return attribute != nullptr && strcmp(attribute->name, name) == 0;
 }
 
 /* Returns true for `members` and `groups` in a filter. Memberships are stored outside the document,
  * and can only be looked up by id. */
 static bool is_link(const struct scim_parser *p, const struct scim_path *path)
 {
-    return !p->is_path && path != NULL &&
+    return !p->is_path && path != nullptr &&
            (is_named(path->attribute, "members") || is_named(path->attribute, "groups"));
 }
 
@@ -278,12 +279,12 @@ static enum filter_type type_of(const struct attribute *attribute, struct scim_v
 {
     struct json_error error;
     bool truth;
-    if (attribute == NULL && !value.quoted && quirk_boolean(value.text, &truth))
+    if (attribute == nullptr && !value.quoted && quirk_boolean(value.text, &truth))
         return FILTER_BOOLEAN;
-    if (attribute == NULL && !value.quoted && !bytes_begin(value.text, "{") &&
+    if (attribute == nullptr && !value.quoted && !bytes_begin(value.text, "{") &&
         json_check(value.text, &error) == 0)
         return FILTER_NUMBER;
-    if (attribute == NULL)
+    if (attribute == nullptr)
         return FILTER_CASELESS;
     if (attribute->type == ATTRIBUTE_BOOLEAN)
         return FILTER_BOOLEAN;
@@ -316,24 +317,24 @@ static bool put_operand(struct scim_parser *p, struct filter_node node, struct s
     return true;
 }
 
-/* Returns NULL if the node's operator is valid for the attribute. Otherwise returns a description
- * of the valid operators, for the error message. */
+/* Returns nullptr if the node's operator is valid for the attribute. Otherwise returns a
+ * description of the valid operators, for the error message. */
 static const char *operator_misfit(struct filter_node node, const struct attribute *attribute)
 {
     bool is_row = node.source == FILTER_MEMBERS || node.source == FILTER_GROUPS;
     if (node.kind <= FILTER_NE)
-        return NULL;
+        return nullptr;
     if (node.type == FILTER_BOOLEAN)
         return "`eq`, `ne` or `pr` for a boolean";
     if (is_row || is_named(attribute, "schemas"))
         return "`eq`, `ne` or `pr` for this attribute";
     if (node.kind >= FILTER_GT)
-        return attribute != NULL && attribute->type == ATTRIBUTE_BINARY
+        return attribute != nullptr && attribute->type == ATTRIBUTE_BINARY
                    ? "no ordering operator for a binary value"
-                   : NULL;
+                   : nullptr;
     return node.type == FILTER_NUMBER || node.type == FILTER_TIME
                ? "`eq`, `ne`, `gt`, `ge`, `lt` or `le` for a number or a time"
-               : NULL;
+               : nullptr;
 }
 
 /* Returns a filter node for the path. `sources` lists the attributes that are stored outside the
@@ -344,17 +345,17 @@ static struct filter_node node_of(const struct scim_parser *p, const struct scim
         const char *name, *sub;
         enum filter_source source;
     } sources[] = {
-        {"id", NULL, FILTER_ID},
+        {"id", nullptr, FILTER_ID},
         {"meta", "resourceType", FILTER_RESOURCE_TYPE},
         {"meta", "version", FILTER_VERSION},
         {"meta", "created", FILTER_CREATED},
         {"meta", "lastModified", FILTER_MODIFIED},
-        {"members", NULL, FILTER_MEMBERS},
-        {"groups", NULL, FILTER_GROUPS},
+        {"members", nullptr, FILTER_MEMBERS},
+        {"groups", nullptr, FILTER_GROUPS},
     };
     for (size_t i = 0; i < ARRAY_LEN(sources) && !p->is_path; i++)
         if (is_named(path->attribute, sources[i].name) &&
-            (sources[i].sub == NULL || is_named(path->sub_attribute, sources[i].sub)))
+            (sources[i].sub == nullptr || is_named(path->sub_attribute, sources[i].sub)))
             return (struct filter_node){.source = (uint8_t)sources[i].source};
     return (struct filter_node){.extension = path->extension, .name = path->name, .sub = path->sub};
 }
@@ -394,7 +395,7 @@ static bool put_role(struct scim_parser *p, struct filter_node node, const struc
     uint8_t *start = p->out->at;
     if (!put_comparison(p, node, (struct scim_value){.text = role->value}))
         return false;
-    if (p->outer == NULL || role->count == 0)
+    if (p->outer == nullptr || role->count == 0)
         return true;
     bool equals = node.kind == FILTER_EQ;
     for (const struct quirk_extra *at = role->extras; at < role->extras + role->count; at++) {
@@ -419,8 +420,8 @@ static bool put_meaning(struct scim_parser *p, const struct scim_path *path,
 {
     uint8_t memory[FILTER_TEXT_BYTES_MAX], *start = p->out->at;
     struct writer texts = writer_of(memory, sizeof(memory));
-    const struct attribute *plural = (p->outer != NULL ? p->outer : path)->attribute;
-    struct bytes sub = p->outer != NULL && path->sub.len == 0 ? path->name : path->sub;
+    const struct attribute *plural = (p->outer != nullptr ? p->outer : path)->attribute;
+    struct bytes sub = p->outer != nullptr && path->sub.len == 0 ? path->name : path->sub;
     struct quirk_role role;
     if (p->keeps_case || node.kind > FILTER_NE)
         return put_comparison(p, node, value);
@@ -446,9 +447,9 @@ static bool parse_comparison(struct scim_parser *p, struct scim_path path, enum 
         return kind <= FILTER_NE ? put_pr(p, &path, kind == FILTER_NE)
                                  : expected_at(p, operator_at, "`eq` or `ne` before null");
     const struct attribute *compared = path.sub.len > 0 ? path.sub_attribute : path.attribute;
-    if (compared != NULL && compared->type == ATTRIBUTE_COMPLEX) {
+    if (compared != nullptr && compared->type == ATTRIBUTE_COMPLEX) {
         compared = quirk_compared(compared);
-        if (compared == NULL)
+        if (compared == nullptr)
             return expected_at(p, operator_at, "`pr` or a sub-attribute of a complex attribute");
         path.sub = bytes_of_text(compared->name);
     }
@@ -458,7 +459,7 @@ static bool parse_comparison(struct scim_parser *p, struct scim_path path, enum 
     node.kind = (uint8_t)kind;
     node.type = (uint8_t)(node.source == FILTER_VERSION ? FILTER_NUMBER : type_of(compared, value));
     const char *misfit = operator_misfit(node, compared);
-    if (misfit != NULL)
+    if (misfit != nullptr)
         return expected_at(p, operator_at, misfit);
     /* `schemas` is not stored. The core URN matches every resource, and an extension's URN is
      * compiled as a test of whether the resource has that extension. */
@@ -511,13 +512,13 @@ static bool parse_nested(struct scim_parser *p, int close)
 
 static bool parse_brackets(struct scim_parser *p, const struct scim_path *path)
 {
-    if (p->outer != NULL)
+    if (p->outer != nullptr)
         return expected(p, "no brackets inside brackets");
     if (is_simple(path->attribute) || path->sub.len > 0)
         return expected(p, "brackets only after a complex attribute");
     p->outer = path;
     bool good = parse_nested(p, ']');
-    p->outer = NULL;
+    p->outer = nullptr;
     return good;
 }
 
@@ -525,7 +526,7 @@ static bool parse_brackets(struct scim_parser *p, const struct scim_path *path)
  * for them the result is the full path: `meta[created …]` yields `meta.created`. */
 static bool parse_inner_name(struct scim_parser *p, struct scim_path *path)
 {
-    const struct attribute *list = p->outer->attribute != NULL
+    const struct attribute *list = p->outer->attribute != nullptr
                                        ? p->outer->attribute->sub
                                        : attributes_of(p->type, p->outer->name);
     if (!is_derived(p, p->outer))
@@ -546,7 +547,7 @@ static bool parse_value_path(struct scim_parser *p, const struct scim_path *path
         p->at++;
         p->outer = path;
         bool good = parse_inner_name(p, &inner) && parse_test(p, &inner);
-        p->outer = NULL;
+        p->outer = nullptr;
         if (!good || !wrap(p, start, (struct filter_node){.kind = FILTER_AND}))
             return false;
     }
@@ -569,7 +570,7 @@ static bool parse_factor(struct scim_parser *p)
                wrap(p, start, (struct filter_node){.kind = FILTER_NOT});
     }
     struct scim_path path = {0};
-    if (!(p->outer != NULL ? parse_inner_name(p, &path) : parse_name(p, &path)))
+    if (!(p->outer != nullptr ? parse_inner_name(p, &path) : parse_name(p, &path)))
         return false;
     if (path.name.len == 0) { /* A bare URN names the extension's field in the document. */
         if (path.extension.len == 0)

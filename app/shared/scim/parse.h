@@ -16,7 +16,7 @@ struct scim_path {
     struct bytes filter;    /* compiled, in the caller's writer; empty if there is none */
     struct bytes spelled;   /* `filter` without case folding; empty for `members` */
     struct bytes sub;
-    const struct attribute *attribute, *sub_attribute; /* NULL if unknown */
+    const struct attribute *attribute, *sub_attribute; /* nullptr if unknown */
 };
 
 /* Writes the compiled filter (program.h). */
@@ -24,7 +24,7 @@ struct scim_path {
                                      struct scim_fault *ret_fault);
 /* Parses an attribute path, and writes its compiled filter, if any, to `out`. All nodes of that
  * filter have the source FILTER_DOCUMENT, even for `members`. Only a path on `members` may be
- * longer than FILTER_TEXT_BYTES_MAX. `ret_fault` may be NULL. */
+ * longer than FILTER_TEXT_BYTES_MAX. `ret_fault` may be nullptr. */
 [[nodiscard]] bool scim_parse_path(enum item_type type, struct bytes text, struct writer *out,
                                    struct scim_path *ret_path, struct scim_fault *ret_fault);
 

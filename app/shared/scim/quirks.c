@@ -43,7 +43,7 @@
 const char *quirk_extension_of(enum item_type type, struct bytes name)
 {
     const struct attribute *enterprise = attributes_of(type, bytes_of_text(URN_ENTERPRISE));
-    return attribute_find(enterprise, name) != NULL ? URN_ENTERPRISE : NULL;
+    return attribute_find(enterprise, name) != nullptr ? URN_ENTERPRISE : nullptr;
 }
 
 /* ConnId's connector passes on its framework's name for `active` as the path of a PATCH. */
@@ -84,7 +84,7 @@ bool quirk_valued_path(struct bytes path, struct writer *texts, struct quirk_val
 {
     static const char opening[] = "[value eq ";
     const uint8_t *bracket = memchr(path.at, '[', path.len), *start = texts->at;
-    if (bracket == NULL)
+    if (bracket == nullptr)
         return false;
     struct bytes attribute = bytes_of(path.at, (size_t)(bracket - path.at));
     struct bytes rest = bytes_from(path, attribute.len);
@@ -116,7 +116,7 @@ bool quirk_boolean(struct bytes text, bool *ret_value)
 /* Entra ID filters by `manager eq "7"` and `members eq "7"` [tutorial]. */
 const struct attribute *quirk_compared(const struct attribute *complex)
 {
-    return complex != NULL ? attribute_find(complex->sub, bytes_of_text("value")) : NULL;
+    return complex != nullptr ? attribute_find(complex->sub, bytes_of_text("value")) : nullptr;
 }
 
 /* Entra ID filters by `externalId eq ivarga` [tutorial]. */
@@ -161,7 +161,7 @@ static bool take_extra(struct quirk_role *role, struct json_member member, struc
         attribute_name_is(member.key, "\"password\""))
         return true;
     if (role->count == ARRAY_LEN(role->extras) || !(is_flag || quirk_is_text(member.value)) ||
-        member.key.len == 2 || memchr(member.key.at, '\\', member.key.len) != NULL)
+        member.key.len == 2 || memchr(member.key.at, '\\', member.key.len) != nullptr)
         return false;
     struct quirk_extra *extra = &role->extras[role->count++];
     extra->type = is_flag ? FILTER_BOOLEAN : first == '"' ? FILTER_EXACT : FILTER_NUMBER;
@@ -182,7 +182,7 @@ bool quirk_role(const struct attribute *attribute, struct bytes text, struct wri
     struct json_member member;
     struct reader in = reader_of(text);
     struct quirk_role role = {0};
-    if (attribute == NULL ||
+    if (attribute == nullptr ||
         (strcmp(attribute->name, "roles") != 0 && strcmp(attribute->name, "entitlements") != 0) ||
         json_check(text, &error) != 0 || !json_open_object(&in))
         return false;
@@ -245,7 +245,7 @@ bool quirk_lone_element(struct bytes value)
 
 bool quirk_is_reference(const struct attribute *attribute)
 {
-    return quirk_compared(attribute) != NULL && !(attribute->flags & ATTRIBUTE_PLURAL);
+    return quirk_compared(attribute) != nullptr && !(attribute->flags & ATTRIBUTE_PLURAL);
 }
 
 /* RFC 7643 §4.3 makes `manager.displayName` read-only, so a client may expect the server to ignore
@@ -254,7 +254,7 @@ bool quirk_is_reference(const struct attribute *attribute)
 bool quirk_is_ignored(const struct attribute *parent, const struct attribute *sub,
                       struct bytes value)
 {
-    return sub != NULL && strcmp(sub->name, "displayName") == 0 && quirk_is_reference(parent) &&
+    return sub != nullptr && strcmp(sub->name, "displayName") == 0 && quirk_is_reference(parent) &&
            value.at[0] != 'n' && !quirk_is_text(value);
 }
 
@@ -275,7 +275,8 @@ struct bytes quirk_single(struct bytes value)
 /* An unknown attribute may be multi-valued, so its array of one element is not unwrapped. */
 struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes value)
 {
-    return attribute == NULL || (attribute->flags & ATTRIBUTE_PLURAL) ? value : quirk_single(value);
+    return attribute == nullptr || (attribute->flags & ATTRIBUTE_PLURAL) ? value
+                                                                         : quirk_single(value);
 }
 
 /* OneLogin adds `members[value eq "7"]` without a value (obot-platform/obot, onelogin_test.go). */
@@ -288,7 +289,7 @@ bool quirk_adds_filtered(enum patch_verb verb, struct bytes filter, struct bytes
  * sends `roles` as `["ADMIN"]`. */
 const struct attribute *quirk_bare_value(const struct attribute *attribute, struct bytes value)
 {
-    return quirk_is_text(value) ? quirk_compared(attribute) : NULL;
+    return quirk_is_text(value) ? quirk_compared(attribute) : nullptr;
 }
 
 /* Returns the JSON of a manager's id, which may be bare, or in an object or a list of one. */
@@ -321,9 +322,9 @@ struct bytes quirk_removed_id(struct bytes value, struct writer *texts)
  * request would empty the group. */
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value)
 {
-    if (attribute == NULL)
+    if (attribute == nullptr)
         return bytes_begin(value, "[") || quirk_is_text(value) ||
-               (bytes_begin(value, "{") && memchr(value.at, '"', value.len) != NULL);
+               (bytes_begin(value, "{") && memchr(value.at, '"', value.len) != nullptr);
     return (attribute->flags & ATTRIBUTE_PLURAL) && value.len > 0 && !bytes_begin(value, "null");
 }
 
@@ -342,7 +343,7 @@ bool quirk_creates(const struct filter_node *equality)
  * reactivated. RFC 7643 §4.1.1 leaves the attribute's meaning to the server. */
 bool quirk_stays(const struct attribute *attribute)
 {
-    return attribute != NULL && strcmp(attribute->name, "active") == 0;
+    return attribute != nullptr && strcmp(attribute->name, "active") == 0;
 }
 
 /* Some providers send read-only attributes back, which must not fail the request. Okta sends a

@@ -9,7 +9,7 @@
 /* --- names and filters ------------------------------------------------------------------------ */
 
 /* For an attribute name without a URN, returns the URN of the extension that defines it, or
- * NULL. */
+ * nullptr. */
 const char *quirk_extension_of(enum item_type type, struct bytes name);
 /* Returns the standard form of a PATCH's path. QUIRK_ENABLE stands for a user's `active`. */
 #define QUIRK_ENABLE "__ENABLE__"
@@ -23,8 +23,8 @@ struct quirk_valued {
 bool quirk_valued_path(struct bytes path, struct writer *texts, struct quirk_valued *ret_parts);
 /* Returns true if the text is "true" or "false" in any case. */
 bool quirk_boolean(struct bytes text, bool *ret_value);
-/* Returns the `value` sub-attribute of a complex attribute, or NULL. A filter such as `manager eq
- * "7"` compares this sub-attribute. */
+/* Returns the `value` sub-attribute of a complex attribute, or nullptr. A filter such as `manager
+ * eq "7"` compares this sub-attribute. */
 const struct attribute *quirk_compared(const struct attribute *complex);
 /* Returns the length of the unquoted value that begins the rest of a filter. */
 size_t quirk_unquoted(struct bytes rest);
@@ -45,7 +45,8 @@ struct quirk_role {
 bool quirk_role(const struct attribute *attribute, struct bytes text, struct writer *texts,
                 struct quirk_role *ret_role);
 
-/* --- bodies. `value` is valid JSON, and `attribute` is NULL if it is unknown. ----------------- */
+/* --- bodies. `value` is valid JSON, and `attribute` is nullptr if it is unknown. -----------------
+ */
 
 /* Returns true if the body of a PATCH lacks `Operations`, and asks for no change. */
 bool quirk_is_empty_patch(struct bytes body);
@@ -62,7 +63,7 @@ bool quirk_adds_filtered(enum patch_verb verb, struct bytes filter, struct bytes
 /* If a single-valued attribute was sent as an array of one, returns the element; else the value. */
 struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes value);
 /* If a complex attribute was sent as a string or an integer, returns its `value` sub-attribute.
- * Otherwise returns NULL. */
+ * Otherwise returns nullptr. */
 const struct attribute *quirk_bare_value(const struct attribute *attribute, struct bytes value);
 /* Returns true for a single-valued attribute that refers to a resource, such as `manager`. */
 bool quirk_is_reference(const struct attribute *attribute);

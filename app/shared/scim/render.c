@@ -230,7 +230,7 @@ static void put_meta(struct writer *out, const struct resource *resource, struct
 {
     uint8_t store[RENDER_BASE_BYTES_MAX + 256];
     struct writer meta = writer_of(store, sizeof(store));
-    json_begin(&meta, NULL, '{');
+    json_begin(&meta, nullptr, '{');
     json_add_string(&meta, "resourceType",
                     bytes_of_text(scim_schemas[ref_type(resource->ref)].name));
     if (resource->created_ms != 0)
@@ -250,7 +250,7 @@ static void put_meta(struct writer *out, const struct resource *resource, struct
 /* A key with a colon is an extension's URI, because attribute names have none (RFC 7643 §2.1). */
 static bool is_extension(struct json_member member)
 {
-    return memchr(member.key.at, ':', member.key.len) != NULL && bytes_begin(member.value, "{");
+    return memchr(member.key.at, ':', member.key.len) != nullptr && bytes_begin(member.value, "{");
 }
 
 void render_open(struct writer *out, struct rendering *r, const struct resource *resource)
@@ -267,7 +267,7 @@ void render_open(struct writer *out, struct rendering *r, const struct resource 
     out->bad |= !json_open_object(&members);
 
     put_text(out, "{\"schemas\":[");
-    json_add_string(out, NULL, bytes_of_text(scim_schemas[r->type].urn));
+    json_add_string(out, nullptr, bytes_of_text(scim_schemas[r->type].urn));
     const uint8_t *end = members.at; /* the end of the document's last field */
     for (struct reader in = members; !out->bad && json_next_member(&in, &member); end = in.at) {
         /* `schemas` lists an extension only if the projection shows part of it. A trial write to a

@@ -35,8 +35,8 @@
 /* Returns what follows the last colon, or the whole name. */
 static struct bytes last_part(struct bytes name)
 {
-    const uint8_t *colon = name.len > 0 ? memrchr(name.at, ':', name.len) : NULL;
-    return colon != NULL ? bytes_from(name, (size_t)(colon - name.at) + 1) : name;
+    const uint8_t *colon = name.len > 0 ? memrchr(name.at, ':', name.len) : nullptr;
+    return colon != nullptr ? bytes_from(name, (size_t)(colon - name.at) + 1) : name;
 }
 
 static int initial(struct bytes part)
@@ -63,13 +63,13 @@ struct bytes urn_of(struct bytes name)
 {
     struct bytes last = last_part(name);
     if (last.len == name.len || !isalpha(name.at[0]) || !json_utf8_valid(name))
-        return bytes_of(NULL, 0);
+        return bytes_of(nullptr, 0);
     struct bytes before = bytes_of(name.at, name.len - last.len - 1);
     if (isdigit(initial(last)) && last_part(before).len < before.len)
         return name;
     const uint8_t *dot = memchr(last.at, '.', last.len);
-    struct bytes whole = dot != NULL ? bytes_of(name.at, (size_t)(dot - name.at)) : name;
-    bool may_be_type = dot != NULL || isdigit(initial(last_part(before)));
+    struct bytes whole = dot != nullptr ? bytes_of(name.at, (size_t)(dot - name.at)) : name;
+    bool may_be_type = dot != nullptr || isdigit(initial(last_part(before)));
     return may_be_type && is_complete(whole) && !is_complete(before) ? whole : before;
 }
 
@@ -81,7 +81,7 @@ bool urn_is_whole(struct bytes name, bool is_path)
     if (urn.len == 0 || is_complete(urn) || quirk_unquoted(name) < name.len)
         return false;
     /* A path usually names an attribute, so one that ends like `Type:name` or `a.b` is no URN. */
-    return !is_path || (memchr(last.at, '.', last.len) == NULL &&
+    return !is_path || (memchr(last.at, '.', last.len) == nullptr &&
                         !(isupper(initial(last_part(urn))) && islower(initial(last))));
 }
 

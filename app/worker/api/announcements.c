@@ -30,7 +30,7 @@ void announcements_get(struct exchange *x)
     list->activity = ACTIVITY_ANNOUNCED;
     if (x->target.token.len == 0 && x->scope.role == TOKEN_SUPPORT)
         list->text = bytes_of_text(x->scope.name);
-    if (fault == NULL && reading_number(&x->request, "after", 0, USER_ID_MAX, &list->after) < 0)
+    if (fault == nullptr && reading_number(&x->request, "after", 0, USER_ID_MAX, &list->after) < 0)
         fault = "`after` must be the id of a user, given once";
     listing_ask(x, fault);
 }

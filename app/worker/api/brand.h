@@ -5,7 +5,7 @@
 
 #include "app/worker/http/exchange.h"
 
-/* Each argument is NULL or was validated by options_read(). The strings are not copied, so they
+/* Each argument is nullptr or was validated by options_read(). The strings are not copied, so they
  * must stay valid. */
 void brand_set(const char *name, const char *logo_url);
 

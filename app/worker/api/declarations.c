@@ -14,8 +14,8 @@ static struct declared declared;
 
 void declarations_set(const char *setting)
 {
-    const char *fault = declared_read(bytes_of_text(setting != NULL ? setting : ""), &declared);
-    assert(fault == NULL);
+    const char *fault = declared_read(bytes_of_text(setting != nullptr ? setting : ""), &declared);
+    assert(fault == nullptr);
 }
 
 const struct declared *declarations_all(void)
@@ -27,9 +27,9 @@ static void add_item(struct writer *out, const struct declared_attribute *attrib
 {
     char path[PATH_BYTES_MAX];
     const char *urn = declared_extension(attribute);
-    (void)snprintf(path, sizeof(path), "%s%s%s", urn != NULL ? urn : "", urn != NULL ? ":" : "",
-                   attribute->field);
-    json_begin(out, NULL, '{');
+    (void)snprintf(path, sizeof(path), "%s%s%s", urn != nullptr ? urn : "",
+                   urn != nullptr ? ":" : "", attribute->field);
+    json_begin(out, nullptr, '{');
     json_add_string(out, "name", bytes_of_text(attribute->name));
     json_add_string(out, "label", bytes_of_text(attribute->label));
     json_add_string(out, "path", bytes_of_text(path));
@@ -40,7 +40,7 @@ void declarations_get(struct exchange *x)
 {
     uint8_t body[DECLARED_MAX * ITEM_BYTES_MAX];
     struct writer out = writer_of(body, sizeof(body));
-    json_begin(&out, NULL, '[');
+    json_begin(&out, nullptr, '[');
     for (unsigned i = 0; i < declared.count; i++)
         add_item(&out, &declared.at[i]);
     json_end(&out, ']');

@@ -7,7 +7,7 @@
 
 struct exchange;
 
-/* `setting` is NULL, or has passed declared_read. */
+/* `setting` is nullptr, or has passed declared_read. */
 void declarations_set(const char *setting);
 const struct declared *declarations_all(void);
 

@@ -38,12 +38,12 @@ void documents_get_openapi(struct exchange *x)
     };
     struct bytes document = embedded(openapi_json, openapi_json_end);
     if (public_url().len == 0) {
-        page_respond(x, &response, document, NULL);
+        page_respond(x, &response, document, nullptr);
         return;
     }
     size_t size = 2 * document.len; /* the URLs add a few KiB */
     uint8_t *owned = malloc(size);
-    if (owned == NULL) {
+    if (owned == nullptr) {
         respond_refused(x, "the worker has no memory");
         return;
     }

@@ -27,7 +27,7 @@ static const char *const check_names[] = {
 };
 static_assert(ARRAY_LEN(check_names) == CHECKS, "each check has its name");
 
-/* What is wrong with each; NULL where nothing is. */
+/* What is wrong with each; nullptr where nothing is. */
 struct checks {
     const char *fault[CHECKS];
 };
@@ -54,17 +54,17 @@ static bool majority_is_empty(const struct call_status_response *status)
     return false;
 }
 
-/* `status` is NULL when the node did not give one, for the reason `why`. */
+/* `status` is nullptr when the node did not give one, for the reason `why`. */
 static struct checks run_checks(const struct call_status_response *status, const char *why)
 {
     struct checks checks = {.fault = {[CHECK_NODE] = why}};
     for (unsigned i = CHECK_NODE + 1; i < CHECKS; i++)
         checks.fault[i] = "the node did not say";
-    if (status == NULL)
+    if (status == nullptr)
         return checks;
     const char *snapshots = call_snapshot_text(status->snapshot_state);
     bool saved = status->snapshot_state == CALL_SNAPSHOT_OK;
-    checks.fault[CHECK_NODE] = checks.fault[CHECK_LEADER] = NULL;
+    checks.fault[CHECK_NODE] = checks.fault[CHECK_LEADER] = nullptr;
     if (majority_is_empty(status))
         checks.fault[CHECK_LEADER] = "a majority of the voters came back empty; bring their disks "
                                      "back, or recover as docs/operate/repair.md says";
@@ -74,14 +74,16 @@ static struct checks run_checks(const struct call_status_response *status, const
                                          : "no leader is known, and other nodes cannot connect: "
                                            "the address or name in --raft is not there (yet)";
     checks.fault[CHECK_CAUGHT_UP] =
-        status->ready != 0      ? NULL
+        status->ready != 0      ? nullptr
         : status->draining != 0 ? "the node is drained; `rollcallctl drain --undo` ends that"
                                 : "this node is behind the leader, or knows no leader";
     bool full = (status->wal_full & CALL_WAL_FULL) != 0;
     if ((status->wal_full & CALL_WAL_STUCK) != 0)
         checks.fault[CHECK_CAUGHT_UP] = call_reason_text(full ? CALL_DISK_FULL : CALL_DISK_STALLED);
-    checks.fault[CHECK_DISK] = status->wal_full == 0 ? NULL : full ? "full" : "too slow, or hangs";
-    checks.fault[CHECK_SNAPSHOTS] = saved ? NULL : snapshots != NULL ? snapshots : "unknown";
+    checks.fault[CHECK_DISK] = status->wal_full == 0 ? nullptr
+                               : full                ? "full"
+                                                     : "too slow, or hangs";
+    checks.fault[CHECK_SNAPSHOTS] = saved ? nullptr : snapshots != nullptr ? snapshots : "unknown";
     return checks;
 }
 
@@ -116,10 +118,10 @@ static int excluded_checks(const struct request *request, unsigned *ret_excluded
 /* One line a check, in the form that etcd and Kubernetes print: "[+]leader ok". */
 static void put_check(struct writer *out, const char *name, const char *fault, bool excluded)
 {
-    put_text(out, fault == NULL || excluded ? "[+]" : "[-]");
+    put_text(out, fault == nullptr || excluded ? "[+]" : "[-]");
     put_text(out, name);
-    put_text(out, excluded ? " excluded: ok" : fault == NULL ? " ok" : " failed: ");
-    if (!excluded && fault != NULL)
+    put_text(out, excluded ? " excluded: ok" : fault == nullptr ? " ok" : " failed: ");
+    if (!excluded && fault != nullptr)
         put_text(out, fault);
     put_text(out, "\n");
 }
@@ -137,7 +139,7 @@ static void answer_ready(struct exchange *x, const struct call_status_response *
     for (unsigned i = 0; i < CHECKS; i++) {
         bool left_out = (excluded & 1u << i) != 0;
         put_check(&out, check_names[i], checks.fault[i], left_out);
-        ready = ready && (left_out || checks.fault[i] == NULL || !matters((enum check)i));
+        ready = ready && (left_out || checks.fault[i] == nullptr || !matters((enum check)i));
     }
     put_text(&out, ready ? "ready\n" : "not ready\n");
     bool verbose = request_has_parameter(&x->request, "verbose");
@@ -146,8 +148,8 @@ static void answer_ready(struct exchange *x, const struct call_status_response *
         .content_type = "text/plain",
         .cache_control = "no-store",
         .retry_after = !ready,
-        .at_index = status != NULL,
-        .raft_index = status != NULL ? status->applied : 0,
+        .at_index = status != nullptr,
+        .raft_index = status != nullptr ? status->applied : 0,
         .body = ready && !verbose ? bytes_of_text("ok\n") : writer_bytes(&out),
     };
     respond(x, &response);
@@ -170,7 +172,7 @@ static bool add_members(struct writer *out, struct bytes members)
     json_begin(out, "members", '[');
     for (unsigned i = 0; i < CALL_MEMBERS_MAX && reader_left(&in) > 0; i++) {
         struct call_member member = call_member_read(&in);
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         json_add_u64(out, "id", member.id);
         json_add_string(out, "address", member.address);
         json_add_bool(out, "voter", member.voter != 0);
@@ -193,7 +195,7 @@ static bool add_problems(struct writer *out, struct bytes findings)
     for (struct call_finding finding; call_finding_next(&in, &finding);) {
         if (finding.state != CALL_FINDING_PROBLEM)
             continue;
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         json_add_string(out, "kind", finding.kind);
         json_add_string(out, "cause", finding.cause);
         json_end(out, '}');
@@ -207,12 +209,12 @@ static void answer_cluster(struct exchange *x, const struct call_status_response
     static uint8_t store[16 << 10];
     LENT struct writer out = writer_of(store, sizeof(store));
     const char *role = call_role_text(s->role), *snapshot = call_snapshot_text(s->snapshot_state);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_string(&out, "cluster", s->cluster);
     json_add_string_or_null(&out, "cluster_id", s->cluster_id);
     json_add_u64(&out, "format", s->format);
     json_add_u64(&out, "node", s->node);
-    json_add_string(&out, "role", bytes_of_text(role != NULL ? role : "unknown"));
+    json_add_string(&out, "role", bytes_of_text(role != nullptr ? role : "unknown"));
     json_add_u64(&out, "term", s->term);
     add_u64_or_null(&out, "leader", s->leader != 0, s->leader);
     json_add_u64(&out, "commit", s->commit);
@@ -220,7 +222,7 @@ static void answer_cluster(struct exchange *x, const struct call_status_response
     json_add_u64(&out, "last", s->last);
     json_begin(&out, "snapshot", '{');
     json_add_u64(&out, "index", s->snapshot_index);
-    json_add_string(&out, "state", bytes_of_text(snapshot != NULL ? snapshot : "unknown"));
+    json_add_string(&out, "state", bytes_of_text(snapshot != nullptr ? snapshot : "unknown"));
     json_end(&out, '}');
     if (call_findings_show_trial(s->findings))
         json_add_bool(&out, "trial", true);
@@ -249,8 +251,8 @@ static void on_readyz_answer(struct node_call *call, const struct node_answer *a
 {
     bool known = answer->kind == NODE_STATUS;
     assert(known || answer->kind == NODE_REFUSED);
-    answer_ready(exchange_of(call), known ? answer->status : NULL,
-                 known ? NULL : answer->refused.why);
+    answer_ready(exchange_of(call), known ? answer->status : nullptr,
+                 known ? nullptr : answer->refused.why);
 }
 
 static void on_cluster_answer(struct node_call *call, const struct node_answer *answer)
@@ -271,7 +273,7 @@ void health_get_readyz(struct exchange *x)
     }
     /* Readiness is about now: no waiting for a node to come back. */
     if (!node_client_connected(x->service->node)) {
-        answer_ready(x, NULL, "it cannot be reached");
+        answer_ready(x, nullptr, "it cannot be reached");
         return;
     }
     x->call.ask.kind = CALL_STATUS;
@@ -317,6 +319,6 @@ static void on_doctor_answer(struct node_call *call, const struct node_answer *a
 void health_get_doctor(struct exchange *x)
 {
     x->call.ask.kind = CALL_STATUS;
-    if (exchange_try_ask(x, on_doctor_answer).why != NULL)
+    if (exchange_try_ask(x, on_doctor_answer).why != nullptr)
         answer_doctor(x, false);
 }

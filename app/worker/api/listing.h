@@ -57,7 +57,7 @@ struct listing_kind {
 /* The state of one request (api/state.h). */
 struct listing {
     const struct listing_kind *kind;
-    uint8_t *packed; /* owned: users as the node sent them, not yet all written; NULL for none */
+    uint8_t *packed; /* owned: users as the node sent them, not yet all written; nullptr for none */
     size_t packed_len, packed_capacity, packed_at;
     uint64_t index;   /* the state that the list was read from */
     uint64_t changed; /* the last entry up to it that changed a user */
@@ -72,7 +72,7 @@ struct listing {
     bool first_written; /* in an array, what comes next needs a comma */
 };
 
-/* Makes call.ask a LIST of this kind, with the query's `limit` and consistency. Returns NULL, or
+/* Makes call.ask a LIST of this kind, with the query's `limit` and consistency. Returns nullptr, or
  * what is wrong with the query. */
 const char *listing_begin(struct exchange *x, const struct listing_kind *kind);
 /* Asks the node and sends the list; answers 400 instead if there is a `fault`. */

@@ -38,7 +38,7 @@ static void add_user(struct writer *out, struct reader *in, const struct call_us
     in->bad |= !document_valid(user.subject.document);
     if (in->bad)
         return;
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     event_json_add_user(out, &user);
     json_add_bool(out, "allowed", user.inactive == 0);
     event_json_add_roles(out, "roles", user.roles, user.had_roles != 0);
@@ -66,7 +66,7 @@ static bool add_group(struct writer *out, struct login_group group)
         add_rules(out, group.name);
         return true;
     }
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     event_json_add_ref(out, "id", group.ref);
     json_add_raw(out, "displayName", group.name);
     json_add_bool(out, "direct", ref_type(group.member) == ITEM_USER);
@@ -81,7 +81,7 @@ const char *login_gather(struct page *page, const struct call_users *chunk, bool
 {
     size_t size = page->left.len + JSON_STRING_BYTES_MAX(chunk->users.len) + 256;
     uint8_t *text = realloc(page->owned, size);
-    if (text == NULL)
+    if (text == nullptr)
         return "the worker has no memory";
     struct writer out = writer_of(text, size);
     struct reader in = reader_of(chunk->users);
@@ -94,7 +94,7 @@ const char *login_gather(struct page *page, const struct call_users *chunk, bool
     if (chunk->last != 0)
         put_text(&out, is_whole ? "]}" : "],\"more_groups\":true}");
     *page = (struct page){.owned = text, .left = writer_bytes(&out)};
-    return in.bad || out.bad ? "the node's answer could not be read" : NULL;
+    return in.bad || out.bad ? "the node's answer could not be read" : nullptr;
 }
 
 void login_respond(struct exchange *x, uint64_t index)
@@ -106,7 +106,7 @@ void login_respond(struct exchange *x, uint64_t index)
         response.body = page.left;
         respond(x, &response);
     } else {
-        x->page.owned = NULL;
+        x->page.owned = nullptr;
         page_respond(x, &response, page.left, page.owned);
     }
 }
@@ -118,7 +118,7 @@ static void answer_no_user(struct exchange *x, const struct call_users *chunk)
     struct response response =
         response_of_problem(PROBLEM_NOT_FOUND, "no user of this directory has this value");
     response.reason = "no_user";
-    json_begin(&more, NULL, '{');
+    json_begin(&more, nullptr, '{');
     json_add_string(&more, "reason", bytes_of_text(response.reason));
     add_state(&more, chunk);
     json_end(&more, '}');
@@ -131,7 +131,7 @@ static void answer_no_user(struct exchange *x, const struct call_users *chunk)
 static void take(struct exchange *x, const struct call_users *chunk)
 {
     const char *fault =
-        chunk->total == 1 ? login_gather(&x->page, chunk, x->page.left.len == 0) : NULL;
+        chunk->total == 1 ? login_gather(&x->page, chunk, x->page.left.len == 0) : nullptr;
     if (chunk->evidence.outcome != LOGIN_UNNOTED)
         notes_take_sign_in(x->service->notes, x, chunk, MISS_OF_KEY);
     if (chunk->total == 0)
@@ -140,7 +140,7 @@ static void take(struct exchange *x, const struct call_users *chunk)
         respond_problem(x, PROBLEM_CONFLICT,
                         "several users have this value, so it identifies nobody; correct the "
                         "duplicates, or ask by `id`");
-    else if (fault != NULL)
+    else if (fault != nullptr)
         respond_refused(x, fault);
     else if (chunk->last == 0)
         node_client_more(x->service->node, &x->call);
@@ -160,7 +160,7 @@ static struct bytes encoding_sample(struct bytes query)
     uint8_t store[REQUEST_NAME_BYTES_MAX];
     struct reader in = reader_of(query);
     struct bytes name;
-    for (const uint8_t *blank; (blank = memmem(in.at, reader_left(&in), "%20", 3)) != NULL &&
+    for (const uint8_t *blank; (blank = memmem(in.at, reader_left(&in), "%20", 3)) != nullptr &&
                                request_next_name(&in, store, &name);)
         if (blank < in.at && !bytes_equal(name, bytes_of_text("hint")))
             return query;
@@ -176,13 +176,13 @@ static struct bytes read_hint(struct exchange *x)
     struct reader in = reader_of(x->request.query);
     if (request_parameter_next(&in, "hint", &out) <= 0)
         return bytes_of_text("");
-    for (uint8_t *blank; (blank = memchr(x->text, ' ', writer_len(&out))) != NULL;)
+    for (uint8_t *blank; (blank = memchr(x->text, ' ', writer_len(&out))) != nullptr;)
         *blank = '+'; /* No email has a space, so this was a plus that was not encoded. */
     return writer_bytes(&out);
 }
 
-/* Encodes the lookup's attribute and value in x->long_command. Returns NULL, or what is wrong with
- * the query. */
+/* Encodes the lookup's attribute and value in x->long_command. Returns nullptr, or what is wrong
+ * with the query. */
 static const char *read_question(struct exchange *x)
 {
     unsigned key = 0, given = 0;
@@ -209,7 +209,7 @@ static const char *read_question(struct exchange *x)
     }
     x->call.ask.list.by = CALL_BY_LOGIN;
     x->call.ask.list.text = writer_bytes(&out);
-    return NULL;
+    return nullptr;
 }
 
 /* Parses the query parameter `missed`. Returns MISS_OF_KEY if its value is invalid. */
@@ -224,7 +224,7 @@ static enum miss_reason read_reason(const struct request *request)
 
 /*
  * Reads a request with the `missed` parameter, by which the application reports a failed sign-in.
- * Returns NULL, or what is wrong with the query.
+ * Returns nullptr, or what is wrong with the query.
  *
  * The report is sent as a sign-in lookup by LOGIN_ID, which tells the node only to find the user
  * whose email is in `hint`. The id is a placeholder: 0, which no user has.
@@ -242,7 +242,7 @@ static const char *read_report(struct exchange *x)
     x->call.ask.list.text = bytes_of(question, sizeof(question));
     x->call.ask.list.count = 1;
     x->call.ask.list.after_text = read_hint(x);
-    return NULL;
+    return nullptr;
 }
 
 static void take_report(struct exchange *x, const struct call_users *chunk)
@@ -252,7 +252,7 @@ static void take_report(struct exchange *x, const struct call_users *chunk)
     struct response response = reading_response(x, chunk->index, 0);
     response.status = 204;
     response.length_is = LENGTH_NONE;
-    response.content_type = NULL;
+    response.content_type = nullptr;
     response.etagged = false;
     respond(x, &response);
 }
@@ -274,13 +274,13 @@ void login_get(struct exchange *x)
     const char *fault = reading_begin(x);
     x->is_login = true;
     if (request_has_parameter(&x->request, "missed")) {
-        reading_ask(x, fault != NULL ? fault : read_report(x), take_report, respond_refusal);
+        reading_ask(x, fault != nullptr ? fault : read_report(x), take_report, respond_refusal);
         return;
     }
     login_begin_page(x);
     x->long_command = malloc(x->request.query.len + 1);
-    if (x->long_command == NULL)
+    if (x->long_command == nullptr)
         respond_refused(x, "the worker has no memory");
     else
-        reading_ask(x, fault != NULL ? fault : read_question(x), take, respond_refusal);
+        reading_ask(x, fault != nullptr ? fault : read_question(x), take, respond_refusal);
 }

@@ -25,7 +25,7 @@ struct series {
 
 static void put_requests(struct writer *out, const struct counts *counts, struct series s)
 {
-    for (unsigned i = 0; counts_status_text(i) != NULL; i++) {
+    for (unsigned i = 0; counts_status_text(i) != nullptr; i++) {
         uint64_t requests = counts_requests(counts, s.route, s.method, i);
         s.labels[2] = (struct metric_label){"status", bytes_of_text(counts_status_text(i))};
         if (requests > 0)
@@ -47,7 +47,7 @@ static void put_durations(struct writer *out, const struct counts *counts, struc
 static void put_each(struct writer *out, const struct service *service,
                      void (*put)(struct writer *, const struct counts *, struct series))
 {
-    for (struct series s = {0}; route_template(service->routes, s.route) != NULL; s.route++) {
+    for (struct series s = {0}; route_template(service->routes, s.route) != nullptr; s.route++) {
         const char *route = route_template(service->routes, s.route);
         s.labels[0] = (struct metric_label){"route", bytes_of_text(route)};
         for (s.method = METHOD_GET; s.method <= METHOD_OTHER; s.method++) {
@@ -73,7 +73,7 @@ static void put_workers(struct writer *out, const struct service *service)
     metric_family(
         out, "rollcall_feed_duration_seconds", METRIC_HISTOGRAM,
         "Time from receiving a batch of changes until all watchers of the worker have it.");
-    metric_histogram(out, "rollcall_feed_duration_seconds", NULL, 0, &totals.feeding);
+    metric_histogram(out, "rollcall_feed_duration_seconds", nullptr, 0, &totals.feeding);
     metric_gauge(out, "rollcall_workers", "Workers that this host should have.", totals.slots);
     metric_counter(out, "rollcall_worker_starts_total",
                    "Workers started; those above rollcall_workers replaced workers that ended.",
@@ -85,19 +85,19 @@ static void put_workers(struct writer *out, const struct service *service)
 
 /* --- the page --------------------------------------------------------------------------------- */
 
-/* `node` is NULL when it is away. */
+/* `node` is nullptr when it is away. */
 static void answer(struct exchange *x, const struct call_metrics_response *node)
 {
     uint8_t *store = malloc(PAGE_BYTES_MAX);
-    if (store == NULL) {
+    if (store == nullptr) {
         respond_refused(x, "out of memory");
         return;
     }
     struct writer text = writer_of(store, PAGE_BYTES_MAX);
     metric_gauge(&text, "rollcall_node_up", "1 when the node of this host answers its workers.",
-                 node != NULL);
+                 node != nullptr);
     put_workers(&text, x->service);
-    if (node != NULL)
+    if (node != nullptr)
         put_raw(&text, node->text);
     assert(!text.bad);
     struct response response = {
@@ -112,10 +112,10 @@ static void on_metrics_answer(struct node_call *call, const struct node_answer *
 {
     struct exchange *x = exchange_of(call);
     const struct call_metrics_response *metrics =
-        given->kind == NODE_METRICS ? given->metrics : NULL;
-    if (metrics != NULL && metrics->text.len > CALL_METRICS_BYTES_MAX) {
+        given->kind == NODE_METRICS ? given->metrics : nullptr;
+    if (metrics != nullptr && metrics->text.len > CALL_METRICS_BYTES_MAX) {
         node_client_distrust(x->service->node, "its metrics are too long");
-        metrics = NULL;
+        metrics = nullptr;
     }
     answer(x, metrics);
 }
@@ -127,5 +127,5 @@ void metrics_get(struct exchange *x)
     /* Metrics are about now: no waiting for a node to come back. */
     if (!node_client_connected(x->service->node) ||
         node_client_ask(x->service->node, &x->call) != 0)
-        answer(x, NULL);
+        answer(x, nullptr);
 }

@@ -19,10 +19,10 @@ const char *person_search_read(struct exchange *x, struct bytes *ret_text)
         text = bytes_from(text, 1);
     if (found < 0 || text.len == 0 || !json_utf8_valid(text))
         return "`person` must be 1 to 256 bytes of UTF-8, percent-encoded, and given once";
-    if (memchr(text.at, '@', text.len) != NULL)
+    if (memchr(text.at, '@', text.len) != nullptr)
         listing_restore_pluses(x->request.query, x->text + (text.at - x->text), text.len);
     *ret_text = text;
-    return NULL;
+    return nullptr;
 }
 
 void person_search_put(struct writer *out, const struct exchange *x, struct reader *in)
@@ -63,8 +63,8 @@ static const char *read_query(struct exchange *x)
 
 void person_search_get(struct exchange *x)
 {
-    static const struct listing_kind kind = {"/users", CALL_BY_PERSON, person_search_put, NULL,
-                                             NULL};
+    static const struct listing_kind kind = {"/users", CALL_BY_PERSON, person_search_put, nullptr,
+                                             nullptr};
     const char *fault = listing_begin(x, &kind);
-    listing_ask(x, fault != NULL ? fault : read_query(x));
+    listing_ask(x, fault != nullptr ? fault : read_query(x));
 }

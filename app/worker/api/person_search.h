@@ -10,7 +10,7 @@
 
 struct exchange;
 
-/* Reads the parameter into x->text. Returns NULL, or what is wrong. */
+/* Reads the parameter into x->text. Returns nullptr, or what is wrong. */
 const char *person_search_read(struct exchange *x, struct bytes *ret_text);
 /* Writes the next packed user as a JSON object, without a comma before it. */
 void person_search_put(struct writer *out, const struct exchange *x, struct reader *in);

@@ -46,7 +46,7 @@ const char *reading_freshness(const struct request *request, uint8_t *ret_consis
                "once";
     *ret_consistency = stale > 0 ? CALL_STALE : CALL_LINEARIZABLE;
     *ret_min_index = min_index;
-    return NULL;
+    return nullptr;
 }
 
 const char *reading_begin(struct exchange *x)
@@ -74,9 +74,9 @@ void reading_ask(struct exchange *x, const char *query_fault,
     const char *fault = preconditions_read(&x->request, x->tags, &x->conditions);
     x->on_users = on_users;
     x->on_refused = on_refused;
-    if (query_fault != NULL)
+    if (query_fault != nullptr)
         respond_problem(x, PROBLEM_INVALID_PARAMETER, query_fault);
-    else if (fault != NULL)
+    else if (fault != nullptr)
         respond_problem(x, PROBLEM_BAD_REQUEST, fault);
     else
         exchange_ask(x, on_answer);
@@ -104,7 +104,7 @@ static bool has_tag(const struct request *request, const struct response *respon
     char store[RESPONSE_TAG_BYTES];
     const char *tag = response_tag(response, weak, store);
     for (uint32_t i = 0; i < request->if_none_match.count; i++)
-        if (strstr(request->if_none_match.line[i], tag) != NULL)
+        if (strstr(request->if_none_match.line[i], tag) != nullptr)
             return true;
     return false;
 }
@@ -130,7 +130,7 @@ bool reading_answers(struct exchange *x, const struct response *response)
      * 9110 §15.4.5), and the client's If-None-Match shows which form that had. */
     not_modified.weak = x->request.route.user_id == 0 && has_tag(&x->request, response, true);
     not_modified.status = 304;
-    not_modified.content_type = NULL;
+    not_modified.content_type = nullptr;
     not_modified.length_is = LENGTH_NONE;
     respond(x, &not_modified);
     return true;

@@ -13,7 +13,7 @@
 [[nodiscard]] int reading_choice(const struct request *request, const char *name, const char *usual,
                                  const char *other);
 
-/* Reads `consistency` and `min_index`. Returns NULL, or what is wrong with the query. */
+/* Reads `consistency` and `min_index`. Returns nullptr, or what is wrong with the query. */
 const char *reading_freshness(const struct request *request, uint8_t *ret_consistency,
                               uint64_t *ret_min_index);
 

@@ -25,17 +25,17 @@
 #define ROLE_FAULT "`role` must be a common role or one of this directory's own, given once"
 #define UNREADABLE "the node's answer could not be read"
 
-/* Appends text to the page. Returns NULL or an error message, as the next three functions do. */
+/* Appends text to the page. Returns nullptr or an error message, as the next three functions do. */
 static const char *append(struct page *page, struct bytes more)
 {
     size_t size = page->left.len + more.len;
     uint8_t *text = realloc(page->owned, size);
-    if (text == NULL)
+    if (text == nullptr)
         return "the worker has no memory";
     struct writer out = writer_of(text + page->left.len, more.len);
     put_raw(&out, more);
     *page = (struct page){.owned = text, .left = bytes_of(text, size)};
-    return NULL;
+    return nullptr;
 }
 
 static const char *add_part(struct page *page, struct reader *in, struct call_users chunk)
@@ -73,18 +73,18 @@ static void take(struct exchange *x, const struct call_users *chunk)
     bool has_values = x->call.ask.list.by == CALL_BY_VALUES;
     struct reader in = reader_of(chunk->users);
     uint8_t state = get_u8(&in);
-    const char *fault = in.bad ? UNREADABLE : NULL;
-    if (fault == NULL && x->page.left.len == 0)
+    const char *fault = in.bad ? UNREADABLE : nullptr;
+    if (fault == nullptr && x->page.left.len == 0)
         fault = append(&x->page, bytes_of_text(has_values ? "{\"values\":[" : "{\"users\":["));
-    if (fault == NULL && x->call.ask.list.by == CALL_BY_PROFILES)
+    if (fault == nullptr && x->call.ask.list.by == CALL_BY_PROFILES)
         fault = append(&x->page, get_raw(&in, reader_left(&in)));
-    while (fault == NULL && reader_left(&in) > 0)
+    while (fault == nullptr && reader_left(&in) > 0)
         fault = has_values ? add_value(&x->page, &in) : add_part(&x->page, &in, *chunk);
-    if (fault == NULL && chunk->last != 0)
+    if (fault == nullptr && chunk->last != 0)
         fault = add_end(&x->page, chunk->total, state == REVIEW_MORE);
     if (state == REVIEW_UNKNOWN_ROLE)
         respond_problem(x, PROBLEM_INVALID_PARAMETER, ROLE_FAULT);
-    else if (fault != NULL)
+    else if (fault != nullptr)
         respond_refused(x, fault);
     else if (chunk->last == 0)
         node_client_more(x->service->node, &x->call);
@@ -92,7 +92,7 @@ static void take(struct exchange *x, const struct call_users *chunk)
         login_respond(x, chunk->index);
 }
 
-/* Returns NULL or what is wrong with the query, as the next three functions do. */
+/* Returns nullptr or what is wrong with the query, as the next three functions do. */
 static const char *read_manager_by(struct exchange *x)
 {
     static const char *const words[] = {MANAGER_BY_WORDS};
@@ -100,11 +100,11 @@ static const char *read_manager_by(struct exchange *x)
     struct writer word = writer_of(buffer, sizeof(buffer));
     int found = request_parameter(&x->request, "by", &word);
     if (found == 0)
-        return NULL;
+        return nullptr;
     for (size_t i = 0; found > 0 && i < ARRAY_LEN(words); i++) {
         if (bytes_equal(writer_bytes(&word), bytes_of_text(words[i]))) {
             x->call.ask.list.after_by = (uint8_t)(i + 1);
-            return NULL;
+            return nullptr;
         }
     }
     return "`by` must be " MANAGER_BY_DEMAND ", given once";
@@ -140,11 +140,11 @@ static const char *read_text(struct exchange *x, enum call_by by)
     int found = request_parameter(&x->request, by == CALL_BY_ACCESS ? "role" : "attribute", &text);
     ask->text = writer_bytes(&text);
     if (by == CALL_BY_ACCESS)
-        return found == 0 || (found > 0 && role_name_valid(ask->text)) ? NULL : ROLE_FAULT;
+        return found == 0 || (found > 0 && role_name_valid(ask->text)) ? nullptr : ROLE_FAULT;
     if (found <= 0 || !rule_attribute_valid(ask->text))
         return "`attribute` must be `roles.value`, `entitlements.value`, `userType`, `title` or "
                "the path of an extension's attribute, given once";
-    return NULL;
+    return nullptr;
 }
 
 static const char *read_query(struct exchange *x, enum call_by by)
@@ -164,7 +164,7 @@ static void get(struct exchange *x, enum call_by by)
 {
     const char *fault = reading_begin(x);
     login_begin_page(x);
-    reading_ask(x, fault != NULL ? fault : read_query(x, by), take, respond_refusal);
+    reading_ask(x, fault != nullptr ? fault : read_query(x, by), take, respond_refusal);
 }
 
 void review_get_access(struct exchange *x)

@@ -41,7 +41,7 @@ static void send_entry(struct exchange *x)
     };
     x->call.ask.write.command = writer_bytes(&out);
     struct node_refusal refusal = exchange_try_ask(x, on_entry);
-    if (refusal.why != NULL)
+    if (refusal.why != nullptr)
         give_up(x, refusal);
 }
 
@@ -73,8 +73,8 @@ void staged_submit(struct exchange *x, const struct users_command *command, stru
 {
     size_t capacity = cut_command_bytes(command), size = sizeof(struct staged) + capacity;
     bool fits = x->service->staged_bytes + size <= STAGED_BYTES_MAX / (x->unchecked ? 2 : 1);
-    struct staged *staged = fits ? malloc(size) : NULL;
-    if (staged == NULL) {
+    struct staged *staged = fits ? malloc(size) : nullptr;
+    if (staged == nullptr) {
         respond_refusal(x, (struct node_refusal){"too many large writes are waiting", CALL_BUSY});
         return;
     }

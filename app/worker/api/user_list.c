@@ -11,7 +11,7 @@ static const struct {
     enum call_by by;
 } ways[] = {{"name", CALL_BY_NAME}, {"email", CALL_BY_EMAIL}, {"prefix", CALL_BY_BEGINNING}};
 
-/* Reads the search parameter, if any, into x->call.ask.list. Returns NULL, or what is wrong. */
+/* Reads the search parameter, if any, into x->call.ask.list. Returns nullptr, or what is wrong. */
 static const char *look_for(struct exchange *x)
 {
     struct call_list *list = &x->call.ask.list;
@@ -31,7 +31,7 @@ static const char *look_for(struct exchange *x)
     }
     if (list->by == CALL_BY_BEGINNING && list->text.len > LISTING_PREFIX_BYTES_MAX)
         return "`prefix` must be at most 254 bytes";
-    return json_utf8_valid(list->text) ? NULL : "`name`, `email` and `prefix` must be UTF-8";
+    return json_utf8_valid(list->text) ? nullptr : "`name`, `email` and `prefix` must be UTF-8";
 }
 
 /* Parses a search cursor such as "7-name-Alice". Returns false if the text is not one. */
@@ -47,7 +47,7 @@ static bool read_cursor(struct bytes text, struct call_list *list)
            list->after_text.len <= (by_name ? USER_NAME_BYTES_MAX : USER_EMAIL_BYTES_MAX);
 }
 
-/* Reads `after` or `from`, where the list begins. Returns NULL, or what is wrong. */
+/* Reads `after` or `from`, where the list begins. Returns nullptr, or what is wrong. */
 static const char *read_begin(struct exchange *x)
 {
     struct call_list *list = &x->call.ask.list;
@@ -60,9 +60,9 @@ static const char *read_begin(struct exchange *x)
         return "with `prefix` use `from`, as in `Link`, instead of `after`: the list is not sorted "
                "by id";
     if (found == 0)
-        return NULL;
+        return nullptr;
     return found > 0 && searches && read_cursor(writer_bytes(&out), list)
-               ? NULL
+               ? nullptr
                : "`from` must be copied from the `Link` to the next page, with the same `prefix`, "
                  "and given once";
 }
@@ -80,7 +80,7 @@ static enum listing_form form_of(const struct request *request)
     return lines ? LISTING_NDJSON : LISTING_JSON;
 }
 
-/* Reads the query parameters that are specific to /users. Returns NULL, or what is wrong. */
+/* Reads the query parameters that are specific to /users. Returns nullptr, or what is wrong. */
 static const char *read_query(struct exchange *x)
 {
     struct listing *l = &x->state->listing;
@@ -110,7 +110,7 @@ static const char *read_query(struct exchange *x)
         x->request.route.links = confirmed > 0 ? 0 : OR_MAPPING_LINK;
     }
     const char *fault = look_for(x);
-    return fault != NULL ? fault : read_begin(x);
+    return fault != nullptr ? fault : read_begin(x);
 }
 
 static void put_user(struct writer *out, const struct exchange *x, struct reader *in)
@@ -171,5 +171,5 @@ const char *user_list_begin(struct exchange *x)
     static const struct listing_kind users = {"/users", CALL_BY_ID, put_user, put_after,
                                               NO_SUCH_USER};
     const char *fault = listing_begin(x, &users);
-    return fault != NULL ? fault : read_query(x);
+    return fault != nullptr ? fault : read_query(x);
 }

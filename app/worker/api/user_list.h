@@ -4,7 +4,7 @@
 
 #include "app/worker/http/exchange.h"
 
-/* Makes x->call.ask the LIST that the query asks for. Returns NULL, or what is wrong with it. */
+/* Makes x->call.ask the LIST that the query asks for. Returns nullptr, or what is wrong with it. */
 const char *user_list_begin(struct exchange *x);
 
 #endif

@@ -108,7 +108,7 @@ void api_users_post(struct exchange *x)
     if (!read_body(x, false, &command, &text, &user))
         return;
     command.create.texts = user.texts;
-    writes_submit(x, &command, NULL);
+    writes_submit(x, &command, nullptr);
 }
 
 void api_users_put(struct exchange *x)
@@ -122,7 +122,7 @@ void api_users_put(struct exchange *x)
      * "active":true would give access back to people who have left. */
     bool deactivates = (user.sets & USERS_SETS_INACTIVE) != 0;
     command.replace = (struct users_replace){x->request.route.user_id, user.texts, deactivates};
-    writes_submit(x, &command, NULL);
+    writes_submit(x, &command, nullptr);
 }
 
 void api_users_patch(struct exchange *x)
@@ -133,7 +133,7 @@ void api_users_patch(struct exchange *x)
     if (!read_body(x, true, &command, &text, &user) || !is_of_path(x, user.id))
         return;
     command.patch = (struct users_patch){x->request.route.user_id, user.sets, user.texts};
-    writes_submit(x, &command, NULL);
+    writes_submit(x, &command, nullptr);
 }
 
 void api_users_delete(struct exchange *x)
@@ -146,5 +146,5 @@ void api_users_delete(struct exchange *x)
         respond_problem(x, PROBLEM_INVALID_PARAMETER,
                         "`erase` must be `true` or `false`, given once");
     else if (writes_read_fields(x, &command))
-        writes_submit(x, &command, NULL);
+        writes_submit(x, &command, nullptr);
 }

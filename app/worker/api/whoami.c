@@ -7,7 +7,7 @@ static void answer(struct exchange *x, struct token_info token)
 {
     uint8_t body[JSON_STRING_BYTES_MAX(SCOPE_INFO_BYTES_MAX)];
     struct writer out = writer_of(body, sizeof(body));
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_string_or_null(&out, "name", bytes_of_text(x->scope.name));
     json_add_string(&out, "role", bytes_of_text(token_role_text((enum token_role)token.role)));
     json_add_string_or_null(&out, "directory", token.directory);

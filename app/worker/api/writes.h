@@ -19,7 +19,7 @@ bool writes_read_object(struct exchange *x, struct users_command *command,
                         const struct body_form *form, struct bytes *ret_values);
 
 /* Copies the command, which may have any size, and sends it in the request's scope. `on_written`
- * sees the answer first, unless it is NULL, and returns true if it has answered the request. */
+ * sees the answer first, unless it is nullptr, and returns true if it has answered the request. */
 void writes_submit(struct exchange *x, struct users_command *command,
                    bool (*on_written)(struct exchange *x, const struct users_answer *answer));
 /* The same, but `on_refused` takes over the request if the node refuses the command. */

@@ -41,7 +41,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
             pause_accepting(a);
             return;
         }
-        int fd = accept4(a->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = accept4(a->fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
             a->on_accept(a, fd);
         } else if (errno == EAGAIN) {
@@ -88,5 +88,5 @@ void acceptor_stop(struct acceptor *a)
 {
     a->stopped = true;
     uv_timer_stop(&a->pause);
-    uv_close((uv_handle_t *)&a->poll, NULL);
+    uv_close((uv_handle_t *)&a->poll, nullptr);
 }

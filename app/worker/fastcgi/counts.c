@@ -68,7 +68,7 @@ int counts_new(unsigned slots, struct counts **ret_counts)
 {
     size_t bytes = sizeof(struct counts) + slots * sizeof(struct counts_slot);
     /* Zeros; a page that nobody counts in takes no memory. */
-    void *at = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    void *at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (at == MAP_FAILED)
         return -errno;
     struct counts *counts = at;
@@ -186,7 +186,7 @@ uint64_t counts_requests(const struct counts *counts, unsigned route, unsigned m
 
 const char *counts_status_text(unsigned status)
 {
-    return status < ARRAY_LEN(statuses) ? statuses[status].text : NULL;
+    return status < ARRAY_LEN(statuses) ? statuses[status].text : nullptr;
 }
 
 bool counts_durations(const struct counts *counts, unsigned route, unsigned method, unsigned class,

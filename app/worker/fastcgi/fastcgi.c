@@ -68,7 +68,7 @@ struct fastcgi {
     bool stopping;
     int spool_fd;               /* a file in memory, from which libfcgi reads a gathered request */
     struct bytes body;          /* of the request that on_request is called for; points into `in` */
-    struct connection *loading; /* the one that is LOADING, or NULL */
+    struct connection *loading; /* the one that is LOADING, or nullptr */
     struct fcgi_large large;    /* its request */
     bool lent;                  /* A handler still has that request, so no other is loaded. */
     uint8_t in[FCGI_REQUEST_BYTES_MAX]; /* what was received last */
@@ -124,7 +124,7 @@ static void close_connection(struct connection *c)
     LIST_REMOVE(c, link);
     c->state = CONNECTION_CLOSED;
     c->fastcgi->events.on_close(c->exchange);
-    c->exchange = NULL;
+    c->exchange = nullptr;
     uv_close((uv_handle_t *)&c->poll, on_closed);
     free(c->part);
     if (c->fastcgi->loading == c)
@@ -174,7 +174,7 @@ static void on_waiting_timer(uv_timer_t *timer)
 {
     struct fastcgi *f = CONTAINER_OF(timer, struct fastcgi, waiting_timer);
     uint64_t now = uv_now(f->loop);
-    for (struct connection *c = LIST_FIRST(&f->waiting), *next; c != NULL; c = next) {
+    for (struct connection *c = LIST_FIRST(&f->waiting), *next; c != nullptr; c = next) {
         next = LIST_NEXT(c, link);
         if (now >= c->give_up_ms)
             give_up(c);
@@ -189,7 +189,7 @@ static void rearm_waiting_timer(struct fastcgi *f)
         return;
     }
     uint64_t now = uv_now(f->loop), due = UINT64_MAX;
-    for (const struct connection *c = LIST_FIRST(&f->waiting); c != NULL; c = LIST_NEXT(c, link))
+    for (const struct connection *c = LIST_FIRST(&f->waiting); c != nullptr; c = LIST_NEXT(c, link))
         due = c->give_up_ms < due ? c->give_up_ms : due;
     uv_timer_start(&f->waiting_timer, on_waiting_timer, due > now ? due - now : 0, 0);
 }
@@ -247,7 +247,7 @@ static void serve_from_spool(struct connection *c, struct bytes request, bool to
 static bool keep_part(struct connection *c, struct bytes part)
 {
     uint8_t *kept = realloc(c->part, part.len);
-    if (kept == NULL) {
+    if (kept == nullptr) {
         log_event("request-refused", "fd=%d text=\"no memory\"", c->fd);
         close_connection(c);
         return false;
@@ -274,7 +274,7 @@ static void judge(struct connection *c, struct bytes bytes)
         return;
     }
     free(c->part);
-    c->part = NULL;
+    c->part = nullptr;
     c->part_len = 0;
     if (found == FCGI_REQUEST_BROKEN) {
         log_event("request-broken", "fd=%d bytes=%zu", c->fd, bytes.len);
@@ -317,9 +317,9 @@ static void receive(struct connection *c)
  * calls `load` even if the whole request is in `part` already. */
 static void begin_loading(struct fastcgi *f)
 {
-    for (struct connection *c = LIST_FIRST(&f->waiting); c != NULL; c = LIST_NEXT(c, link))
+    for (struct connection *c = LIST_FIRST(&f->waiting); c != nullptr; c = LIST_NEXT(c, link))
         f->loading = c->state == CONNECTION_QUEUED ? c : f->loading;
-    if (f->loading != NULL)
+    if (f->loading != nullptr)
         arm(f->loading, UV_WRITABLE | UV_DISCONNECT);
 }
 
@@ -327,7 +327,7 @@ static void end_loading(struct fastcgi *f)
 {
     free(f->large.at);
     f->large = (struct fcgi_large){0};
-    f->loading = NULL;
+    f->loading = nullptr;
     (void)malloc_trim(0); /* What the handler has freed goes back to the system, too. */
     begin_loading(f);
 }
@@ -337,10 +337,10 @@ static enum fcgi_request_state load_more(struct connection *c, struct fcgi_large
 {
     if (c->state == CONNECTION_QUEUED) {
         uint8_t *at = realloc(c->part, FCGI_LARGE_BYTES_MAX);
-        if (at == NULL)
+        if (at == nullptr)
             return FCGI_REQUEST_BROKEN;
         *large = (struct fcgi_large){at, c->part_len, 0, (uint16_t)c->request.requestId};
-        c->part = NULL;
+        c->part = nullptr;
         c->part_len = 0;
     }
     wait_for_peer(c, CONNECTION_LOADING, GATHER_MS);
@@ -362,7 +362,7 @@ static void load(struct connection *c)
     } else if (found != FCGI_REQUEST_PARTIAL) {
         c->too_big = found == FCGI_REQUEST_TOO_BIG;
         set_state(c, CONNECTION_SERVING);
-        f->loading = NULL; /* The body outlives the connection, if the handler ends that. */
+        f->loading = nullptr; /* The body outlives the connection, if the handler ends that. */
         f->events.on_body(c->exchange, bytes_of(f->large.at, c->too_big ? 0 : f->large.body_len),
                           c->too_big);
         if (!f->lent)
@@ -441,7 +441,7 @@ static void open_connection(struct acceptor *acceptor, int fd)
 {
     struct fastcgi *f = CONTAINER_OF(acceptor, struct fastcgi, acceptor);
     struct connection *c = calloc(1, sizeof(*c));
-    if (c == NULL || uv_poll_init(f->loop, &c->poll, fd) != 0) {
+    if (c == nullptr || uv_poll_init(f->loop, &c->poll, fd) != 0) {
         log_event("connection-refused", "text=\"no memory\"");
         free(c);
         close(fd);
@@ -458,7 +458,7 @@ static void open_connection(struct acceptor *acceptor, int fd)
     LIST_INSERT_HEAD(&f->connections, c, link);
     f->acceptor.count++;
     c->exchange = f->events.on_open(f->events.service, c);
-    if (c->exchange == NULL) {
+    if (c->exchange == nullptr) {
         log_event("connection-refused", "text=\"no memory\"");
         close_connection(c);
         return;
@@ -476,7 +476,7 @@ int fastcgi_open(uv_loop_t *loop, int listen_fd, const struct fastcgi_events *ev
     if (setenv("LIBFCGI_OS_CLOSE_POLL_TIMEOUT", "0", 1) != 0 || FCGX_Init() != 0)
         return -ENOMEM;
     struct fastcgi *f = calloc(1, sizeof(*f));
-    if (f == NULL)
+    if (f == nullptr)
         return -ENOMEM;
     *f = (struct fastcgi){.loop = loop, .events = *events, .spool_fd = -1};
     f->acceptor = (struct acceptor){.fd = listen_fd, .on_accept = open_connection};
@@ -498,7 +498,7 @@ int fastcgi_open(uv_loop_t *loop, int listen_fd, const struct fastcgi_events *ev
 static void on_stop_grace(uv_timer_t *timer)
 {
     struct fastcgi *f = CONTAINER_OF(timer, struct fastcgi, stop_grace);
-    for (struct connection *c = LIST_FIRST(&f->connections), *next; c != NULL; c = next) {
+    for (struct connection *c = LIST_FIRST(&f->connections), *next; c != nullptr; c = next) {
         next = LIST_NEXT(c, link);
         if (c->state == CONNECTION_IDLE)
             close_connection(c);
@@ -537,9 +537,9 @@ bool fastcgi_body_is_unread(const struct connection *c)
 
 void fastcgi_load_body(struct connection *c)
 {
-    assert(c->state == CONNECTION_SERVING && c->too_big && c->part != NULL);
+    assert(c->state == CONNECTION_SERVING && c->too_big && c->part != nullptr);
     wait_for_peer(c, CONNECTION_QUEUED, STALL_MS);
-    if (c->fastcgi->loading == NULL && !c->fastcgi->lent)
+    if (c->fastcgi->loading == nullptr && !c->fastcgi->lent)
         begin_loading(c->fastcgi);
 }
 

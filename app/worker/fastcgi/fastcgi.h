@@ -45,7 +45,7 @@ struct service; /* the handlers' shared data: exchange.h */
 
 struct fastcgi_events {
     struct service *service;
-    /* A new connection. Returns the data to keep with it, or NULL to refuse it (no memory). */
+    /* A new connection. Returns the data to keep with it, or nullptr to refuse it (no memory). */
     struct exchange *(*on_open)(struct service *service, struct connection *connection);
     void (*on_close)(struct exchange *exchange);
     /* A request has arrived. End it with fastcgi_finish or fastcgi_abort, now or later. */
@@ -75,7 +75,7 @@ void fastcgi_stop(struct fastcgi *fastcgi);
 
 /* --- for the request that is being served ----------------------------------------------------- */
 
-/* "NAME=value" strings up to a NULL; valid until the request ends. */
+/* "NAME=value" strings up to a nullptr; valid until the request ends. */
 char **fastcgi_environment(const struct connection *connection);
 
 /* The body, valid until on_request returns. -EMSGSIZE: it is over REQUEST_BODY_BYTES_MAX. */

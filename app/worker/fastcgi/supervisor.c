@@ -84,7 +84,7 @@ static int tell_pids(const struct supervisor *s)
     for (unsigned i = 0; i < s->count; i++)
         if (s->slots[i].kind == SLOT_RUNNING)
             len += (size_t)snprintf(text + len, sizeof(text) - len, "%d\n", (int)s->slots[i].pid);
-    int error = path != NULL ? replace_file(path, bytes_of(text, len)) : 0;
+    int error = path != nullptr ? replace_file(path, bytes_of(text, len)) : 0;
     if (error != 0)
         log_event("pid-file-failed", "path=%s text=\"%s\"", path, strerror(-error));
     return error;
@@ -92,7 +92,7 @@ static int tell_pids(const struct supervisor *s)
 
 static void remove_pid_file(const struct options *options)
 {
-    if (options->pid_file != NULL)
+    if (options->pid_file != nullptr)
         unlink(options->pid_file);
 }
 
@@ -282,10 +282,10 @@ static int wait_signal(const struct supervisor *s)
 {
     uint64_t due = due_ms(s), now = clock_ms(), wait_ms = due > now ? due - now : 0;
     if (due == UINT64_MAX)
-        return sigwaitinfo(&s->signals, NULL);
+        return sigwaitinfo(&s->signals, nullptr);
     struct timespec timeout = {.tv_sec = (time_t)(wait_ms / 1000),
                                .tv_nsec = (long)(wait_ms % 1000 * 1000000)};
-    return sigtimedwait(&s->signals, NULL, &timeout);
+    return sigtimedwait(&s->signals, nullptr, &timeout);
 }
 
 static int supervise(struct supervisor *s)
@@ -341,7 +341,7 @@ int supervisor_run(const struct options *options, const struct supervised *worke
     struct supervisor s = {
         .options = options, .worker = worker, .counts = counts, .count = options->workers};
     supervisor_signals(&s.signals);
-    sigprocmask(SIG_BLOCK, &s.signals, NULL);
+    sigprocmask(SIG_BLOCK, &s.signals, nullptr);
     if (options->workers == 0)
         return run_alone(&s);
     assert(s.count <= OPTIONS_WORKERS_MAX);

@@ -8,7 +8,7 @@
 
 void access_init(struct access *access, const char *path, bool open)
 {
-    assert(path == NULL || !open); /* options.c refuses both */
+    assert(path == nullptr || !open); /* options.c refuses both */
     *access = (struct access){.path = path, .open = open};
 }
 
@@ -20,7 +20,7 @@ void access_done(struct access *access)
 
 int access_load(struct access *access, struct token_file_fault *ret_fault)
 {
-    if (access->path == NULL)
+    if (access->path == nullptr)
         return 0;
     struct token *tokens;
     size_t count;
@@ -74,7 +74,7 @@ static bool put_password(struct writer *out, struct writer *user, struct bytes t
         text.len--;
     for (size_t i = 0; i < text.len; i++) {
         const char *digit = memchr(digits, text.at[i], sizeof(digits) - 1);
-        if (digit == NULL)
+        if (digit == nullptr)
             return false;
         bits = (bits & 0xff) << 6 | (unsigned)(digit - digits);
         count += 6;
@@ -148,7 +148,7 @@ static const struct token *find_token(const struct access *access,
                                       const uint8_t hash[static DIGEST_BYTES])
 {
     static_assert(DIGEST_BYTES == TOKEN_HASH_BYTES, "a token is known by its SHA-256");
-    const struct token *found = NULL;
+    const struct token *found = nullptr;
     for (size_t i = 0; i < access->count; i++)
         if (digest_equal(access->tokens[i].hash, hash))
             found = &access->tokens[i];
@@ -159,7 +159,7 @@ static const struct token *find_token(const struct access *access,
 static bool consists_of(struct bytes text, const char *characters)
 {
     for (size_t i = 0; i < text.len; i++)
-        if (text.at[i] == '\0' || strchr(characters, text.at[i]) == NULL)
+        if (text.at[i] == '\0' || strchr(characters, text.at[i]) == nullptr)
             return false;
     return text.len > 0;
 }
@@ -178,12 +178,13 @@ static bool is_known_host(const struct access *access, struct bytes host)
     if (host.len == 0 || host.at[0] == '[')
         return true;
     const uint8_t *colon = memchr(host.at, ':', host.len);
-    struct bytes name = bytes_of(host.at, colon != NULL ? (size_t)(colon - host.at) : host.len);
+    struct bytes name = bytes_of(host.at, colon != nullptr ? (size_t)(colon - host.at) : host.len);
     if (name.len > 0 && name.at[name.len - 1] == '.')
         name.len--;
     if (consists_of(name, "0123456789.") || is_same_word(name, bytes_of_text("localhost")))
         return true;
-    for (const char *at = access->names; at != NULL && *at != '\0'; at += strspn(at, " \t\r\n")) {
+    for (const char *at = access->names; at != nullptr && *at != '\0';
+         at += strspn(at, " \t\r\n")) {
         size_t len = strcspn(at, " \t\r\n");
         if (len > 0 && is_same_word(name, bytes_of(at, len)))
             return true;
@@ -234,16 +235,16 @@ enum access_verdict access_authorize(const struct access *access, unsigned neede
     bool has_token =
         request->route.scim || request->astray ? form >= FORM_BEARER : form == FORM_BEARER;
     bool replicated = has_token && bytes_begin(text, TOKEN_PREFIX);
-    if (access->path == NULL && !replicated && !request->route.scim)
+    if (access->path == nullptr && !replicated && !request->route.scim)
         return authorize_without_token(access, request);
     if (!has_token)
         return ACCESS_NO_TOKEN;
     digest_sha256(text, ret_scope->hash);
     const struct token *token = find_token(access, ret_scope->hash);
-    if (token == NULL && !replicated)
+    if (token == nullptr && !replicated)
         return ACCESS_UNKNOWN_TOKEN;
     memcpy(ret_scope->at, ret_scope->hash, sizeof(ret_scope->at));
-    if (token == NULL)
+    if (token == nullptr)
         return ACCESS_REPLICATED;
     memcpy(ret_scope->name, token->name, sizeof(ret_scope->name));
     ret_scope->role = token->role;

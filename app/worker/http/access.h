@@ -29,11 +29,11 @@
     "your own machine, start rollcall-app or deploy/node with --trial"
 
 struct access {
-    const char *path;  /* borrowed; NULL: there is no token file */
+    const char *path;  /* borrowed; nullptr: there is no token file */
     bool open;         /* everybody may ask, from anywhere */
     bool trial;        /* direct requests on loopback need no token */
     bool proxied;      /* there is a public URL */
-    const char *names; /* borrowed; a trial's host names, separated by blanks; may be NULL */
+    const char *names; /* borrowed; a trial's host names, separated by blanks; may be nullptr */
     size_t count;
     struct token *tokens; /* owned */
 };

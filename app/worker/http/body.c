@@ -12,11 +12,11 @@ static const char *wide_encoding_of(struct bytes text)
 {
     const uint8_t *at = text.at;
     if (text.len < 4)
-        return NULL;
+        return nullptr;
     if ((at[0] == 0 && at[1] == 0) || (at[2] == 0 && at[3] == 0))
         return "UTF-32";
     bool marked = (at[0] == 0xff && at[1] == 0xfe) || (at[0] == 0xfe && at[1] == 0xff);
-    return marked || (at[0] == 0 && at[2] == 0) || (at[1] == 0 && at[3] == 0) ? "UTF-16" : NULL;
+    return marked || (at[0] == 0 && at[2] == 0) || (at[1] == 0 && at[3] == 0) ? "UTF-16" : nullptr;
 }
 
 static int malformed(struct body_fault *ret_fault, struct bytes text,
@@ -27,7 +27,7 @@ static int malformed(struct body_fault *ret_fault, struct bytes text,
     ret_fault->malformed = true;
     if (text.len == 0)
         snprintf(what, BODY_FAULT_BYTES_MAX, "the body is empty; send a JSON object");
-    else if (wide != NULL)
+    else if (wide != nullptr)
         snprintf(what, BODY_FAULT_BYTES_MAX, "the body must be UTF-8, but it is %s", wide);
     else
         snprintf(what, BODY_FAULT_BYTES_MAX,

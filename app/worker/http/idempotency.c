@@ -100,5 +100,5 @@ const char *idempotency_read(const struct request *request,
     if (out.bad)
         return "the request is too long to be remembered under an `Idempotency-Key`";
     ret_key->fingerprint = idempotency_digest(writer_bytes(&out));
-    return NULL;
+    return nullptr;
 }

@@ -29,7 +29,8 @@ void idempotency_narrow(uint8_t scope[static IDEMPOTENCY_SCOPE_BYTES], struct by
 /* Returns the first half of the SHA-256. */
 struct request_id idempotency_digest(struct bytes bytes);
 
-/* Reads the key of a request that has one. `scope`: its sender. NULL, or what is wrong with it. */
+/* Reads the key of a request that has one. `scope`: its sender. nullptr, or what is wrong with it.
+ */
 const char *idempotency_read(const struct request *request,
                              const uint8_t scope[static IDEMPOTENCY_SCOPE_BYTES],
                              struct users_key *ret_key);

@@ -11,7 +11,7 @@
 struct waiting_note *note_queue_place(struct note_queue *queue, const struct waiting_note *like,
                                       struct bytes packed)
 {
-    struct waiting_note **oldest = NULL, **latest = queue->waiting;
+    struct waiting_note **oldest = nullptr, **latest = queue->waiting;
     uint32_t listed = 0, most = like->is_sign_in ? NOTE_MISSES_MAX : NOTE_REFUSALS_MAX;
     for (struct waiting_note **it = queue->waiting; it < queue->waiting + queue->count; it++) {
         latest = (*it)->turn > (*latest)->turn ? it : latest;
@@ -22,20 +22,20 @@ struct waiting_note *note_queue_place(struct note_queue *queue, const struct wai
         if (!like->is_listed || !(*it)->is_listed)
             continue;
         listed++;
-        if (oldest == NULL || (*it)->time_us < (*oldest)->time_us)
+        if (oldest == nullptr || (*it)->time_us < (*oldest)->time_us)
             oldest = it;
     }
     struct waiting_note *fresh = malloc(sizeof(*fresh) + packed.len);
-    if (fresh == NULL)
-        return NULL;
+    if (fresh == nullptr)
+        return nullptr;
     *fresh = *like;
     fresh->turn = listed + (like->is_listed && !like->is_sign_in ? 0 : FREQUENT_TURN);
     fresh->len = packed.len;
     memcpy(fresh->packed, packed.at, packed.len);
-    struct waiting_note **slot = listed >= most ? oldest : NULL;
-    if (slot == NULL && queue->count == NOTE_QUEUE_MAX)
+    struct waiting_note **slot = listed >= most ? oldest : nullptr;
+    if (slot == nullptr && queue->count == NOTE_QUEUE_MAX)
         slot = latest;
-    if (slot != NULL)
+    if (slot != nullptr)
         free(*slot);
     else
         slot = &queue->waiting[queue->count++];
@@ -48,7 +48,7 @@ struct waiting_note *note_queue_find_cached(const struct note_queue *queue, uint
 {
     size_t place = queue->places[kind % NOTE_QUEUE_PLACES];
     bool is_there = place < queue->count && queue->waiting[place]->kind == kind;
-    return is_there ? queue->waiting[place] : NULL;
+    return is_there ? queue->waiting[place] : nullptr;
 }
 
 /* Notes are taken from the end of the array, so it is sorted by descending turn. Among equal turns,

@@ -34,12 +34,12 @@ struct note_queue {
     uint16_t places[NOTE_QUEUE_PLACES]; /* a cache that maps a `kind` to its index in `waiting` */
 };
 
-/* Returns the queued note that equals `like`, or adds it, or returns NULL if memory runs out. If
+/* Returns the queued note that equals `like`, or adds it, or returns nullptr if memory runs out. If
  * the directory has too many listed notes, its oldest is dropped. If the whole queue is full, the
  * note that would be sent last is dropped. */
 struct waiting_note *note_queue_place(struct note_queue *queue, const struct waiting_note *like,
                                       struct bytes packed);
-/* Returns the queued note of this kind if the cache knows it, and otherwise NULL. */
+/* Returns the queued note of this kind if the cache knows it, and otherwise nullptr. */
 struct waiting_note *note_queue_find_cached(const struct note_queue *queue, uint64_t kind);
 
 /* Call this once before the notes of a batch are taken. */

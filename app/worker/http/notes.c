@@ -67,7 +67,7 @@ static void on_written(struct node_call *call, const struct node_answer *answer)
     /* `uses` suppresses repeated notes about a token that was reported recently. If the write
      * failed, those reports may be lost, so `uses` is cleared and each token's next use is reported
      * again. */
-    if (answer == NULL || answer->kind != NODE_WRITTEN)
+    if (answer == nullptr || answer->kind != NODE_WRITTEN)
         memset(notes->uses, 0, sizeof(notes->uses));
     schedule(notes);
 }
@@ -123,15 +123,15 @@ static void on_timer(uv_timer_t *timer)
         .on_answer = on_written};
     notes->sent_ms = uv_now(timer->loop);
     if (node_client_ask(notes->node, &notes->call) != 0)
-        on_written(&notes->call, NULL);
+        on_written(&notes->call, nullptr);
 }
 
 struct notes *notes_open(uv_loop_t *loop, struct node_client *node)
 {
     struct notes *notes = calloc(1, sizeof(*notes));
-    if (notes == NULL || uv_timer_init(loop, &notes->timer) != 0) {
+    if (notes == nullptr || uv_timer_init(loop, &notes->timer) != 0) {
         free(notes);
-        return NULL;
+        return nullptr;
     }
     notes->node = node;
     return notes;
@@ -139,11 +139,11 @@ struct notes *notes_open(uv_loop_t *loop, struct node_client *node)
 
 /* --- gathering -------------------------------------------------------------------------------- */
 
-/* Counts one more request for a queued note, which may be NULL. */
+/* Counts one more request for a queued note, which may be nullptr. */
 static void count(struct notes *notes, struct waiting_note *waiting, uint64_t index)
 {
     uv_timeval64_t now;
-    if (waiting == NULL)
+    if (waiting == nullptr)
         return;
     (void)uv_gettimeofday(&now);
     waiting->time_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_usec;
@@ -191,7 +191,7 @@ void notes_take_sign_in(struct notes *notes, const struct exchange *x,
         kind = siphash((struct siphash_key){home, note.user}, note.key);
     }
     struct waiting_note *waiting = note_queue_find_cached(&notes->queue, kind);
-    if (waiting == NULL) {
+    if (waiting == nullptr) {
         uint8_t packed[NOTE_BYTES_MAX];
         struct writer out = writer_of(packed, sizeof(packed));
         struct waiting_note like = {home, kind, .is_sign_in = true,
@@ -214,10 +214,10 @@ void notes_explain(struct noted *noted, unsigned status, const char *scim_type, 
 {
     noted->status = status;
     copy_text(noted->scim_type, sizeof(noted->scim_type),
-              bytes_of_text(scim_type != NULL ? scim_type : ""));
+              bytes_of_text(scim_type != nullptr ? scim_type : ""));
     const char *quote = strstr(detail, SCIM_FAULT_QUOTE);
     copy_text(noted->detail, sizeof(noted->detail),
-              bytes_of(detail, quote != NULL ? (size_t)(quote - detail) : strlen(detail)));
+              bytes_of(detail, quote != nullptr ? (size_t)(quote - detail) : strlen(detail)));
 }
 
 void notes_set_subject(struct noted *noted, struct bytes name)
@@ -309,7 +309,7 @@ void notes_explain_upload(struct exchange *x, unsigned status, const char *detai
 {
     if (!is_upload(&x->request) || (status != 401 && status != 413))
         return;
-    notes_explain(&x->noted, status, NULL, detail);
+    notes_explain(&x->noted, status, nullptr, detail);
     x->noted.cause = status == 413 ? REFUSED_LARGE_FILE : REFUSED_OTHER;
 }
 
@@ -422,7 +422,7 @@ static void add_use(struct notes *notes, const struct exchange *x, struct note n
         notes->uses[hash % USES].wall_ms = wall_ms;
     }
     struct waiting_note *waiting = note_queue_find_cached(&notes->queue, hash);
-    if (waiting != NULL)
+    if (waiting != nullptr)
         count(notes, waiting, node_client_index(notes->node));
     else
         add(notes, note, (struct note_facts){.flags = flags}, hash);

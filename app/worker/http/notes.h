@@ -34,10 +34,10 @@ struct noted {
     char subject[NOTE_SUBJECT_BYTES_MAX + 1];
 };
 
-/* Returns NULL if there is no memory. */
+/* Returns nullptr if there is no memory. */
 struct notes *notes_open(uv_loop_t *loop, struct node_client *node);
 
-/* These store texts for the request's note, truncated to fit. `scim_type` may be NULL. */
+/* These store texts for the request's note, truncated to fit. `scim_type` may be nullptr. */
 void notes_explain(struct noted *noted, unsigned status, const char *scim_type, const char *detail);
 /* Stores the failure of a request outside SCIM, if that is a roster file that no run will report.
  */

@@ -24,7 +24,7 @@ void pacing_ask(struct pacing *pacing, struct bytes name)
 void pacing_charge_body(struct pacing *pacing, struct bytes name, uint64_t spent_ns)
 {
     struct fair_account *account = fair_open(&pacing->bodies, name, clock_ms());
-    if (account == NULL)
+    if (account == nullptr)
         return;
     fair_charge(&pacing->bodies, account, spent_ns, clock_ms());
     fair_close(&pacing->bodies, account);
@@ -34,7 +34,7 @@ bool pacing_would_wait(const struct pacing *pacing, struct bytes name)
 {
     const struct fair_account *account = fair_find(&pacing->steps, name);
     return pacing->yields ||
-           (account != NULL && (account->queued > 0 || fair_held_ms(account, clock_ms()) > 0));
+           (account != nullptr && (account->queued > 0 || fair_held_ms(account, clock_ms()) > 0));
 }
 
 bool pacing_keep(struct paced *paced, struct bytes *input)
@@ -42,9 +42,9 @@ bool pacing_keep(struct paced *paced, struct bytes *input)
     if (input->len == 0 || input->at == paced->input)
         return true;
     free(paced->input);
-    if ((paced->input = malloc(input->len)) != NULL)
+    if ((paced->input = malloc(input->len)) != nullptr)
         input->at = memcpy(paced->input, input->at, input->len);
-    return paced->input != NULL;
+    return paced->input != nullptr;
 }
 
 /* Runs the step, and takes over the caller's reference to `account`. The step may end the request,
@@ -61,7 +61,7 @@ static void run(struct pacing *pacing, struct fair_account *account, struct pace
     }
     struct fair *fair = paced->is_large ? &pacing->bodies : &pacing->steps;
     uint8_t *input = paced->input;
-    paced->input = NULL;
+    paced->input = nullptr;
     uint64_t began_ns = clock_thread_ns();
     paced->step(paced, is_late);
     uint64_t spent_ns = clock_thread_ns() - began_ns;
@@ -76,7 +76,8 @@ static void run(struct pacing *pacing, struct fair_account *account, struct pace
 
 static void serve(struct pacing *pacing, struct fair *fair)
 {
-    for (struct fair_item *item; !pacing->yields && (item = fair_next(fair, clock_ms())) != NULL;) {
+    for (struct fair_item *item;
+         !pacing->yields && (item = fair_next(fair, clock_ms())) != nullptr;) {
         struct fair_account *account = fair_open(fair, item->account->name, clock_ms());
         fair_remove(fair, item);
         run(pacing, account, CONTAINER_OF(item, struct paced, item), clock_ms() >= item->until_ms);
@@ -107,7 +108,7 @@ void pacing_run(struct pacing *pacing, struct bytes name, struct paced *paced, s
 {
     struct fair *fair = paced->is_large ? &pacing->bodies : &pacing->steps;
     struct fair_account *account = fair_open(fair, name, clock_ms());
-    if (account == NULL) {
+    if (account == nullptr) {
         paced->step(paced, true);
     } else if (!paced->is_large && !pacing_would_wait(pacing, name)) {
         run(pacing, account, paced, false);
@@ -122,7 +123,7 @@ void pacing_run(struct pacing *pacing, struct bytes name, struct paced *paced, s
 
 static void render(struct paced *paced, bool is_late)
 {
-    if (is_late && paced->refuser != NULL) {
+    if (is_late && paced->refuser != nullptr) {
         node_client_cancel(paced->refuser, paced->call);
         paced->answer = (struct node_answer){NODE_REFUSED, .refused = node_refusal_of(CALL_LIMIT)};
     }
@@ -155,7 +156,7 @@ void pacing_render(struct pacing *pacing, struct bytes name, struct paced *paced
 void pacing_leave(struct pacing *pacing, struct paced *paced)
 {
     fair_remove(paced->is_large ? &pacing->bodies : &pacing->steps, &paced->item);
-    if (paced->blocked != NULL) {
+    if (paced->blocked != nullptr) {
         paced->blocked->is_blocked = false;
         fair_close(&pacing->bodies, paced->blocked);
         (void)uv_idle_start(&pacing->idle, on_idle);

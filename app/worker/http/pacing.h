@@ -36,13 +36,13 @@ struct paced {
      * longer: the step then refuses it, if it still can. */
     void (*step)(struct paced *paced, bool is_late);
     bool is_large;
-    struct fair_account *blocked; /* the account that this large body blocks (rule 3), or NULL */
-    uint8_t *input;               /* owned: a copy of the next step's input, or NULL */
+    struct fair_account *blocked; /* the account that this large body blocks (rule 3), or nullptr */
+    uint8_t *input;               /* owned: a copy of the next step's input, or nullptr */
 
     /* An answer of the node that is to be rendered. */
     struct node_call *call;
     /* If the answer misses its deadline, the call is cancelled through this client, and the request
-     * is refused. If this is NULL, a late answer is still rendered. */
+     * is refused. If this is nullptr, a late answer is still rendered. */
     struct node_client *refuser;
     struct node_answer answer;
     union {

@@ -34,7 +34,7 @@ void page_respond(struct exchange *x, struct response *response, struct bytes te
     x->page = (struct page){
         .status = response->status,
         .owned = owned,
-        .left = head ? bytes_of(NULL, 0) : text,
+        .left = head ? bytes_of(nullptr, 0) : text,
     };
     (void)!fastcgi_write(x->connection, writer_bytes(&out)); /* what follows fails as well */
     go_on(x);

@@ -11,13 +11,13 @@ static const char *after_blanks(const char *at)
 }
 
 /* Reads one tag, and adds it to `tags` if it is an index in decimal, as it is written in ETag.
- * Returns the text after it, or NULL if there is no tag. */
+ * Returns the text after it, or nullptr if there is no tag. */
 static const char *read_tag(const char *at, bool weakly, struct writer *tags)
 {
     bool weak = strncmp(at, "W/", 2) == 0;
     const char *quote = weak ? at + 2 : at, *end = quote + 1;
     if (*quote != '"')
-        return NULL;
+        return nullptr;
     while ((uint8_t)*end > ' ' && *end != '"' && *end != 0x7f)
         end++;
     struct reader opaque = reader_of(bytes_of(quote + 1, (size_t)(end - quote - 1)));
@@ -28,7 +28,7 @@ static const char *read_tag(const char *at, bool weakly, struct writer *tags)
     }
     if (reader_done(&opaque) && (weakly || !weak))
         put_u64(tags, index);
-    return *end == '"' ? after_blanks(end + 1) : NULL;
+    return *end == '"' ? after_blanks(end + 1) : nullptr;
 }
 
 /* A line of a list; empty elements are allowed (RFC 9110 §5.6.1.2). */
@@ -36,7 +36,7 @@ static bool read_line(const char *at, bool weakly, struct writer *tags)
 {
     for (at += strspn(at, " \t,"); *at != '\0'; at += strspn(at, " \t,")) {
         at = read_tag(at, weakly, tags);
-        if (at == NULL || (*at != ',' && *at != '\0'))
+        if (at == nullptr || (*at != ',' && *at != '\0'))
             return false;
     }
     return true;
@@ -81,5 +81,5 @@ const char *preconditions_read(const struct request *request,
         return "`If-None-Match` must be `*` or a list of entity tags in double quotes";
     if (match != 0 || none_match != 0)
         return "`If-Match` and `If-None-Match` may have at most 64 entity tags each";
-    return NULL;
+    return nullptr;
 }

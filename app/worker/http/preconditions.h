@@ -23,7 +23,7 @@ struct preconditions {
 
 /*
  * Reads the request's conditions. Their tags are stored in `store`, which must live as long as
- * they. Returns NULL, or a sentence that says what is wrong.
+ * they. Returns nullptr, or a sentence that says what is wrong.
  */
 const char *preconditions_read(const struct request *request,
                                uint8_t store[static PRECONDITIONS_BYTES],

@@ -56,11 +56,11 @@ static bool is_of_a_proxy(const char *entry)
     return false;
 }
 
-/* One pass over the environment; NULL where a parameter is not there. False: one is doubled. */
+/* One pass over the environment; nullptr where a parameter is not there. False: one is doubled. */
 static bool collect(char **environment, const char *values[SINGLE],
                     struct request_lines lines[PARAMETERS - SINGLE], bool *forwarded)
 {
-    for (; *environment != NULL; environment++) {
+    for (; *environment != nullptr; environment++) {
         size_t i = find_parameter(*environment);
         if (i == PARAMETERS) {
             *forwarded |= is_of_a_proxy(*environment);
@@ -74,7 +74,7 @@ static bool collect(char **environment, const char *values[SINGLE],
             many->line[many->count++] = value;
             continue;
         }
-        if (values[i] != NULL)
+        if (values[i] != nullptr)
             return false;
         values[i] = value;
     }
@@ -136,7 +136,7 @@ struct request_id request_random_id(void)
 static size_t declared_length(const char *text, size_t otherwise)
 {
     size_t value = 0;
-    if (text == NULL || *text == '\0')
+    if (text == nullptr || *text == '\0')
         return otherwise;
     for (; *text != '\0'; text++) {
         if (*text < '0' || *text > '9' || value > SIZE_MAX / 100)
@@ -157,15 +157,15 @@ static bool is_origin(const char *text)
 /* Returns the value of a parameter; it is empty if the parameter is missing. */
 static struct bytes value_of(const char *text)
 {
-    return bytes_of_text(text != NULL ? text : "");
+    return bytes_of_text(text != nullptr ? text : "");
 }
 
 /* Reads up to the separator, which is skipped, or else to the end. */
 static struct bytes get_until(struct reader *in, uint8_t separator)
 {
     const uint8_t *end = memchr(in->at, separator, reader_left(in));
-    struct bytes part = get_raw(in, end != NULL ? (size_t)(end - in->at) : reader_left(in));
-    in->at += end != NULL;
+    struct bytes part = get_raw(in, end != nullptr ? (size_t)(end - in->at) : reader_left(in));
+    in->at += end != nullptr;
     return part;
 }
 
@@ -173,7 +173,7 @@ static struct bytes get_until(struct reader *in, uint8_t separator)
 static const char *authority_of(const char *origin)
 {
     const char *slashes = strstr(origin, "://");
-    return slashes != NULL ? slashes + strlen("://") : "";
+    return slashes != nullptr ? slashes + strlen("://") : "";
 }
 
 /*
@@ -187,17 +187,17 @@ static bool is_cross_origin(const char *asked_origin,
     const char *site = lines[HTTP_SEC_FETCH_SITE - SINGLE].line[0];
     const char *origin = lines[HTTP_ORIGIN - SINGLE].line[0];
     const char *port = lines[SERVER_PORT - SINGLE].line[0];
-    if (site != NULL)
+    if (site != nullptr)
         return strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0;
-    if (origin == NULL)
+    if (origin == nullptr)
         return false;
     const char *page = authority_of(origin);
     const char *host =
-        asked_origin != NULL ? authority_of(asked_origin) : lines[HTTP_HOST - SINGLE].line[0];
-    if (host == NULL || *host == '\0' || strncasecmp(page, host, strlen(host)) != 0)
+        asked_origin != nullptr ? authority_of(asked_origin) : lines[HTTP_HOST - SINGLE].line[0];
+    if (host == nullptr || *host == '\0' || strncasecmp(page, host, strlen(host)) != 0)
         return true;
     const char *page_port = page + strlen(host), *colon = strrchr(host, ':');
-    if (port == NULL || (colon != NULL && strchr(colon, ']') == NULL))
+    if (port == nullptr || (colon != nullptr && strchr(colon, ']') == nullptr))
         return *page_port != '\0';
     if (*page_port == '\0')
         return strcmp(port, bytes_begin(bytes_of_text(origin), "https:") ? "443" : "80") != 0;
@@ -207,15 +207,15 @@ static bool is_cross_origin(const char *asked_origin,
 const char *request_read(char **environment, struct bytes body, bool too_big,
                          struct request *ret_request)
 {
-    const char *values[SINGLE] = {NULL};
+    const char *values[SINGLE] = {nullptr};
     struct request_lines lines[PARAMETERS - SINGLE] = {{.count = 0}};
     bool forwarded = false, single = collect(environment, values, lines, &forwarded);
     struct reader uri = reader_of(value_of(values[REQUEST_URI]));
     struct request request = {.method = METHOD_OTHER, .path = get_until(&uri, '?')};
-    if (values[REQUEST_METHOD] != NULL && values[REQUEST_URI] != NULL)
+    if (values[REQUEST_METHOD] != nullptr && values[REQUEST_URI] != nullptr)
         request.method = method_of(values[REQUEST_METHOD]);
     *ret_request = request;
-    if (values[REQUEST_METHOD] == NULL || values[REQUEST_URI] == NULL)
+    if (values[REQUEST_METHOD] == nullptr || values[REQUEST_URI] == nullptr)
         return "the web server did not say what was requested";
     if (!single)
         return "a header field or parameter of the request is repeated too often";
@@ -238,22 +238,22 @@ const char *request_read(char **environment, struct bytes body, bool too_big,
     request.last_event_id = values[HTTP_LAST_EVENT_ID];
     request.idempotency_key = values[HTTP_IDEMPOTENCY_KEY];
     request.run = values[HTTP_ROLLCALL_RUN];
-    request.partial = values[HTTP_CONTENT_RANGE] != NULL;
+    request.partial = values[HTTP_CONTENT_RANGE] != nullptr;
     request.address = value_of(values[SERVER_ADDR]);
-    if (values[SERVER_ORIGIN] != NULL && is_origin(values[SERVER_ORIGIN]))
+    if (values[SERVER_ORIGIN] != nullptr && is_origin(values[SERVER_ORIGIN]))
         request.origin = bytes_of_text(values[SERVER_ORIGIN]);
     request.authorization = value_of(values[HTTP_AUTHORIZATION]);
     if (!too_big)
         request.body = body;
     request.too_big = too_big;
-    request.probe = values[HTTP_ROLLCALL_PROBE] != NULL;
+    request.probe = values[HTTP_ROLLCALL_PROBE] != nullptr;
     request.crowded = value_of(values[REQUEST_CROWDED]).len > 0;
     request.elsewhere = value_of(values[REQUEST_ELSEWHERE]).len > 0;
-    request.restores_type = values[SERVER_RESTORES_TYPE] != NULL;
+    request.restores_type = values[SERVER_RESTORES_TYPE] != nullptr;
     if (!parse_id(value_of(values[REQUEST_ID]), &request.id))
         request.id = request_random_id();
     *ret_request = request;
-    return NULL;
+    return nullptr;
 }
 
 /* --- Content-Type: type "/" subtype *( OWS ";" OWS [ name "=" ( token / quoted ) ] ) ---------- */
@@ -262,7 +262,7 @@ const char *request_read(char **environment, struct bytes body, bool too_big,
 static bool is_token_byte(uint8_t byte)
 {
     return (byte >= '0' && byte <= '9') || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') ||
-           (byte != '\0' && strchr("!#$%&'*+-.^_`|~", byte) != NULL);
+           (byte != '\0' && strchr("!#$%&'*+-.^_`|~", byte) != nullptr);
 }
 
 static struct bytes get_token(struct reader *in)
@@ -497,7 +497,7 @@ int request_parameter_next(struct reader *in, const char *name, struct writer *o
 bool request_has_parameter(const struct request *request, const char *name)
 {
     struct reader in = reader_of(request->query);
-    struct writer nothing = writer_of(NULL, 0);
+    struct writer nothing = writer_of(nullptr, 0);
     return request_parameter_next(&in, name, &nothing) != 0;
 }
 
@@ -505,7 +505,7 @@ int request_parameter(const struct request *request, const char *name, struct wr
 {
     struct reader in = reader_of(request->query);
     int found = request_parameter_next(&in, name, out);
-    struct writer nothing = writer_of(NULL, 0);
+    struct writer nothing = writer_of(nullptr, 0);
     if (found == 1 && request_parameter_next(&in, name, &nothing) != 0)
         return -EINVAL;
     return found;

@@ -35,8 +35,9 @@ struct request {
     struct bytes user_agent;    /* likewise */
     struct request_lines if_match, if_none_match;
     struct request_lines content_encoding, accept;
-    const char *last_event_id;   /* of a client whose event stream was interrupted; NULL for none */
-    const char *idempotency_key; /* as it was sent; NULL for none */
+    const char
+        *last_event_id; /* of a client whose event stream was interrupted; nullptr for none */
+    const char *idempotency_key; /* as it was sent; nullptr for none */
     const char *run;             /* Rollcall-Run, likewise */
     struct bytes body;
     bool too_big;      /* the body, or its Content-Length, is over the limit; `body` is empty */
@@ -59,8 +60,8 @@ struct request {
 #define REQUEST_NAME_BYTES_MAX 32u
 
 /*
- * Reads "NAME=value" strings up to a NULL. Returns NULL, or why the request gets a 400: a parameter
- * is missing or repeated, or contradicts the body. Then the request has only its `method`
+ * Reads "NAME=value" strings up to a nullptr. Returns nullptr, or why the request gets a 400: a
+ * parameter is missing or repeated, or contradicts the body. Then the request has only its `method`
  * (METHOD_OTHER if it is unknown, too) and its `path`.
  */
 [[nodiscard]] const char *request_read(char **environment, struct bytes body, bool too_big,

@@ -48,7 +48,7 @@ static void put_header(struct writer *out, const char *name, struct bytes value)
 
 static void put_text_header(struct writer *out, const char *name, const char *value)
 {
-    if (value != NULL)
+    if (value != nullptr)
         put_header(out, name, bytes_of_text(value));
 }
 
@@ -78,7 +78,7 @@ static void put_location(struct writer *out, const struct response *r)
 
 void response_put_token(struct writer *out, const char *name)
 {
-    if (name != NULL && name[0] != '\0')
+    if (name != nullptr && name[0] != '\0')
         put_text_header(out, "Rollcall-Token", name);
 }
 
@@ -138,9 +138,9 @@ static struct writer lent_problem, lent_error;
 
 void response_release_errors(void)
 {
-    if (lent_problem.start != NULL)
+    if (lent_problem.start != nullptr)
         loan_end_writer(&lent_problem);
-    if (lent_error.start != NULL)
+    if (lent_error.start != nullptr)
         loan_end_writer(&lent_error);
     lent_problem = lent_error = (struct writer){0};
 }
@@ -153,7 +153,7 @@ struct response response_of_problem(enum problem problem, const char *detail)
     uint8_t type_store[OPTIONS_URL_BYTES_MAX + 64];
     struct writer type = writer_of(type_store, sizeof(type_store));
     public_url_put(&type, text->type);
-    json_begin(&body, NULL, '{');
+    json_begin(&body, nullptr, '{');
     json_add_string(&body, "type", writer_bytes(&type));
     json_add_string(&body, "title", bytes_of_text(text->title));
     json_add_u64(&body, "status", text->status);
@@ -187,7 +187,7 @@ void response_make_scim_error(struct response *response, const char *media_type)
     put_text(&body, "{\"schemas\":[\"urn:ietf:params:scim:api:messages:2.0:Error\"],\"status\":\"");
     put_decimal(&body, response->status);
     put_u8(&body, '"');
-    if (response->scim_type != NULL)
+    if (response->scim_type != nullptr)
         json_add_string(&body, "scimType", bytes_of_text(response->scim_type));
     json_add_string(&body, "detail", bytes_of_text(response->detail));
     json_end(&body, '}');
@@ -203,7 +203,7 @@ void response_make_oauth_error(struct response *response)
     static uint8_t store[2 * PROBLEM_BODY_BYTES_MAX]; /* one loop, one answer at a time */
     struct writer body = writer_of(store, sizeof(store));
     unsigned status = response->status;
-    const char *code = response->scim_type != NULL      ? response->scim_type
+    const char *code = response->scim_type != nullptr   ? response->scim_type
                        : status == 401                  ? "invalid_client"
                        : status == 403                  ? "unauthorized_client"
                        : status == 429 || status >= 500 ? "temporarily_unavailable"
@@ -212,7 +212,7 @@ void response_make_oauth_error(struct response *response)
                                            "expired, and client_secret its secret"
                          : status == 403 ? "a set-up link is no client: create a token on its page"
                                          : response->detail;
-    json_begin(&body, NULL, '{');
+    json_begin(&body, nullptr, '{');
     json_add_string(&body, "error", bytes_of_text(code));
     json_add_string(&body, "error_description", bytes_of_text(detail));
     json_end(&body, '}');
@@ -220,10 +220,10 @@ void response_make_oauth_error(struct response *response)
     lent_error = body;
     response->detail = status == 403 ? detail : response->detail;
     response->status = status == 403 ? 400 : status;
-    response->www_authenticate = status == 401 ? "Basic realm=\"rollcall\"" : NULL;
+    response->www_authenticate = status == 401 ? "Basic realm=\"rollcall\"" : nullptr;
     response->content_type = "application/json";
     response->cache_control = "no-store";
-    response->scim_type = NULL;
+    response->scim_type = nullptr;
     response->body = writer_bytes(&body);
 }
 

@@ -70,7 +70,7 @@ enum response_length {
     LENGTH_NONE,     /* 204, 304: neither body nor Content-Length (RFC 9110 §8.6) */
 };
 
-/* Text is borrowed. 0 and NULL: do not send. */
+/* Text is borrowed. 0 and nullptr: do not send. */
 struct response {
     unsigned status;
     enum response_length length_is;
@@ -112,7 +112,7 @@ struct response {
 
 /* Writes the head, and the body unless it is streamed or omitted. */
 void response_put(struct writer *out, const struct response *response);
-/* Writes the header line for `token`, unless the name is NULL or empty. */
+/* Writes the header line for `token`, unless the name is nullptr or empty. */
 void response_put_token(struct writer *out, const char *name);
 
 /*

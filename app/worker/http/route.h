@@ -27,7 +27,7 @@ struct route {
     enum token_role role;                /* the role that the client needs, whatever the kind */
     void (*handler)(struct exchange *x); /* ROUTE_HANDLER only */
     const char *allow;                   /* all but ROUTE_NOT_FOUND */
-    const char *accept_patch;            /* ROUTE_OPTIONS of what can be patched; else NULL */
+    const char *accept_patch;            /* ROUTE_OPTIONS of what can be patched; else nullptr */
     const char *parameters;              /* known query parameters, separated by blanks */
     struct bytes prefix;    /* "/directories/NAME" before a path of that directory; else empty */
     struct bytes directory; /* that NAME; empty for `default` */
@@ -66,7 +66,7 @@ struct route route_find(const struct route_table *table, enum method method, str
 
 /*
  * Requests are counted by the index of their resource, which is below COUNTS_ROUTES. Returns its
- * path, "elsewhere" for ROUTE_ELSEWHERE, or NULL if there is no such index.
+ * path, "elsewhere" for ROUTE_ELSEWHERE, or nullptr if there is no such index.
  */
 const char *route_template(const struct route_table *table, unsigned index);
 

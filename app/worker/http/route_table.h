@@ -20,7 +20,7 @@ enum routes_link {
 enum routes_trait { LARGE = 1, CONSTANT = 2, MISTAKABLE = 4 };
 
 struct routes_method {
-    void (*handler)(struct exchange *x); /* NULL if the path does not support the method */
+    void (*handler)(struct exchange *x); /* nullptr if the path does not support the method */
     enum token_role role;                /* the lowest token role that may call the route */
     /* Support tokens may call it. Always true for TOKEN_READ. */
     bool support;

@@ -263,7 +263,7 @@ void serve_request(struct exchange *x)
      * follows and would be counted twice. */
     if (route->scim && !x->request.probe)
         x->counted_as = route->index;
-    if (fault != NULL) {
+    if (fault != nullptr) {
         respond_problem(x, PROBLEM_BAD_REQUEST, fault);
         return;
     }

@@ -74,7 +74,7 @@ struct users_answer catalogue_prepare(struct applying *entry, struct admin_chang
     }
     if (change->verb == ADMIN_CHANGE)
         return ADMIN_ACCEPTED;
-    if (change->before != NULL)
+    if (change->before != nullptr)
         return ANSWER(USERS_ROLE_FAULT, role_fault, ROLE_EXISTS, role->name);
     if (view_count(entry->view, TABLE_ROLES) == ROLES_MAX)
         return ANSWER(USERS_OVER_LIMIT, over_limit, ROLES_MAX, ROLES_MAX);
@@ -124,7 +124,7 @@ struct users_answer catalogue_prepare_own(struct applying *entry, struct admin_c
     }
     if (change->verb != ADMIN_CREATE)
         return ADMIN_ACCEPTED;
-    if (change->before != NULL)
+    if (change->before != nullptr)
         return ANSWER(USERS_ROLE_FAULT, role_fault, ROLE_EXISTS, role->name);
     role->slot = ROLES_MAX;
     while (roles_own_name(entry->view, role->directory, role->slot).len > 0)
@@ -190,9 +190,10 @@ struct users_answer mappings_prepare(struct applying *entry, struct admin_change
     const struct mapping_row *mapping = &change->row.mapping;
     struct map_range all = view_range(view, &change->row, 1);
     struct users_answer refusal;
-    if (change->before == NULL && !links_group_exists(view, mapping->directory, mapping->group))
+    if (change->before == nullptr && !links_group_exists(view, mapping->directory, mapping->group))
         return ANSWER(USERS_NOT_FOUND, not_found, mapping->group);
-    struct bytes old = change->before != NULL ? change->before->mapping.roles : (struct bytes){0};
+    struct bytes old =
+        change->before != nullptr ? change->before->mapping.roles : (struct bytes){0};
     if (fails_conditions(entry, old, &refusal))
         return refusal;
     if (change->wanted->mapping.roles.len == 0) {
@@ -202,7 +203,7 @@ struct users_answer mappings_prepare(struct applying *entry, struct admin_change
     }
     if (catalogue_lacks(view, mapping->directory, mapping->roles, &refusal))
         return refusal;
-    if (change->before == NULL && all.end - all.first >= MAPPINGS_MAX)
+    if (change->before == nullptr && all.end - all.first >= MAPPINGS_MAX)
         return ANSWER(USERS_OVER_LIMIT, over_limit, all.end - all.first, MAPPINGS_MAX);
     struct row profile = {TABLE_PROFILES, .profile = directory_profile(view, mapping->directory)};
     profile.profile.has_roles = profile.profile.never_live == 0;

@@ -51,7 +51,7 @@ static bool has_words(struct writer texts, uint32_t marks, struct bytes words)
         while (end < words.len && words.at[end] > ' ')
             end++;
         work_meter += writer_len(&texts);
-        if (memmem(texts.start, writer_len(&texts), words.at + first, end - first) == NULL)
+        if (memmem(texts.start, writer_len(&texts), words.at + first, end - first) == nullptr)
             return false;
     }
     return true;

@@ -90,8 +90,8 @@ static void record(const struct applying *entry, struct role_rule rule, struct b
     const char *verb = old.len == 0 ? "created" : now.len == 0 ? "deleted" : "updated";
     if (!bytes_equal(old, now))
         audit_add(entry, (struct audit_act){"rule", verb, entry->directory.name,
-                                            old.len > 0 ? &before : NULL,
-                                            now.len > 0 ? &after : NULL, .more = UINT64_MAX});
+                                            old.len > 0 ? &before : nullptr,
+                                            now.len > 0 ? &after : nullptr, .more = UINT64_MAX});
 }
 
 /* The old and new lists do not fit into one audit record, so each changed rule gets a record. */

@@ -255,7 +255,7 @@ static bool remove_expired_link(const struct applying *entry, struct bytes direc
         !has_expired(key_get_number(&links.rest), entry->time_ms))
         return false;
     uint64_t id = key_get_number(&links.rest);
-    end_secrets(entry->view, id, NULL);
+    end_secrets(entry->view, id, nullptr);
     return view_delete(entry->view, &ROW(TABLE_TOKENS, token, .id = id));
 }
 
@@ -290,7 +290,7 @@ static struct users_answer create(struct applying *entry, struct token_row *add,
 }
 
 /* Deletes the secrets of token `id` that `index` lists, earliest expiry first, until `left` remain.
- * `trace` is NULL, or a template for a row of TABLE_REVOKED, which is then stored once with the
+ * `trace` is nullptr, or a template for a row of TABLE_REVOKED, which is then stored once with the
  * hash of each deleted secret. */
 static void delete_secrets(struct state_view *view, enum view_index index, uint64_t id,
                            uint64_t left, const struct row *trace)
@@ -300,7 +300,7 @@ static void delete_secrets(struct state_view *view, enum view_index index, uint6
         (void)get_raw(&secrets.rest, reader_left(&secrets.rest) - TOKEN_HASH_BYTES);
         struct bytes hash = get_raw(&secrets.rest, TOKEN_HASH_BYTES);
         (void)view_delete(view, &ROW(TABLE_SECRETS, secret, .hash = hash));
-        if (trace != NULL) {
+        if (trace != nullptr) {
             struct row row = *trace;
             row.revoked.hash = hash;
             view_put(view, &row);
@@ -323,7 +323,7 @@ struct users_answer tokens_exchange(struct applying *entry)
         return ANSWER(USERS_DENIED, denied, DENIAL_TOKEN);
     if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = exchange->hash)))
         return ANSWER(USERS_REJECTED, rejected, 0);
-    delete_secrets(view, INDEX_ACCESS, token.token.id, TOKEN_ACCESS_MAX - 1, NULL);
+    delete_secrets(view, INDEX_ACCESS, token.token.id, TOKEN_ACCESS_MAX - 1, nullptr);
     view_put(view, &ROW(TABLE_SECRETS, secret, exchange->hash, token.token.id,
                         entry->time_ms + TOKEN_ACCESS_MS));
     (void)view_get(view, &token);
@@ -349,7 +349,7 @@ static void revoke_secrets(struct applying *entry, const struct admin_token *tok
         trace.revoked.token = token->id;
         trace.revoked.role = token->role;
     }
-    end_secrets(view, token->id, is_kept ? &trace : NULL);
+    end_secrets(view, token->id, is_kept ? &trace : nullptr);
     if (is_kept)
         retention_expire_table(entry->state, &home, TABLE_REVOKED,
                                STATE_SECRETS_MAX + TOKEN_ACCESS_MAX, 0);
@@ -386,6 +386,6 @@ void tokens_revoke_bound(struct state_view *view, struct bytes directory)
 {
     for (uint64_t id = 0; (id = tokens_next_bound(view, directory, id)) != 0;) {
         (void)view_delete(view, &ROW(TABLE_TOKENS, token, .id = id));
-        end_secrets(view, id, NULL);
+        end_secrets(view, id, nullptr);
     }
 }

@@ -89,7 +89,8 @@ uint64_t warnings_count(const struct state_view *view, enum warning_kind kind, u
 /* Given a directory's value in INDEX_WARNED, returns true if it has a warning at `now_ms`. */
 bool warnings_any_stands(struct bytes indexed, uint64_t now_ms);
 /* Continues a listing like admin_next, but finds only directories that have a warning. The walk's
- * field `like.directory.warnings` holds the time at which to judge that. `object` may be NULL. */
+ * field `like.directory.warnings` holds the time at which to judge that. `object` may be nullptr.
+ */
 bool warnings_next(const struct state_view *view, struct admin_walk *walk,
                    struct admin_object *object);
 

@@ -37,7 +37,7 @@ static struct map_range keys_with(const struct map *map, uint8_t index, const ui
 static struct ahead ahead_of(const struct state_view *view, const struct events_reader *reader)
 {
     const struct feed_cursor *cursor = &reader->cursor;
-    bool is_of_one = reader->directory != NULL;
+    bool is_of_one = reader->directory != nullptr;
     const uint64_t key[] = {is_of_one ? reader->directory->number : cursor->after + 1,
                             cursor->step.first};
     uint8_t index = is_of_one ? TABLE_EVENTS : INDEX_ALL_EVENTS;
@@ -215,7 +215,7 @@ bool events_skip(const struct state_view *view, const struct events_reader *read
 {
     struct ahead ahead = ahead_of(view, reader);
     uint64_t before = length_of(ahead.range);
-    if (reader->directory != NULL && reader->choice.types != 0)
+    if (reader->directory != nullptr && reader->choice.types != 0)
         pass_other_types(view, reader, &ahead);
     pass_rejected(view, &reader->choice, &ahead, most);
     if (length_of(ahead.range) == before)
@@ -223,7 +223,7 @@ bool events_skip(const struct state_view *view, const struct events_reader *read
     uint64_t rank = ahead.backwards ? ahead.range.end : ahead.range.first - 1, key[2];
     struct map_cursor cursor;
     struct row row;
-    if (reader->directory == NULL) {
+    if (reader->directory == nullptr) {
         view_index_numbers(view, rank, key, ARRAY_LEN(key));
         row = ROW(TABLE_EVENTS, event, .version = key[0], .sequence = key[1]);
     } else if (!view_first_row(view, (struct map_range){rank, rank + 1}, &cursor, &row)) {

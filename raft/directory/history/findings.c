@@ -138,7 +138,7 @@ static bool has_words(struct bytes document, struct bytes words)
         while (len < words.len && separator_len(bytes_from(words, len)) == 0)
             len++;
         work_meter += writer_len(&texts);
-        if (memmem(buffer, writer_len(&texts), words.at, len) == NULL)
+        if (memmem(buffer, writer_len(&texts), words.at, len) == nullptr)
             return false;
         has_any |= len > 0;
         words = bytes_from(words, len + separator_len(bytes_from(words, len)));

@@ -6,9 +6,9 @@
 #include "raft/directory/history/open_refusals.h"
 
 /*
- * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL for a creation, and
- * `now` is NULL for a deletion. The function sets the new row's version and modification time. Both
- * rows may borrow from the view.
+ * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is nullptr for a creation,
+ * and `now` is nullptr for a deletion. The function sets the new row's version and modification
+ * time. Both rows may borrow from the view.
  */
 void change_apply(struct applying *entry, const struct row *old, struct row *now);
 /* Returns what a user adds to the `bytes` of its directory. */

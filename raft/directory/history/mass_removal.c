@@ -84,7 +84,7 @@ bool mass_removal_is_undone(uint64_t loss, uint64_t deepest)
 
 static bool is_active_user(const struct row *row)
 {
-    return row != NULL && row->table == TABLE_USERS && (row->user.flags & PERSON_INACTIVE) == 0;
+    return row != nullptr && row->table == TABLE_USERS && (row->user.flags & PERSON_INACTIVE) == 0;
 }
 
 /* Finds the directory's two tokens with the most recent successful requests, and returns the

@@ -5,7 +5,7 @@
 
 #include "raft/directory/store/view.h"
 
-/* Records a change of a user, after it was made. `now` is NULL for a deletion. */
+/* Records a change of a user, after it was made. `now` is nullptr for a deletion. */
 void mass_removal_record(struct state_view *view, const struct row *old, const struct row *now,
                          uint64_t now_ms);
 /* Ends the directory's warning, if it has one. Past removals do not count towards a new one. */

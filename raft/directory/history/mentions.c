@@ -33,9 +33,9 @@ static struct bytes words_of(uint8_t buffer[WORDS_BYTES_MAX], struct bytes text)
     for (size_t i = 0, skip; i <= text.len; i += larger(skip, 1)) {
         bool is_in_word = len > 0 && buffer[len - 1] != ' ';
         skip = separator_len(bytes_from(text, i));
-        if (skip == 0 ||
-            (is_in_word && i < text.len && memchr(joiners, text.at[i], sizeof(joiners)) != NULL &&
-             separator_len(bytes_from(text, i + 1)) == 0))
+        if (skip == 0 || (is_in_word && i < text.len &&
+                          memchr(joiners, text.at[i], sizeof(joiners)) != nullptr &&
+                          separator_len(bytes_from(text, i + 1)) == 0))
             buffer[len++] = text.at[i];
         else if (is_in_word)
             buffer[len++] = ' ';
@@ -103,7 +103,7 @@ static void match_text(struct matches *matches, struct bytes name)
     }
 }
 
-/* Matches the name that consists of these two fields of a JSON object. `second` may be NULL. */
+/* Matches the name that consists of these two fields of a JSON object. `second` may be nullptr. */
 static void match(struct matches *matches, struct bytes object, const char *first,
                   const char *second)
 {
@@ -111,7 +111,7 @@ static void match(struct matches *matches, struct bytes object, const char *firs
     struct writer texts = writer_of(plain, sizeof(plain)), name = writer_of(joined, sizeof(joined));
     put_raw(&name, document_text(document_member(object, first), &texts));
     put_u8(&name, ' ');
-    if (second != NULL)
+    if (second != nullptr)
         put_raw(&name, document_text(document_member(object, second), &texts));
     match_text(matches, writer_bytes(&name));
 }
@@ -123,17 +123,17 @@ bool mentions_erase(struct mentions *mentions, struct applying *entry, struct by
     struct matches matches = {.phrases = &mentions->phrases};
     struct bytes name = document_member(document, "name"),
                  emails = document_member(document, "emails"), email;
-    match(&matches, document, "userName", NULL);
-    match(&matches, document, "displayName", NULL);
-    match(&matches, document, "nickName", NULL);
+    match(&matches, document, "userName", nullptr);
+    match(&matches, document, "displayName", nullptr);
+    match(&matches, document, "nickName", nullptr);
     if (document_member(document, "externalId").len >=
         sizeof("\"1234567\"")) /* A shorter externalId could match an unrelated id in a path. */
-        match(&matches, document, "externalId", NULL);
-    match(&matches, name, "formatted", NULL);
+        match(&matches, document, "externalId", nullptr);
+    match(&matches, name, "formatted", nullptr);
     match(&matches, name, "givenName", "familyName");
     match(&matches, name, "familyName", "givenName");
     for (struct reader in = reader_of(emails); document_next_element(&in, emails, &email);)
-        match(&matches, email, "value", NULL);
+        match(&matches, email, "value", nullptr);
     for (size_t i = 0; i < matches.count; i++)
         (void)view_delete(entry->view, &ROW(TABLE_REFUSALS, refusal, entry->directory.number,
                                             matches.at[i].time_us, .kind = matches.at[i].kind));

@@ -46,7 +46,7 @@ void audit_record_put_object(struct writer *out, struct admin_object object, uin
             struct bytes *text = &ADMIN_BYTES(&object, field);
             (is_url ? put_public_url : put_header_names)(&texts, *text);
             *text = writer_since(&texts, start);
-        } else if (field->label == NULL || (field->use & (IS_SECRET | IS_HIDDEN)) != 0) {
+        } else if (field->label == nullptr || (field->use & (IS_SECRET | IS_HIDDEN)) != 0) {
             continue;
         }
         if ((field->use & (IS_KEY | ON_CREATE | ON_PUT)) != 0 ||

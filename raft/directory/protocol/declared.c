@@ -96,14 +96,14 @@ static const char *add_entry(struct declared *declared, struct bytes entry)
             return "repeats an earlier name, apart from case";
     find_place(&attribute);
     declared->at[declared->count++] = attribute;
-    return NULL;
+    return nullptr;
 }
 
 const char *declared_read(struct bytes setting, struct declared *declared)
 {
-    const char *fault = NULL;
+    const char *fault = nullptr;
     declared->count = 0;
-    for (bool has_entry = setting.len > 0; has_entry && fault == NULL;) {
+    for (bool has_entry = setting.len > 0; has_entry && fault == nullptr;) {
         struct bytes entry;
         has_entry = take_until(&setting, ',', &entry);
         fault = add_entry(declared, entry);
@@ -115,7 +115,7 @@ const char *declared_extension(const struct declared_attribute *attribute)
 {
     switch (attribute->place) {
     case DECLARED_IN_CORE:
-        return NULL;
+        return nullptr;
     case DECLARED_IN_ENTERPRISE:
         return DECLARED_ENTERPRISE_URN;
     case DECLARED_IN_CUSTOM:

@@ -31,11 +31,11 @@ struct declared {
     unsigned count;
 };
 
-/* Returns NULL if the setting is valid. Otherwise it returns what is wrong with the entry that
+/* Returns nullptr if the setting is valid. Otherwise it returns what is wrong with the entry that
  * follows the `declared->count` valid ones. */
 const char *declared_read(struct bytes setting, struct declared *declared);
 
-/* Returns the URN of the extension that holds the attribute, or NULL. */
+/* Returns the URN of the extension that holds the attribute, or nullptr. */
 const char *declared_extension(const struct declared_attribute *attribute);
 bool declared_is_manager(const struct declared_attribute *attribute);
 

@@ -45,7 +45,7 @@ static inline const uint8_t *next_quote(const uint8_t *at, const uint8_t *end)
 #else
     at = memchr(at, '"', (size_t)(end - at));
 #endif
-    assert(at != NULL && at < end);
+    assert(at != nullptr && at < end);
     return at;
 }
 
@@ -69,7 +69,8 @@ bool document_value_valid(struct bytes json)
     if (json_check(json, &error) != 0)
         return false;
     const uint8_t *end = json.at + json.len;
-    for (const uint8_t *at = json.at; (at = memchr(at, '\\', (size_t)(end - at))) != NULL; at += 2)
+    for (const uint8_t *at = json.at; (at = memchr(at, '\\', (size_t)(end - at))) != nullptr;
+         at += 2)
         if (!is_usual_escape(at))
             return false;
     unsigned depth = 0;
@@ -218,7 +219,7 @@ struct bytes document_text(struct bytes json, struct writer *texts)
 {
     if (json.len == 0 || json.at[0] != '"')
         return (struct bytes){0};
-    if (memchr(json.at, '\\', json.len) == NULL)
+    if (memchr(json.at, '\\', json.len) == nullptr)
         return bytes_of(json.at + 1, json.len - 2);
     struct reader in = reader_of(json);
     const uint8_t *start = texts->at;

@@ -86,7 +86,7 @@ static bool is_word(struct bytes text, struct bytes among)
         bool good = code >= 0x80
                         ? is_letter_beyond_ascii(code)
                         : (letter >= 'a' && letter <= 'z') || (code >= '0' && code <= '9') ||
-                              memchr(among.at, (int)code, among.len) != NULL;
+                              memchr(among.at, (int)code, among.len) != nullptr;
         if (!good)
             return false;
     }
@@ -103,10 +103,10 @@ static bool is_domain(struct bytes domain)
 {
     for (;;) {
         const uint8_t *dot = memchr(domain.at, '.', domain.len);
-        size_t len = dot != NULL ? (size_t)(dot - domain.at) : domain.len;
+        size_t len = dot != nullptr ? (size_t)(dot - domain.at) : domain.len;
         if (!is_label(bytes_of(domain.at, len)))
             return false;
-        if (dot == NULL)
+        if (dot == nullptr)
             return true;
         domain = bytes_of(dot + 1, domain.len - len - 1);
     }
@@ -117,7 +117,7 @@ bool user_email_valid(struct bytes email)
     if (email.len < 3 || email.len > USER_EMAIL_BYTES_MAX || !json_utf8_valid(email))
         return false;
     const uint8_t *at = memchr(email.at, '@', email.len);
-    if (at == NULL)
+    if (at == nullptr)
         return false;
     size_t len = (size_t)(at - email.at);
     return len >= 1 && len <= LOCAL_BYTES_MAX && len + 1 < email.len &&

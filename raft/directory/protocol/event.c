@@ -62,7 +62,7 @@ struct event get_event(struct reader *in)
 const char *event_type_name(uint64_t type)
 {
     static const char *const names[] = {EVENT_TYPES(NAME_OF)};
-    return type < ARRAY_LEN(names) ? names[type] : NULL;
+    return type < ARRAY_LEN(names) ? names[type] : nullptr;
 }
 
 const char *event_cause_name(uint64_t cause)
@@ -73,12 +73,12 @@ const char *event_cause_name(uint64_t cause)
         [CAUSE_ROLE_DELETED] = "role_deleted", [CAUSE_GROUP] = "group",
         [CAUSE_LAST_DAY] = "last_day",         [CAUSE_APPROVAL] = "approval"};
     static_assert(ARRAY_LEN(names) == EVENT_CAUSES, "every cause has a name");
-    return cause < ARRAY_LEN(names) ? names[cause] : NULL;
+    return cause < ARRAY_LEN(names) ? names[cause] : nullptr;
 }
 
 unsigned event_type_named(struct bytes name)
 {
-    for (unsigned type = 1; event_type_name(type) != NULL; type++)
+    for (unsigned type = 1; event_type_name(type) != nullptr; type++)
         if (bytes_equal(name, bytes_of_text(event_type_name(type))))
             return type;
     return 0;

@@ -125,9 +125,9 @@ void put_event_choice(struct writer *out, struct event_choice choice);
 struct event_choice get_event_choice(struct reader *in);
 void print_event_choice(struct writer *out, const char *name, struct event_choice choice);
 
-/* Returns NULL if there is no such type. */
+/* Returns nullptr if there is no such type. */
 const char *event_type_name(uint64_t type);
-/* Returns NULL for CAUSE_NONE, and if there is no such cause. */
+/* Returns nullptr for CAUSE_NONE, and if there is no such cause. */
 const char *event_cause_name(uint64_t cause);
 /* Returns 0 if no type has this name. */
 unsigned event_type_named(struct bytes name);

@@ -96,7 +96,8 @@ static bool has_width_forms(int32_t point)
 
 static int decompose(int32_t point, utf8proc_option_t options, int32_t ret_pieces[PIECES_MAX])
 {
-    utf8proc_ssize_t count = utf8proc_decompose_char(point, ret_pieces, PIECES_MAX, options, NULL);
+    utf8proc_ssize_t count =
+        utf8proc_decompose_char(point, ret_pieces, PIECES_MAX, options, nullptr);
     assert(count >= 1 && count <= PIECES_MAX);
     return (int)count;
 }

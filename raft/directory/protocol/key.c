@@ -65,6 +65,6 @@ void key_put_text(struct writer *out, struct bytes text)
 void key_skip_text(struct reader *in)
 {
     const uint8_t *end = memchr(in->at, 0, reader_left(in));
-    assert(end != NULL);
+    assert(end != nullptr);
     in->at = end + 1;
 }

@@ -34,7 +34,7 @@ void mapping_name_group(struct admin_mapping *mapping, struct bytes document, ui
 
 static bool is_among(uint8_t byte, const char *set)
 {
-    return byte != 0 && strchr(set, byte) != NULL;
+    return byte != 0 && strchr(set, byte) != nullptr;
 }
 
 bool mapping_text_valid(struct bytes text)

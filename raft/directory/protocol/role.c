@@ -45,8 +45,8 @@ bool role_list_next(struct bytes *list, struct bytes *ret_name)
     if (list->len == 0)
         return false;
     const uint8_t *space = memchr(list->at, ' ', list->len);
-    *ret_name = bytes_of(list->at, space != NULL ? (size_t)(space - list->at) : list->len);
-    *list = bytes_from(*list, ret_name->len + (space != NULL));
+    *ret_name = bytes_of(list->at, space != nullptr ? (size_t)(space - list->at) : list->len);
+    *list = bytes_from(*list, ret_name->len + (space != nullptr));
     return true;
 }
 
@@ -110,6 +110,6 @@ void role_list_json(struct writer *out, const char *member, struct bytes list)
 {
     json_begin(out, member, '[');
     for (struct bytes name; role_list_next(&list, &name);)
-        json_add_string(out, NULL, name);
+        json_add_string(out, nullptr, name);
     json_end(out, ']');
 }

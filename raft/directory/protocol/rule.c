@@ -38,7 +38,7 @@ bool rule_attribute_valid(struct bytes attribute)
     size_t len = name_length(attribute), colons = 0;
     for (size_t i = 0; i < attribute.len; i++) {
         uint8_t c = attribute.at[i];
-        if (c <= ' ' || c > '~' || strchr("\"\\[]()", c) != NULL || (c == '.' && i > len))
+        if (c <= ' ' || c > '~' || strchr("\"\\[]()", c) != nullptr || (c == '.' && i > len))
             return false;
         colons += c == ':';
     }
@@ -158,13 +158,13 @@ const char *rule_list_fault(struct bytes list, unsigned *position)
             if (hashes[i] == hashes[*position])
                 return "an earlier rule has this attribute and value; give all roles in one rule";
     }
-    return list.len == 0 ? NULL : "the rule is cut short";
+    return list.len == 0 ? nullptr : "the rule is cut short";
 }
 
 bool rule_list_valid(struct bytes list)
 {
     unsigned position;
-    return rule_list_fault(list, &position) == NULL;
+    return rule_list_fault(list, &position) == nullptr;
 }
 
 uint64_t rule_list_etag(struct bytes list)
@@ -176,7 +176,7 @@ void rule_list_json(struct writer *out, const char *member, struct bytes list)
 {
     json_begin(out, member, '[');
     for (struct role_rule rule; rule_list_next(&list, &rule);) {
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         json_add_string(out, "attribute", rule.attribute);
         json_add_string(out, "value", rule.value);
         role_list_json(out, "roles", rule.roles);

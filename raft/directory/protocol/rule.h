@@ -25,7 +25,7 @@ void print_role_rule(struct writer *out, const char *name, struct role_rule valu
 
 /* Takes the first rule from the list. Returns false if no whole rule is left. */
 bool rule_list_next(struct bytes *list, struct role_rule *ret_rule);
-/* Validates a list of rules. Returns NULL if it is valid. Otherwise it returns an error message,
+/* Validates a list of rules. Returns nullptr if it is valid. Otherwise it returns an error message,
  * and sets `*position` to the index of the bad rule, counted from 0. */
 const char *rule_list_fault(struct bytes list, unsigned *position);
 bool rule_list_valid(struct bytes list);

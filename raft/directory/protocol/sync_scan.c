@@ -15,5 +15,5 @@ bool sync_is_names_lane(struct bytes name)
 const char *sync_type_name(uint64_t type)
 {
     static const char *const names[] = {"sync.page", "sync.finished", "sync.directories"};
-    return type - SYNC_PAGE < ARRAY_LEN(names) ? names[type - SYNC_PAGE] : NULL;
+    return type - SYNC_PAGE < ARRAY_LEN(names) ? names[type - SYNC_PAGE] : nullptr;
 }

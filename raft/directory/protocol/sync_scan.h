@@ -37,7 +37,7 @@ void print_sync_scan(struct writer *out, const char *name, struct sync_scan scan
 /* Returns true if no scan is due or has begun. Such a scan is left out of encoded messages. */
 bool sync_scan_is_empty(struct sync_scan scan);
 bool sync_is_names_lane(struct bytes name);
-/* Returns the name of an enum sync_type, such as "sync.page", or NULL for any other number. */
+/* Returns the name of an enum sync_type, such as "sync.page", or nullptr for any other number. */
 const char *sync_type_name(uint64_t type);
 
 #endif

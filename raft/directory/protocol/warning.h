@@ -66,13 +66,13 @@ static inline bool warning_may_expire(unsigned kind)
 }
 
 /* Describes one mark (a label in the overview of directories) and the warning that goes with it.
- * `name` is NULL if the mark has no warning. */
+ * `name` is nullptr if the mark has no warning. */
 struct warning_traits {
     const char *mark, *name;
     enum warning_kind kind;
-    const char *amount_field, *detail_field; /* JSON names of `amount` and `detail`, or NULL */
+    const char *amount_field, *detail_field; /* JSON names of `amount` and `detail`, or nullptr */
     bool amount_is_time;
-    const char *remedy; /* how to end the warning, or NULL if it can be dismissed */
+    const char *remedy; /* how to end the warning, or nullptr if it can be dismissed */
     /* The messages that describe the warning to the customer. If a kind has several, the warning's
      * `detail` is the index into this array, and JSON shows `word` instead of the index. In a
      * message, # stands for `amount`, as a count of people or a date. */

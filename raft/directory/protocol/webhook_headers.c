@@ -37,7 +37,7 @@ static bool is_token(struct bytes name)
     static const char delimiters[] = "\"(),/:;<=>?@[\\]{}";
     for (size_t i = 0; i < name.len; i++)
         if (name.at[i] <= ' ' || name.at[i] > '~' ||
-            memchr(delimiters, name.at[i], sizeof(delimiters)) != NULL)
+            memchr(delimiters, name.at[i], sizeof(delimiters)) != nullptr)
             return false;
     return name.len > 0;
 }
@@ -76,7 +76,7 @@ const char *webhook_header_fault(struct bytes before, struct webhook_header head
     for (size_t i = 0; i < value.len; i++)
         if (value.at[i] < ' ' || value.at[i] > '~')
             return "its value has a control character or one beyond ASCII; remove or encode it";
-    return NULL;
+    return nullptr;
 }
 
 bool webhook_headers_valid(struct bytes headers)
@@ -84,7 +84,7 @@ bool webhook_headers_valid(struct bytes headers)
     struct webhook_header header;
     for (struct bytes rest = headers; rest.len > 0;) {
         struct bytes before = bytes_of(headers.at, headers.len - rest.len);
-        if (!webhook_header_next(&rest, &header) || webhook_header_fault(before, header) != NULL)
+        if (!webhook_header_next(&rest, &header) || webhook_header_fault(before, header) != nullptr)
             return false;
     }
     return true;

@@ -54,7 +54,7 @@ struct nesting *nesting_new(struct state *state, uint64_t directory)
 
 void nesting_free(struct nesting *nesting)
 {
-    if (nesting == NULL)
+    if (nesting == nullptr)
         return;
     map_drop(&nesting->positions);
     free(nesting->groups);

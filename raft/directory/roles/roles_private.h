@@ -40,7 +40,7 @@ static inline struct role_mask roles_held(bool is_active, struct role_mask mask,
 /* --- nesting.c -------------------------------------------------------------------------------- */
 
 struct nesting *nesting_new(struct state *state, uint64_t directory);
-void nesting_free(struct nesting *nesting); /* It accepts NULL. */
+void nesting_free(struct nesting *nesting); /* It accepts nullptr. */
 /* Takes one step of updating the role masks of groups with pending changes, and of their subgroups.
  * The affected users get pending changes in turn. Returns false if nothing was left. */
 bool nesting_next(struct nesting *nesting);

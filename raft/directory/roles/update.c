@@ -83,10 +83,10 @@ void roles_begin(struct applying *entry)
 
 void roles_end(struct state *state)
 {
-    if (state->roles != NULL)
+    if (state->roles != nullptr)
         nesting_free(state->roles->nesting);
     free(state->roles);
-    state->roles = NULL;
+    state->roles = nullptr;
     map_drop(&state->pending.by_id);
     state->pending.deletes_role = false;
     state->pending.of_groups = (struct pending_change){0};
@@ -204,7 +204,7 @@ static bool step(struct applying *entry, struct roles_work *work)
 bool roles_continue(struct applying *entry, uint64_t budget)
 {
     struct roles_work *work = entry->state->roles;
-    if (work == NULL)
+    if (work == nullptr)
         return true;
     for (uint64_t first = work_meter; step(entry, work);) {
         work_meter += 100;

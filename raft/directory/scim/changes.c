@@ -94,7 +94,7 @@ static size_t open_sources(const struct state_view *view, const struct scim_chan
                                       [FEED_TOMBSTONE] = TABLE_TOMBSTONES};
     uint64_t after = feed->cursor.after;
     struct feed_step step = feed->cursor.step;
-    if (feed->directory == NULL) {
+    if (feed->directory == nullptr) {
         const uint64_t key[] = {after + 1, step.kind, step.first, step.second};
         sources->over_all = true;
         sources->finished = 0;
@@ -125,11 +125,11 @@ static struct change_source *earliest(struct change_source *sources, size_t coun
     return best;
 }
 
-/* Returns the log index up to which tombstones may have expired. If `directory` is NULL, the result
- * is for the feed of all directories. */
+/* Returns the log index up to which tombstones may have expired. If `directory` is nullptr, the
+ * result is for the feed of all directories. */
 static uint64_t floor_of(const struct state_view *view, const struct directory_row *directory)
 {
-    if (directory != NULL)
+    if (directory != nullptr)
         return larger(directory->floor, directory->departures_floor);
     const uint8_t index = INDEX_FLOORS;
     uint64_t highest;

@@ -17,7 +17,7 @@
 #define SCIM_CHANGES_ROWS_MAX 1000u
 
 struct scim_changes {
-    const struct directory_row *directory; /* NULL: all directories */
+    const struct directory_row *directory; /* nullptr: all directories */
     struct feed_cursor cursor;             /* all zeros to start from the beginning */
     uint64_t begin;                        /* the log index at which the client began reading */
     uint32_t limit;                        /* 0: no limit */

@@ -32,16 +32,16 @@ static struct {
 
 static bool is_among(struct bytes name, const char *const *names)
 {
-    while (*names != NULL && !document_same_name(name, bytes_of_text(*names)))
+    while (*names != nullptr && !document_same_name(name, bytes_of_text(*names)))
         names++;
-    return *names != NULL;
+    return *names != nullptr;
 }
 
 enum element_rule element_rule_of(struct bytes extension, struct bytes name)
 {
-    static const char *const exact[] = {"photos", "x509Certificates", NULL};
+    static const char *const exact[] = {"photos", "x509Certificates", nullptr};
     static const char *const caseless[] = {"emails",       "phoneNumbers", "ims",
-                                           "entitlements", "roles",        NULL};
+                                           "entitlements", "roles",        nullptr};
     return extension.len > 0          ? ELEMENTS_CUSTOM
            : is_among(name, exact)    ? ELEMENTS_EXACT
            : is_among(name, caseless) ? ELEMENTS_CASELESS
@@ -84,7 +84,7 @@ static uint64_t hash_of_item(struct json_member item, uint64_t *work)
 
 bool element_is_described_by(struct bytes name)
 {
-    static const char *const usual[] = {"display", "primary", "$ref", NULL};
+    static const char *const usual[] = {"display", "primary", "$ref", nullptr};
     return is_among(name, usual);
 }
 

@@ -22,7 +22,7 @@
 #define EXPONENT_MAX   1000000000
 
 struct matching {
-    const struct filter_subject *subject; /* NULL for the filter in a PATCH path */
+    const struct filter_subject *subject; /* nullptr for the filter in a PATCH path */
     struct bytes root;                    /* the document, or the element that a PATCH path tests */
     uint64_t work, work_max;
 };
@@ -328,9 +328,9 @@ static bool node_matches(struct matching *m, struct reader *in, struct bytes sco
         return node.kind != FILTER_OR;
     }
     if (node.source != FILTER_DOCUMENT)
-        return m->subject != NULL &&
+        return m->subject != nullptr &&
                (node.source >= FILTER_MEMBERS ? link_matches(m, &node) : meta_matches(m, &node));
-    if (m->subject != NULL && node.extension.len > 0 && scope.len > 0 && scope.at == m->root.at)
+    if (m->subject != nullptr && node.extension.len > 0 && scope.len > 0 && scope.at == m->root.at)
         return extension_matches(m, &node);
     const struct bytes names[] = {node.extension, node.name, node.sub};
     size_t first = node.extension.len == 0, end = node.sub.len == 0 ? 2 : 3;
@@ -343,7 +343,7 @@ static bool evaluate(struct bytes filter, const struct filter_subject *subject, 
     if (root.len > RESOURCE_DOCUMENT_BYTES_MAX)
         return false;
     struct matching m = {subject, root, *work + 100,
-                         subject != NULL ? FILTER_WORK_MAX : PATCH_WORK_MAX};
+                         subject != nullptr ? FILTER_WORK_MAX : PATCH_WORK_MAX};
     memset(is_folded, 0, root.len / 8 + 1);
     struct reader in = reader_of(filter);
     bool matches = node_matches(&m, &in, root);
@@ -363,5 +363,5 @@ bool filter_matches(struct bytes filter, const struct filter_subject *subject)
 
 bool filter_selects(struct bytes filter, struct bytes element, uint64_t *work)
 {
-    return evaluate(filter, NULL, element, work);
+    return evaluate(filter, nullptr, element, work);
 }

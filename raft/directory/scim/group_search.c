@@ -42,7 +42,7 @@ bool group_search_next(const struct state_view *view, uint64_t directory,
             return false;
         struct bytes name = value_of_row(&row, VALUE_GROUP_NAME);
         search->after = row.group.id;
-        if (memmem(name.at, name.len, folded, writer_len(&sought)) == NULL)
+        if (memmem(name.at, name.len, folded, writer_len(&sought)) == nullptr)
             continue;
         pack(view, &row.group, out);
         if (search->limit > 0 && --search->limit == 0)

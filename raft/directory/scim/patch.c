@@ -92,9 +92,9 @@ static void set(struct patching *p, uint8_t *slot, struct bytes json)
 static uint8_t *append(struct patching *p, uint8_t *bracket, const struct bytes *name)
 {
     bool comma = bracket[-1] != '{' && bracket[-1] != '[';
-    struct writer out = resize(p, bracket, 0, comma + (name != NULL ? name->len + 3 : 0) + 4);
+    struct writer out = resize(p, bracket, 0, comma + (name != nullptr ? name->len + 3 : 0) + 4);
     put_text(&out, comma ? "," : "");
-    if (name != NULL) {
+    if (name != nullptr) {
         put_u8(&out, '"');
         put_raw(&out, *name);
         put_text(&out, "\":");
@@ -111,13 +111,13 @@ static uint8_t *after(struct patching *p, uint8_t *slot)
 }
 
 /* If the item's value, at `slot`, is null or empty, removes the item and returns the next item or
- * the closing bracket. Otherwise it returns NULL. */
+ * the closing bracket. Otherwise it returns nullptr. */
 static uint8_t *prune(struct patching *p, uint8_t *item, uint8_t *slot)
 {
     if (!is_going(p))
         return item;
     if (*slot != 'n' && memcmp(slot, "{}", 2) != 0 && memcmp(slot, "[]", 2) != 0)
-        return NULL;
+        return nullptr;
     uint8_t *next = after(p, slot);
     item -= next[-1] != ',' && item[-1] == ',';
     (void)resize(p, item, (size_t)(next - item), 0);
@@ -129,7 +129,7 @@ static uint8_t *prune(struct patching *p, uint8_t *item, uint8_t *slot)
 static uint8_t *leave(struct patching *p, uint8_t *element)
 {
     uint8_t *next = prune(p, element, element);
-    return next != NULL ? next : after(p, element);
+    return next != nullptr ? next : after(p, element);
 }
 
 /* --- comparing -------------------------------------------------------------------------------- */
@@ -252,11 +252,12 @@ static bool is_primary(struct patching *p, const uint8_t *element)
 
 static void assign(struct patching *p, uint8_t *slot, const struct patch_step *step);
 
-/* Makes `chosen`, if it is not NULL, the only primary element of the array. */
+/* Makes `chosen`, if it is not nullptr, the only primary element of the array. */
 static void end_other_primaries(struct patching *p, uint8_t *array, const uint8_t *chosen)
 {
     const struct patch_step step = {assign, NAME_OF("false"), PATCH_REPLACE, false};
-    for (uint8_t *at = array + 1; chosen != NULL && is_going(p) && *at != ']'; at = leave(p, at)) {
+    for (uint8_t *at = array + 1; chosen != nullptr && is_going(p) && *at != ']';
+         at = leave(p, at)) {
         if (at == chosen || !is_primary(p, at))
             continue;
         edit_member(p, at, NAME_OF("primary"), &step);
@@ -288,11 +289,11 @@ static struct element_id id_at(struct patching *p, const uint8_t *element)
 /* Appends the given elements, or a single value, to the array. */
 static void extend(struct patching *p, uint8_t *array, const struct patch_step *step)
 {
-    uint8_t *bracket = array + value_at(p, array).len - 1, *chosen = NULL;
+    uint8_t *bracket = array + value_at(p, array).len - 1, *chosen = nullptr;
     struct patch_step copy = {.edit = assign, .verb = PATCH_REPLACE};
     for (struct reader in = reader_of(step->value);
          is_going(p) && document_next_element(&in, step->value, &copy.value);) {
-        uint8_t *element = append(p, bracket, NULL);
+        uint8_t *element = append(p, bracket, nullptr);
         descend(p, element, &copy);
         bool merges_later = p->merges && step->is_attribute && is_going(p) && *element == '{' &&
                             id_at(p, element).value != 0;
@@ -439,7 +440,7 @@ static void merge_array(struct patching *p, uint8_t *array)
  * of its arrays is merged. */
 static void merge(struct patching *p, uint8_t *slot)
 {
-    bool is_schema = *slot == '{' && memchr(p->op.name.at, ':', p->op.name.len) != NULL;
+    bool is_schema = *slot == '{' && memchr(p->op.name.at, ':', p->op.name.len) != nullptr;
     if (*slot == '[' && is_going(p))
         merge_array(p, slot);
     for (uint8_t *at = slot + 1; is_schema && is_going(p) && *at != '}'; at = after(p, at)) {
@@ -495,7 +496,7 @@ static bool is_selected(struct patching *p, const uint8_t *element)
 static void edit_elements(struct patching *p, uint8_t *array, const struct patch_step *step)
 {
     const struct patch_step each = {edit_element, step->value, step->verb, false};
-    uint8_t *at = array + 1, *chosen = NULL;
+    uint8_t *at = array + 1, *chosen = nullptr;
     bool found = false;
     for (; is_going(p) && *at != ']'; at = leave(p, at)) {
         if (!is_selected(p, at))
@@ -508,12 +509,12 @@ static void edit_elements(struct patching *p, uint8_t *array, const struct patch
     if (!found && step->verb != PATCH_REMOVE && is_going(p)) {
         if (p->op.filter.len > 0 && p->op.template.len == 0)
             fail(p, PATCH_NO_TARGET);
-        at = append(p, at, NULL);
+        at = append(p, at, nullptr);
         p->depth++;
         merge_template(p, at);
         p->depth--;
         descend(p, at, &each);
-        chosen = is_primary(p, at) ? at : NULL;
+        chosen = is_primary(p, at) ? at : nullptr;
         (void)prune(p, at, at);
     }
     end_other_primaries(p, array, chosen);

@@ -63,7 +63,8 @@ struct profiles_search profiles_begin(struct writer *out, const struct user_row 
         const char *urn = declared_extension(attribute);
         if (declared_is_manager(attribute))
             continue;
-        struct bytes holder = urn != NULL ? document_member(user->document, urn) : user->document;
+        struct bytes holder =
+            urn != nullptr ? document_member(user->document, urn) : user->document;
         add_as_text(out, attribute->name, unwrapped(document_member(holder, attribute->field)));
     }
     json_end(out, '}');

@@ -67,7 +67,7 @@ void members_forget_role(struct applying *entry, uint64_t slot);
  * call, `*answer` must hold the command's provisional answer. Returns true when nothing is left,
  * and then sets `*answer` to the final answer. */
 bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer);
-void members_work_free(struct members_work *work); /* It accepts NULL. */
+void members_work_free(struct members_work *work); /* It accepts nullptr. */
 /* Returns a rough upper bound for the work of the command's membership changes. */
 uint64_t members_cost(const struct state_view *view, const struct users_command *command);
 

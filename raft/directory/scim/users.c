@@ -133,15 +133,15 @@ static void merge_emails(struct user_row *user, uint64_t format)
         person_derive_in(format, user, texts);
 }
 
-/* Makes the flags or the document follow new texts, and checks the limits. `old` is NULL for a new
- * user. */
+/* Makes the flags or the document follow new texts, and checks the limits. `old` is nullptr for a
+ * new user. */
 static bool take_texts(const struct applying *entry, struct user_row *user,
                        const struct user_row *old, struct users_answer *ret_answer)
 {
     static uint8_t edited[2 * MATCHING_EDIT_BYTES];
     struct writer out = writer_of(edited, sizeof(edited));
     uint64_t format = entry->view->counters.format;
-    if (old == NULL || old->document.len == 0) {
+    if (old == nullptr || old->document.len == 0) {
         user->flags = (user->flags & PERSON_INACTIVE) | plain_flags(entry->view, user);
     } else {
         user->document = person_put_edited(&out, old, texts_of(user), format);
@@ -151,9 +151,10 @@ static bool take_texts(const struct applying *entry, struct user_row *user,
     if (size > PERSON_BYTES_MAX)
         return refuse(ret_answer,
                       ANSWER(USERS_SCIM_REFUSED, scim_refused, .refusal = SCIM_TOO_LARGE));
-    if (size > 0 && old != NULL && !bytes_equal(old->email, user->email) && format >= FORMAT_BOUNDS)
+    if (size > 0 && old != nullptr && !bytes_equal(old->email, user->email) &&
+        format >= FORMAT_BOUNDS)
         merge_emails(user, format);
-    uint64_t old_bytes = old != NULL ? change_user_bytes(old) : 0;
+    uint64_t old_bytes = old != nullptr ? change_user_bytes(old) : 0;
     return users_check_quota(entry, user, old_bytes, ret_answer);
 }
 
@@ -191,9 +192,9 @@ struct users_answer users_create(struct applying *entry)
         return ANSWER(USERS_REJECTED, rejected, 0);
     if (!check_conditions(entry, 0, entry->directory.changed, &answer) ||
         !users_check_email(entry, &row.user, &answer) ||
-        !take_texts(entry, &row.user, NULL, &answer))
+        !take_texts(entry, &row.user, nullptr, &answer))
         return answer;
-    change_apply(entry, NULL, &row);
+    change_apply(entry, nullptr, &row);
     entry->directory.last_id = larger(entry->directory.last_id, id);
     return ANSWER(USERS_CREATED, created, id, row.user.version);
 }

@@ -305,7 +305,7 @@ static void change_user(struct writing *w, struct row old)
         matching_rename(w->entry, w->leaver);
         (void)view_get(w->entry->view, &old);
     }
-    change_apply(w->entry, old.user.version != 0 ? &old : NULL, &w->row);
+    change_apply(w->entry, old.user.version != 0 ? &old : nullptr, &w->row);
     if ((w->row.user.flags & ~old.user.flags & PERSON_INACTIVE) != 0)
         members_follow_deactivation(w->entry, w->ref);
 }

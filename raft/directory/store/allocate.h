@@ -12,21 +12,21 @@
 static inline void *allocate(size_t size)
 {
     void *at = malloc(size);
-    assert(at != NULL && "out of memory");
+    assert(at != nullptr && "out of memory");
     return at;
 }
 
 static inline void *allocate_zeroed(size_t count, size_t size)
 {
     void *at = calloc(count, size);
-    assert(at != NULL && "out of memory");
+    assert(at != nullptr && "out of memory");
     return at;
 }
 
 static inline void *reallocate(void *old, size_t size)
 {
     void *at = realloc(old, size);
-    assert(at != NULL && "out of memory");
+    assert(at != nullptr && "out of memory");
     return at;
 }
 

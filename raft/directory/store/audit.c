@@ -100,7 +100,7 @@ static struct bytes encode(struct writer *out, const struct admin_object *object
                            uint64_t format)
 {
     const uint8_t *start = out->at;
-    if (object != NULL)
+    if (object != nullptr)
         audit_record_put_object(out, *object, more & admin_tags(object), format);
     assert(!out->bad);
     return writer_since(out, start);

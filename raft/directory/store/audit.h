@@ -22,7 +22,7 @@ struct applying;
 struct audit_act {
     const char *noun, *verb; /* The action is recorded as "noun.verb". */
     struct bytes directory;
-    const struct admin_object *before, *after; /* Either may be NULL. */
+    const struct admin_object *before, *after; /* Either may be nullptr. */
     uint64_t more; /* a bit mask of extra fields to record, if the object has them */
     uint64_t user;
 };

@@ -45,7 +45,7 @@ static void add_bucket(struct lookup *lookup)
     uint32_t bucket = lookup->buckets;
     assert(bucket < buckets_max(lookup));
     uint32_t **segment = &lookup->heads[bucket / SEGMENT];
-    if (*segment == NULL)
+    if (*segment == nullptr)
         *segment = allocate(SEGMENT * sizeof(**segment));
     lookup->buckets++;
     *head_of(lookup, bucket) = LOOKUP_NONE;
@@ -100,7 +100,7 @@ void lookup_add(struct lookup *lookup, uint32_t hash, uint32_t slot)
 {
     assert(slot < lookup->capacity && lookup->count < lookup->capacity);
     struct lookup_link **segment = &lookup->links[slot / SEGMENT];
-    if (*segment == NULL)
+    if (*segment == nullptr)
         *segment = allocate(SEGMENT * sizeof(**segment));
     link_of(lookup, slot)->hash = hash;
     push(lookup, slot);

@@ -23,7 +23,7 @@ static bool has_text(struct bytes string)
 
 static bool has_at(struct bytes text)
 {
-    return text.len > 0 && memchr(text.at, '@', text.len) != NULL;
+    return text.len > 0 && memchr(text.at, '@', text.len) != nullptr;
 }
 
 /* Returns true if the JSON value is a string that is neither blank nor an email. */

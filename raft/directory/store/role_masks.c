@@ -75,31 +75,31 @@ void role_masks_add_pending(struct pending_changes *pending, uint64_t ref,
 
 static bool is_active(const struct row *row)
 {
-    return row != NULL && (row->user.flags & PERSON_INACTIVE) == 0;
+    return row != nullptr && (row->user.flags & PERSON_INACTIVE) == 0;
 }
 
 static bool has_other_rules(const struct state_view *view, const struct row *old,
                             const struct row *now)
 {
     static uint8_t buffers[2][RULES_BYTES_MAX];
-    if (now == NULL || rule_index_attributes(view, now->user.directory).count == 0)
+    if (now == nullptr || rule_index_attributes(view, now->user.directory).count == 0)
         return false;
-    return old == NULL || !bytes_equal(rule_index_match(view, &old->user, buffers[0]),
-                                       rule_index_match(view, &now->user, buffers[1]));
+    return old == nullptr || !bytes_equal(rule_index_match(view, &old->user, buffers[0]),
+                                          rule_index_match(view, &now->user, buffers[1]));
 }
 
 void role_masks_track_row(struct pending_changes *pending, const struct state_view *view,
                           const struct row *old, const struct row *now)
 {
-    const struct row *either = old != NULL ? old : now;
+    const struct row *either = old != nullptr ? old : now;
     struct pending_change change = {0};
     if (either->table == TABLE_MEMBERS) {
-        *(now != NULL ? &change.gained : &change.doubted) = role_masks_get(
+        *(now != nullptr ? &change.gained : &change.doubted) = role_masks_get(
             view, either->member.directory, ref_of(ITEM_GROUP, either->member.group));
         role_masks_add_pending(pending, either->member.member, change);
     } else if (either->table == TABLE_USERS) {
         change.toggled = is_active(old) != is_active(now);
-        change.created = old == NULL && view->counters.format >= FORMAT_PEOPLE;
+        change.created = old == nullptr && view->counters.format >= FORMAT_PEOPLE;
         change.rematched = has_other_rules(view, old, now);
         role_masks_add_pending(pending, ref_of(ITEM_USER, either->user.id), change);
     }

@@ -50,11 +50,11 @@ uint64_t view_index_next(const struct state_view *view, struct writer key, uint6
     return key_get_number(&in);
 }
 
-/* Adds or removes the index row with this key. Its value is `*number`, or empty for NULL. */
+/* Adds or removes the index row with this key. Its value is `*number`, or empty for nullptr. */
 static void index_one(struct map *indexes, bool add, const struct writer *key,
                       const uint64_t *number)
 {
-    if (number == NULL) {
+    if (number == nullptr) {
         scattered_set(indexes, add, writer_bytes(key));
         return;
     }
@@ -125,7 +125,7 @@ static void index_member(struct map *indexes, bool add, const struct member_row 
     key = view_index_key(buffer, INDEX_SUBGROUPS, link->directory);
     key_put_number(&key, link->group);
     key_put_number(&key, ref_id(link->member));
-    index_one(indexes, add, &key, NULL);
+    index_one(indexes, add, &key, nullptr);
 }
 
 static void index_token(struct map *indexes, bool add, const struct token_row *token)
@@ -135,22 +135,22 @@ static void index_token(struct map *indexes, bool add, const struct token_row *t
     put_raw(&key, token->directory);
     key_put_number(&key, token->id);
     if (token->directory.len > 0)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     key = view_index_key(buffer, INDEX_WRITERS, token->directory.len);
     put_raw(&key, token->directory);
     key_put_number(&key, token->id);
     if (token->directory.len > 0 && token->role == TOKEN_WRITE)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     key = view_index_key(buffer, INDEX_EXPIRIES, token->expires_ms);
     key_put_number(&key, token->id);
     if (token->expires_ms != 0 && token->used_ms != 0 && token->role != TOKEN_SETUP)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     key = view_index_key(buffer, INDEX_USED_TOKENS, token->directory.len);
     put_raw(&key, token->directory);
     key_put_number(&key, UINT64_MAX - token->used_ms);
     key_put_number(&key, UINT64_MAX - token->id);
     if (token->directory.len > 0 && token->used_ms != 0 && token->role == TOKEN_WRITE)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     key = view_index_key(buffer, INDEX_WORKING_TOKENS, token->directory.len);
     put_raw(&key, token->directory);
     key_put_number(&key, UINT64_MAX - token->worked_ms);
@@ -162,7 +162,7 @@ static void index_token(struct map *indexes, bool add, const struct token_row *t
     key_put_number(&key, token->expires_ms);
     key_put_number(&key, token->id);
     if (token->expires_ms != 0 && token->role == TOKEN_SETUP)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
 }
 
 static void index_roles(struct map *indexes, bool add, uint64_t directory, struct bytes roles)
@@ -193,7 +193,7 @@ static void index_warnings(struct map *indexes, bool add, const struct profile_r
             next_ms = times.from_ms;
         key_put_number(&key, warning_may_expire(kind) ? times.until_ms : times.from_ms);
         key_put_number(&key, profile->directory + 1);
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     }
     struct writer key = view_index_key(buffer, INDEX_WARNED, 0);
     put_raw(&key, profile->listed_as);
@@ -217,7 +217,7 @@ static void index_owner(struct map *indexes, bool add, enum view_index index, st
     put_raw(&key, text);
     key_put_number(&key, directory + 1);
     if (text.len > 0)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
 }
 
 /* Indexes a Google source. INDEX_DUE schedules its next run. No run is scheduled if the source's
@@ -231,7 +231,7 @@ static void index_source(struct map *indexes, bool add, const struct source_row 
     struct writer key = view_index_key(buffer, INDEX_DUE, due_ms);
     key_put_number(&key, source->directory);
     if (source->admin.len > 0 && (source->workspace.len > 0 || due_ms < source->proof_ms))
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     index_owner(indexes, add, INDEX_WORKSPACES, source->workspace, source->directory);
     index_owner(indexes, add, INDEX_RUNS, source->hash, source->directory);
 }
@@ -277,7 +277,7 @@ void view_index_loss(struct map *indexes, bool add, const struct user_row *user)
     struct writer key = view_index_key(buffer, INDEX_LOST_ROLES, user->directory);
     key_put_number(&key, user->lost_ms);
     key_put_number(&key, user->id);
-    index_one(indexes, add, &key, NULL);
+    index_one(indexes, add, &key, nullptr);
     struct role_mask lost = MASK_GET(user->lost_mask);
     if (!role_mask_any(lost))
         index_lacked(indexes, add, user, ROLE_SLOTS);
@@ -293,15 +293,15 @@ static void index_audit(struct map *indexes, bool add, const struct row *row)
     int64_t bytes = (int64_t)row_retained_bytes(row);
     map_add(indexes, writer_bytes(&key), add ? bytes : -bytes);
     key_put_number(&key, record->sequence);
-    index_one(indexes, add, &key, NULL);
+    index_one(indexes, add, &key, nullptr);
     key = view_index_key(buffer, INDEX_AUDIT, 0);
     key_put_number(&key, record->sequence);
-    index_one(indexes, add, &key, NULL);
+    index_one(indexes, add, &key, nullptr);
     key = view_index_key(buffer, INDEX_AUDIT, record->directory.len);
     put_raw(&key, record->directory);
     key_put_number(&key, record->sequence);
     if (record->directory.len > 0)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
 }
 
 static void index_lane(struct map *indexes, bool add, const struct position_row *lane)
@@ -312,7 +312,7 @@ static void index_lane(struct map *indexes, bool add, const struct position_row 
     key_put_number(&key, index);
     put_raw(&key, lane->name);
     if (index != 0)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
 }
 
 static void index_pair(struct map *indexes, bool add, enum view_index index, const struct row *row,
@@ -322,7 +322,7 @@ static void index_pair(struct map *indexes, bool add, enum view_index index, con
     struct writer key = view_index_key(buffer, index, row_directory(row));
     key_put_number(&key, first);
     key_put_number(&key, second);
-    index_one(indexes, add, &key, NULL);
+    index_one(indexes, add, &key, nullptr);
 }
 
 static void index_rules(struct map *indexes, bool add, const struct rules_row *row)
@@ -340,13 +340,13 @@ static void index_domain(struct map *indexes, bool add, const struct domain_row 
     put_raw(&key, claim->name);
     key_put_number(&key, claim->directory + 1);
     if (claim->verified != 0)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     enum domain_list queue = domain_queue(claim->verified, claim->dns, claim->checking);
     key = view_index_key(buffer, INDEX_LOOKUPS, queue);
     key_put_number(&key, claim->directory);
     put_raw(&key, claim->name);
     if (queue != DOMAINS_OWN)
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
 }
 
 static void index_mapping(struct map *indexes, bool add, const struct row *row)
@@ -369,7 +369,7 @@ static void index_group(struct map *indexes, bool add, const struct row *row)
     key_put_number(&key, group->held_round);
     key_put_number(&key, group->id);
     key_put_number(&key, 1); /* The key must differ from any that the group's mapping has. */
-    index_one(indexes, add, &key, NULL);
+    index_one(indexes, add, &key, nullptr);
 }
 
 static enum view_index email_index_of(const struct user_row *user)
@@ -423,7 +423,7 @@ static void index_user(struct map *indexes, bool add, const struct row *row)
         view_index_key(buffer, is_inactive ? INDEX_INACTIVE : INDEX_UNCLAIMED, user->directory);
     key_put_number(&key, user->id);
     if (is_inactive || person_is_unclaimed(user))
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     if (is_inactive)
         index_leaver(indexes, add, row);
     if (is_inactive && person_key(user->document).len == 0)
@@ -493,13 +493,13 @@ void row_index(struct map *indexes, bool add, const struct row *row, bool texts)
         put_raw(&key, row->revoked.hash);
         key_put_number(&key, UINT64_MAX - row->revoked.version);
         key_put_number(&key, row->revoked.directory);
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     } else if (row->table == TABLE_SECRETS) {
         bool expires = row->secret.expires_ms != 0;
         key = view_index_key(buffer, expires ? INDEX_ACCESS : INDEX_SECRETS, row->secret.token);
         if (expires)
             key_put_number(&key, row->secret.expires_ms);
         put_raw(&key, row->secret.hash);
-        index_one(indexes, add, &key, NULL);
+        index_one(indexes, add, &key, nullptr);
     }
 }

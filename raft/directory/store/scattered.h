@@ -11,7 +11,7 @@
 /* Adds or removes a scattered index row, whose value is empty. */
 void scattered_set(struct map *indexes, bool add, struct bytes key);
 
-/* Makes scattered_set on this thread add rows to `builder` instead of the indexes. Pass NULL to
+/* Makes scattered_set on this thread add rows to `builder` instead of the indexes. Pass nullptr to
  * stop collecting. While collecting, callers must not remove rows. */
 void scattered_collect(struct map_builder *builder);
 

@@ -197,9 +197,9 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     else if (view->counters.format >= FORMAT_RETRY && endpoint->retry_epoch == 0)
         endpoint->retry_epoch = endpoint->version;
     view->counters.webhooks_changed = endpoint->version = view->index;
-    assert(change->before != NULL ||
+    assert(change->before != nullptr ||
            (change->verb != ADMIN_CHANGE && change->verb != ADMIN_ROTATE));
-    if (endpoint->sync != 0 && (change->before == NULL || change->before->webhook.sync == 0))
+    if (endpoint->sync != 0 && (change->before == nullptr || change->before->webhook.sync == 0))
         endpoint->sync_due = view->index;
     if (change->verb == ADMIN_CREATE || admin_has(wanted, ADMIN_WEBHOOK_paused)) {
         if (change->verb != ADMIN_CREATE && endpoint->id_base != view->counters.id_base &&
@@ -360,7 +360,7 @@ static void save(const struct applying *entry, const struct webhook_report *repo
         ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
             old.sought, failure->sequence, failure->status, text,
             old.failed == failure->sequence ? old.since_ms : failure->since_ms, failure->next_ms,
-            failure->through, .type = sync_type_name(failure->type) != NULL ? failure->type : 0,
+            failure->through, .type = sync_type_name(failure->type) != nullptr ? failure->type : 0,
             .kind = failure->kind, .attempts = failure->attempts, .woken = old.woken);
     if (report->basis >= endpoint.webhook.retry_epoch)
         lane.position.retry_after_until_ms = failure->retry_after_until_ms;

@@ -115,11 +115,11 @@ static void start_replica(struct node *node)
         node_fail_start(node, error, "%s", text);
         return;
     }
-    node->loading = NULL;
+    node->loading = nullptr;
     node->phase = NODE_RUNNING;
     if (restored && !boot_restore_done(node))
         return;
-    int result = node->peers != NULL ? peers_start(node->peers) : 0;
+    int result = node->peers != nullptr ? peers_start(node->peers) : 0;
     if (result != 0) {
         boot_refuse_address(node, result);
         return;
@@ -301,7 +301,7 @@ void boot_tick(struct node *node)
 /* Returns true if this node would found a cluster alone, and other nodes can call it. */
 static bool founds_alone(const struct node *node)
 {
-    return node->peers != NULL && !has_others(node) && !boot_restores(node) &&
+    return node->peers != nullptr && !has_others(node) && !boot_restores(node) &&
            !cluster_id_known(replica_identity(node->replica).cluster);
 }
 
@@ -397,11 +397,11 @@ int boot_open(struct node *node)
     new_state(node);
     node->snapshot_state = CALL_SNAPSHOT_OK;
     node->redis = redis_open(&node->loop, &node->config.redis, &redis_hooks, node);
-    if (node->redis == NULL)
+    if (node->redis == nullptr)
         return -ENOMEM;
     node->snapshots = snapshots_new(redis_store(node->redis), node->loading->ops,
                                     node->config.cluster, node->config.id, &snapshots_hooks, node);
-    if (node->snapshots == NULL)
+    if (node->snapshots == nullptr)
         return -ENOMEM;
     snapshots_identify(node->snapshots, replica_identity(node->replica).cluster);
     int result = founds_alone(node) ? peers_start(node->peers) : 0;

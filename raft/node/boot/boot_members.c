@@ -137,7 +137,7 @@ void boot_members_keep(struct node *node)
     if (node->members_kept || !cluster_id_known(replica_identity(node->replica).cluster))
         return;
     node->members_kept = true; /* tried once a list: without it a start needs --members */
-    print_members(replica_known_members(node->replica, NULL), members, sizeof(members));
+    print_members(replica_known_members(node->replica, nullptr), members, sizeof(members));
     if (members[0] == '\0' || strcmp(members, node->members) == 0)
         return;
     int result = write_file(node, members);
@@ -163,7 +163,7 @@ void boot_removed(void *context, raft_node_id by)
               "by=%" PRIu64
               " text=\"this node was removed from the cluster: it ends, and cannot start again\"",
               by.n);
-    if (node->workers != NULL)
+    if (node->workers != nullptr)
         workers_announce_removal(node->workers);
     node_stop(node, NODE_EXIT_REMOVED);
 }
@@ -192,7 +192,7 @@ void boot_members_warn(struct node *node)
     if (identity.members == 1 && node->config.raft[0] == '\0') {
         replica_close_network(node->replica);
         peers_free(node->peers);
-        node->peers = NULL;
+        node->peers = nullptr;
         node->config.member_count = 0;
     }
 }

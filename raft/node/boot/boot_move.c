@@ -36,7 +36,7 @@ void boot_move_tick(struct node *node)
     if (node->moved.count == 0)
         return;
     replica_move(node->replica, &node->moved);
-    struct members committed = *replica_committed_members(node->replica, NULL);
+    struct members committed = *replica_committed_members(node->replica, nullptr);
     if (!replica_status(node->replica).ready || members_move(&committed, &node->moved))
         return;
     int result =

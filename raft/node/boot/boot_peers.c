@@ -44,7 +44,7 @@ static struct record_identity identity(void *context)
 static const struct members *committed_members(void *context)
 {
     const struct node *node = context;
-    return node->replica != NULL ? replica_committed_members(node->replica, NULL) : NULL;
+    return node->replica != nullptr ? replica_committed_members(node->replica, nullptr) : nullptr;
 }
 
 static void peer_reads(void *context, raft_node_id peer, uint32_t format)
@@ -73,7 +73,7 @@ static enum peer_refusal joins(void *context, const struct peer_join *join,
         return PEER_REFUSAL_NOT_YET; /* the cluster is not founded */
     if (members_is_retired(members, id))
         return PEER_REFUSAL_REMOVED;
-    if (member == NULL)
+    if (member == nullptr)
         return PEER_REFUSAL_UNKNOWN_MEMBER;
     if (member->disk != 0 && member->disk != join->disk && boot_peer_connected(node, id))
         return PEER_REFUSAL_DUPLICATE_ID; /* that node is well */
@@ -101,7 +101,7 @@ static const struct peers_hooks peers_hooks = {
 bool boot_peer_connected(void *context, raft_node_id id)
 {
     const struct node *node = context;
-    return node->peers != NULL ? peers_connected(node->peers, id) : id.n == node->config.id;
+    return node->peers != nullptr ? peers_connected(node->peers, id) : id.n == node->config.id;
 }
 
 /* --- this one calls --------------------------------------------------------------------------- */
@@ -128,7 +128,7 @@ int boot_peers(struct node *node)
         options.member[i] = (struct peers_member){.id = {config->member[i].id},
                                                   .address = config->member[i].address};
     node->peers = peers_new(&options);
-    return node->peers != NULL ? 0 : -ENOMEM;
+    return node->peers != nullptr ? 0 : -ENOMEM;
 }
 
 static void on_joined(void *context, const struct members *members, raft_index index)
@@ -197,6 +197,6 @@ int boot_join(struct node *node, int (*start_rest)(struct node *node))
     };
     node->start_rest = start_rest;
     node->join = join_start(&options);
-    node->joining = node->join != NULL;
+    node->joining = node->join != nullptr;
     return node->joining ? 0 : -ENOMEM;
 }

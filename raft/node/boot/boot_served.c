@@ -23,11 +23,11 @@
 #define SERVED_TEXT \
     "This node has served alone. While this file exists, it refuses to start without its data.\n"
 
-/* Returns NULL if the node keeps no record. */
+/* Returns nullptr if the node keeps no record. */
 static const char *record_folder(void)
 {
     const char *folder = getenv("DEPLOY_RECORD_DIR");
-    return folder != NULL && folder[0] != '\0' ? folder : NULL;
+    return folder != nullptr && folder[0] != '\0' ? folder : nullptr;
 }
 
 /* Returns 0 if the file exists. */
@@ -43,7 +43,7 @@ bool boot_has_lost_log(const struct node *node)
     const struct config *config = &node->config;
     const char *folder = record_folder();
     bool has_others = config->join[0] != '\0' || config->member_count > 1;
-    if (folder == NULL || has_others || find(folder, SERVED_FILE) != 0)
+    if (folder == nullptr || has_others || find(folder, SERVED_FILE) != 0)
         return false;
     if (find(config->dir, HARD_STATE_FILE) != -ENOENT ||
         find(config->dir, BACKUP_RESTORE_NAME) != -ENOENT)
@@ -84,7 +84,7 @@ void boot_served_keep(struct node *node)
         return;
     node->record = wanted; /* A failure is logged once, and the next start tries again. */
     const char *path = record_folder();
-    if (path == NULL)
+    if (path == nullptr)
         return;
     int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int result = folder < 0 ? -errno : is_alone ? write_record(folder) : remove_record(folder);

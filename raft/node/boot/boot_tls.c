@@ -12,7 +12,7 @@
 
 #define DAY_S 86400u
 
-/* As judged today; NULL: it is valid. A clock that is wrong now may be right soon. */
+/* As judged today; nullptr: it is valid. A clock that is wrong now may be right soon. */
 static const char *judge_dates(const struct tls_keys *keys)
 {
     uint64_t now_s = clock_wall_ms() / 1000;
@@ -21,7 +21,7 @@ static const char *judge_dates(const struct tls_keys *keys)
                "`setup --join` (docs/operate/secure.md), or with `tls issue` if that made it";
     if (now_s < tls_keys_begin_s(keys))
         return "the certificate is not valid yet: is this machine's clock right?";
-    return NULL;
+    return nullptr;
 }
 
 static void say_loaded(const struct node *node)
@@ -46,7 +46,7 @@ int boot_tls(struct node *node)
         return result;
     }
     const char *dates = judge_dates(node->security.keys);
-    if (dates != NULL) /* others refuse it, and say so; it may be right in a moment */
+    if (dates != nullptr) /* others refuse it, and say so; it may be right in a moment */
         log_event("tls-refused", "file=%s text=\"%s\"", config->tls_files.certificate, dates);
     else
         say_loaded(node);
@@ -56,7 +56,7 @@ int boot_tls(struct node *node)
 void boot_tls_reload(struct node *node)
 {
     const struct config *config = &node->config;
-    struct tls_keys *keys = NULL;
+    struct tls_keys *keys = nullptr;
     char why[TLS_TEXT_BYTES] = "no memory"; /* other errors replace it */
     if (node->security.tls == PEERS_TLS_OFF) {
         log_event("signal_ignored",
@@ -64,10 +64,10 @@ void boot_tls_reload(struct node *node)
         return;
     }
     int result = tls_keys_load(&config->tls_files, config->cluster, config->id, &keys, why);
-    const char *dates = result == 0 ? judge_dates(keys) : NULL;
-    if (dates != NULL)
+    const char *dates = result == 0 ? judge_dates(keys) : nullptr;
+    if (dates != nullptr)
         snprintf(why, sizeof(why), "--peer-cert %s: %s", config->tls_files.certificate, dates);
-    node->tls_refused = result != 0 || dates != NULL;
+    node->tls_refused = result != 0 || dates != nullptr;
     if (node->tls_refused) {
         tls_keys_free(keys);
         log_event("tls-refused",
@@ -78,6 +78,6 @@ void boot_tls_reload(struct node *node)
     node->security.keys = keys;
     say_loaded(node);
     replica_certify(node->replica, tls_keys_end_s(keys));
-    if (node->peers != NULL)
+    if (node->peers != nullptr)
         peers_renew(node->peers);
 }

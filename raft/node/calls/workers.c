@@ -6,8 +6,8 @@
 struct workers *workers_new(const struct workers_options *options)
 {
     struct workers *workers = calloc(1, sizeof(*workers));
-    if (workers == NULL)
-        return NULL;
+    if (workers == nullptr)
+        return nullptr;
     workers->options = *options;
     workers->doctor.ignored = options->doctor_ignored;
     fair_init(&workers->fair, sizeof(struct share));
@@ -17,7 +17,7 @@ struct workers *workers_new(const struct workers_options *options)
 
 void workers_free(struct workers *workers)
 {
-    if (workers == NULL)
+    if (workers == nullptr)
         return;
     fair_done(&workers->fair);
     map_drop(&workers->base.version.rows);
@@ -32,25 +32,25 @@ struct worker_connection *workers_connect(struct workers *workers, workers_sink 
 {
     for (uint32_t i = 0; i < WORKERS_MAX; i++) {
         struct worker_connection *connection = workers->connection[i];
-        if (connection == NULL)
+        if (connection == nullptr)
             connection = workers->connection[i] = calloc(1, sizeof(*connection));
-        if (connection == NULL)
-            return NULL;
-        if (connection->sink != NULL)
+        if (connection == nullptr)
+            return nullptr;
+        if (connection->sink != nullptr)
             continue;
         *connection = (struct worker_connection){workers, i, connection->generation + 1,
                                                  .sink = sink, .context = context};
         return connection;
     }
-    return NULL;
+    return nullptr;
 }
 
 void workers_disconnect(struct worker_connection *connection)
 {
     struct replica *replica = connection->workers->options.replica;
-    connection->sink = NULL;
+    connection->sink = nullptr;
     if (connection->workers->sender == connection)
-        connection->workers->sender = NULL;
+        connection->workers->sender = nullptr;
     for (uint32_t i = 0; i < WORKERS_BUCKETS; i++)
         while (!LIST_EMPTY(&connection->by_call[i]))
             workers_close_call(LIST_FIRST(&connection->by_call[i]));
@@ -60,8 +60,8 @@ void workers_disconnect(struct worker_connection *connection)
 uint32_t workers_connected(const struct workers *workers)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < WORKERS_MAX && workers->connection[i] != NULL; i++)
-        count += workers->connection[i]->sink != NULL;
+    for (uint32_t i = 0; i < WORKERS_MAX && workers->connection[i] != nullptr; i++)
+        count += workers->connection[i]->sink != nullptr;
     return count;
 }
 
@@ -72,7 +72,7 @@ struct workers_measures workers_measures(const struct workers *workers)
 
 bool workers_idle(const struct workers *workers)
 {
-    for (uint32_t i = 0; i < WORKERS_MAX && workers->connection[i] != NULL; i++)
+    for (uint32_t i = 0; i < WORKERS_MAX && workers->connection[i] != nullptr; i++)
         if (workers->connection[i]->calls[false] > 0)
             return false;
     return true;

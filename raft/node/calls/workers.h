@@ -47,7 +47,7 @@ struct workers_options {
     enum call_snapshot (*snapshot_state)(void *context);
     /* All of this node, for METRICS: at most CALL_METRICS_BYTES_MAX. */
     void (*put_metrics)(void *context, struct writer *out);
-    /* For the doctor, which never examines if this is NULL. */
+    /* For the doctor, which never examines if this is nullptr. */
     struct doctor_host (*host_facts)(void *context);
     uint32_t doctor_interval_ms, doctor_ignored;
     /*
@@ -59,12 +59,12 @@ struct workers_options {
     void *context;
 };
 
-/* NULL: no memory. */
+/* nullptr: no memory. */
 struct workers *workers_new(const struct workers_options *options);
 
 /* Takes one answer, whose frame has at most `bytes_max`. It must not call back. */
 typedef void workers_sink(void *context, const struct call *call, size_t bytes_max);
-/* Returns NULL if there are WORKERS_MAX connections, or there is no memory. */
+/* Returns nullptr if there are WORKERS_MAX connections, or there is no memory. */
 struct worker_connection *workers_connect(struct workers *workers, workers_sink *sink,
                                           void *context);
 /* Takes a call; the frame is borrowed. Returns false if the connection must end, because the worker

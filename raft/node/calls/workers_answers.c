@@ -13,9 +13,9 @@ struct worker_connection *workers_connection(struct workers *workers, struct rep
 {
     struct worker_connection *connection =
         workers->connection[client.connection & (CLIENT_IS_READ - 1)];
-    if (connection == NULL || connection->sink == NULL ||
+    if (connection == nullptr || connection->sink == nullptr ||
         connection->generation != client.connection >> 32)
-        return NULL;
+        return nullptr;
     return connection;
 }
 
@@ -41,7 +41,7 @@ void workers_announce_removal(struct workers *workers)
     for (uint32_t i = 0; i < WORKERS_MAX; i++) {
         struct worker_connection *connection = workers->connection[i];
         /* rollcallctl expects only answers to its calls. */
-        if (connection != NULL && connection->version >= CALL_VERSION_WORKER)
+        if (connection != nullptr && connection->version >= CALL_VERSION_WORKER)
             workers_refuse(connection, 0, CALL_REMOVED);
     }
 }

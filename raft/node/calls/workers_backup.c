@@ -56,7 +56,7 @@ static bool use_base(struct open_call *open, const struct fsm *fsm)
     if (open->backup.since != base->version.index)
         return false;
     struct backup_diff *diff = open->backup.diff = malloc(sizeof(*diff));
-    if (diff == NULL)
+    if (diff == nullptr)
         return false;
     diff->base = map_pin(&base->version.rows);
     diff->digest = diff->base.digest;
@@ -115,7 +115,7 @@ static bool pack_changes(struct backup_diff *diff, struct writer *out)
 /* Returns true after the last row. */
 static bool pack(struct open_call *open, struct writer *out)
 {
-    if (open->backup.diff != NULL)
+    if (open->backup.diff != nullptr)
         return pack_changes(open->backup.diff, out);
     if (open->backup.excerpt.name.len > 0)
         return excerpt_pack(&open->backup.excerpt, &open->view, out);
@@ -129,7 +129,7 @@ static void send_piece(struct worker_connection *connection, struct open_call *o
     LENT struct writer out = writer_of(chunk, sizeof(chunk));
     bool last = pack(open, &out);
     const struct backup_diff *diff = open->backup.diff;
-    if (last && diff != NULL && diff->digest != open->view.rows.digest) {
+    if (last && diff != nullptr && diff->digest != open->view.rows.digest) {
         log_event("backup_mismatch", "index=%" PRIu64 " since=%" PRIu64, open->view.index,
                   open->backup.since);
         workers_refuse_call(open, CALL_NO_BASE);

@@ -60,7 +60,7 @@ static void read_scim(const struct open_call *open, const struct state_view *vie
                       struct call_changes *changes)
 {
     const struct call_follow *ask = &open->follow;
-    struct scim_changes feed = {.directory = open->need.global ? NULL : directory,
+    struct scim_changes feed = {.directory = open->need.global ? nullptr : directory,
                                 .cursor = {ask->after, ask->step},
                                 .begin = ask->begin,
                                 .limit = ask->limit};
@@ -76,7 +76,7 @@ static void read_events(const struct open_call *open, const struct state_view *v
                         struct call_changes *changes)
 {
     const struct call_follow *ask = &open->follow;
-    struct events_reader reader = {.directory = open->need.global ? NULL : directory,
+    struct events_reader reader = {.directory = open->need.global ? nullptr : directory,
                                    .choice = ask->events,
                                    .cursor = {ask->after, ask->step},
                                    .begin = ask->begin,
@@ -112,7 +112,7 @@ static bool is_outdated(struct worker_connection *connection, const struct call_
     if (ask->events.revision == 0)
         return false;
     connection->wants_to_send = true;
-    workers->sender = workers->sender != NULL ? workers->sender : connection;
+    workers->sender = workers->sender != nullptr ? workers->sender : connection;
     return workers->options.is_trial || workers->sender != connection ||
            replica_view(replica)->counters.webhooks_changed > ask->events.revision ||
            replica_status(replica).raft.role != RAFT_LEADER;

@@ -17,11 +17,11 @@ bool workers_change_share(struct open_call *open, struct bytes name)
 {
     struct fair *fair = &open->connection->workers->fair;
     struct share *share = (struct share *)fair_open(fair, name, clock_ms());
-    if (share == NULL)
+    if (share == nullptr)
         return false;
     if (share->account.opened == 1)
         TAILQ_INIT(&share->waiting);
-    if (open->share != NULL)
+    if (open->share != nullptr)
         fair_close(fair, &open->share->account);
     open->share = share;
     return true;
@@ -66,7 +66,7 @@ void workers_move(struct open_call *open, enum open_state state)
 struct open_call *workers_find_call(struct worker_connection *connection, uint64_t call)
 {
     struct open_call *open = LIST_FIRST(&connection->by_call[call % WORKERS_BUCKETS]);
-    while (open != NULL && open->number != call)
+    while (open != nullptr && open->number != call)
         open = LIST_NEXT(open, by_call);
     return open;
 }
@@ -94,9 +94,9 @@ const struct state_view *workers_view(const struct open_call *open)
 static void wake_next_scan(struct share *share)
 {
     struct open_call *next = TAILQ_FIRST(&share->waiting);
-    while (next != NULL && next->kind != OPEN_QUERY)
+    while (next != nullptr && next->kind != OPEN_QUERY)
         next = TAILQ_NEXT(next, queue);
-    if (next != NULL)
+    if (next != nullptr)
         workers_move(next, OPEN_QUEUED);
 }
 
@@ -107,7 +107,7 @@ void workers_close_call(struct open_call *open)
         ancestry_done(&open->login.walk);
     if (open->kind == OPEN_REVIEW)
         review_walk_done(&open->review);
-    if (open->kind == OPEN_BACKUP && open->backup.diff != NULL) {
+    if (open->kind == OPEN_BACKUP && open->backup.diff != nullptr) {
         map_drop(&open->backup.diff->base);
         free(open->backup.diff);
     }
@@ -143,9 +143,9 @@ struct open_call *workers_waiting_call(struct worker_connection *connection,
                                        struct replica_client client)
 {
     if ((client.connection & CLIENT_IS_READ) == 0)
-        return NULL;
+        return nullptr;
     struct open_call *open = workers_find_call(connection, client.call);
-    assert(open != NULL && (open->state == OPEN_READS || open->state == OPEN_PROPOSED));
+    assert(open != nullptr && (open->state == OPEN_READS || open->state == OPEN_PROPOSED));
     return open;
 }
 
@@ -156,7 +156,7 @@ struct open_call *workers_waiting_call(struct worker_connection *connection,
 void workers_drop(struct worker_connection *connection, uint64_t call)
 {
     struct open_call *open = workers_find_call(connection, call);
-    if (open == NULL)
+    if (open == nullptr)
         return; /* The call ended before the DROP arrived. */
     if (open->state == OPEN_PROPOSED) {
         open->write.shows = false; /* The write itself cannot be taken back. */

@@ -41,12 +41,12 @@ static struct worker_stream *connection_of(struct channel *channel)
     return CONTAINER_OF(channel, struct worker_stream, channel);
 }
 
-/* Closes a worker's connection, and logs `why`. For a normal close, `why` is NULL. */
+/* Closes a worker's connection, and logs `why`. For a normal close, `why` is nullptr. */
 static void end_connection(struct worker_stream *connection, const char *why)
 {
     if (connection->closing)
         return;
-    if (why != NULL)
+    if (why != nullptr)
         log_event("worker_dropped", "connection=%u text=\"%s\"", connection->calls->slot, why);
     connection->closing = true;
     workers_disconnect(connection->calls);
@@ -97,7 +97,7 @@ static void on_sent(struct channel *channel)
 
 static void on_ended(struct channel *channel, int error)
 {
-    end_connection(connection_of(channel), error == UV_EOF ? NULL : uv_strerror(error));
+    end_connection(connection_of(channel), error == UV_EOF ? nullptr : uv_strerror(error));
 }
 
 static void on_closed(struct channel *channel)
@@ -133,8 +133,8 @@ static void on_connection(uv_stream_t *listener, int status)
     if (status != 0)
         return;
     struct worker_stream *connection = calloc(1, sizeof(*connection));
-    if (connection == NULL ||
-        (connection->calls = workers_connect(server->workers, gather, connection)) == NULL) {
+    if (connection == nullptr ||
+        (connection->calls = workers_connect(server->workers, gather, connection)) == nullptr) {
         free(connection);
         channel_turn_away(listener);
         log_event("worker_refused", "limit=%u text=\"too many connections, or no memory\"",
@@ -189,8 +189,8 @@ static mode_t mode_of_socket(const char *path)
     char folder[sizeof((struct sockaddr_un){0}.sun_path)];
     struct stat stat;
     const char *slash = strrchr(path, '/');
-    snprintf(folder, sizeof(folder), "%.*s", slash != NULL ? (int)(slash - path) + 1 : 2,
-             slash != NULL ? path : "./");
+    snprintf(folder, sizeof(folder), "%.*s", slash != nullptr ? (int)(slash - path) + 1 : 2,
+             slash != nullptr ? path : "./");
     return lstat(folder, &stat) == 0 && (stat.st_mode & S_ISGID) != 0 ? 0660 : 0600;
 }
 
@@ -257,14 +257,14 @@ void workers_socket_stop(struct workers_socket *server)
     if (!server->listening)
         return;
     server->listening = false;
-    uv_close((uv_handle_t *)&server->listener, NULL); /* libuv removes the file */
+    uv_close((uv_handle_t *)&server->listener, nullptr); /* libuv removes the file */
 }
 
 void workers_socket_close(struct workers_socket *server)
 {
     workers_socket_stop(server);
-    uv_close((uv_handle_t *)&server->wake, NULL);
-    uv_close((uv_handle_t *)&server->busy, NULL);
+    uv_close((uv_handle_t *)&server->wake, nullptr);
+    uv_close((uv_handle_t *)&server->busy, nullptr);
     for (struct worker_stream *s = LIST_FIRST(&server->streams); s; s = LIST_NEXT(s, link))
-        end_connection(s, NULL);
+        end_connection(s, nullptr);
 }

@@ -150,7 +150,7 @@ struct worker_connection {
     uint32_t slot;
     uint32_t generation; /* of this slot; answers for an earlier generation are dropped */
     uint32_t version;    /* of its HELLO; 0 before that */
-    workers_sink *sink;  /* NULL: the slot is free */
+    workers_sink *sink;  /* nullptr: the slot is free */
     void *context;
     bool wants_to_send; /* It has read events as a sender of webhooks. */
     uint32_t calls[2];  /* how many are open, by `lasts` */
@@ -160,7 +160,7 @@ struct worker_connection {
 struct workers {
     struct workers_options options;
     struct worker_connection *connection[WORKERS_MAX];
-    struct worker_connection *sender; /* the one that may send webhooks, or NULL */
+    struct worker_connection *sender; /* the one that may send webhooks, or nullptr */
     struct fair fair;
     uint64_t bytes;    /* what the queries of this turn have sent */
     bool asked;        /* one of them has given the replica work for another turn */
@@ -204,7 +204,7 @@ struct workers {
  */
 #define CLIENT_IS_READ (UINT64_C(1) << 31)
 struct replica_client workers_client(const struct worker_connection *connection, uint64_t call);
-/* NULL: that connection has ended. */
+/* nullptr: that connection has ended. */
 struct worker_connection *workers_connection(struct workers *workers, struct replica_client client);
 /* Gathers one frame, `variable_bytes` of it in its variable part, for the end of the turn. */
 void workers_send(struct worker_connection *connection, const struct call *call,
@@ -230,7 +230,7 @@ void workers_move(struct open_call *open, enum open_state state);
 [[nodiscard]] bool workers_load(struct open_call *open, enum share_load load);
 struct replica_client workers_call_client(const struct worker_connection *connection,
                                           uint64_t call);
-/* Finds a call by the worker's number, or by the replica's client. Both may return NULL. */
+/* Finds a call by the worker's number, or by the replica's client. Both may return nullptr. */
 struct open_call *workers_find_call(struct worker_connection *connection, uint64_t call);
 struct open_call *workers_waiting_call(struct worker_connection *connection,
                                        struct replica_client client);

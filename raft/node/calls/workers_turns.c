@@ -16,9 +16,10 @@
 static void wake(struct fair_account *account, uint64_t now_ms, uint64_t token)
 {
     struct share *share = (struct share *)account;
-    if (share == NULL)
+    if (share == nullptr)
         return;
-    for (struct open_call *open = TAILQ_FIRST(&share->waiting), *next; open != NULL; open = next) {
+    for (struct open_call *open = TAILQ_FIRST(&share->waiting), *next; open != nullptr;
+         open = next) {
         next = TAILQ_NEXT(open, queue);
         if (open->until_ms <= now_ms || (token != 0 && open->token == token))
             workers_move(open, OPEN_QUEUED);
@@ -36,7 +37,7 @@ static void wake_all(struct workers *workers, uint64_t now_ms, uint64_t token)
 void workers_applied(struct workers *workers, const struct fsm_request *request)
 {
     struct users_command command;
-    if (request == NULL || users_command_decode(request->command, &command) != 0)
+    if (request == nullptr || users_command_decode(request->command, &command) != 0)
         return;
     workers_upkeep_applied(workers, &command);
     const struct state_view *view = replica_view(workers->options.replica);
@@ -107,7 +108,7 @@ uint64_t workers_turn(struct workers *workers)
     workers->bytes = 0;
     workers->asked = false;
     for (struct fair_item *item; work_meter < until && workers->bytes < WORKERS_TURN_BYTES &&
-                                 (item = fair_next(&workers->fair, now_ms)) != NULL;
+                                 (item = fair_next(&workers->fair, now_ms)) != nullptr;
          now_ms = clock_ms())
         serve(&workers->fair, CONTAINER_OF(item, struct open_call, item), now_ms);
     workers_expire_base(workers, now_ms);

@@ -48,7 +48,7 @@ void channel_pump(struct channel *channel)
     if (is_over(channel))
         return;
     bool speaks = tls_output(channel->tls).len > 0; /* a handshake, or an alert */
-    if (speaks && channel->hooks->broken != NULL)
+    if (speaks && channel->hooks->broken != nullptr)
         channel_flush(channel);
     else if (speaks)
         channel_say(channel, (struct bytes){.len = 0});
@@ -64,7 +64,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer
     size_t room = sizeof(encrypted);
     uint8_t *at = encrypted;
     (void)suggested;
-    if (channel->tls == NULL)
+    if (channel->tls == nullptr)
         at = frames_room(&channel->in, &room);
     *ret_buffer = uv_buf_init((char *)at, (unsigned)room);
 }
@@ -76,7 +76,7 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
         return;
     if (len < 0) {
         channel->hooks->ended(channel, (int)len);
-    } else if (channel->tls == NULL) {
+    } else if (channel->tls == nullptr) {
         frames_add(&channel->in, (size_t)len);
         deliver(channel);
     } else if (tls_put(channel->tls, bytes_of(buffer->base, (size_t)len)) == 0) {
@@ -97,7 +97,7 @@ int channel_secure(struct channel *channel, const struct tls_keys *keys, enum tl
     struct frames *in = &channel->in;
     struct bytes came = bytes_of(in->memory + in->begin, frames_left(in));
     channel->tls = tls_new(keys, side);
-    if (channel->tls == NULL || tls_put(channel->tls, came) != 0)
+    if (channel->tls == nullptr || tls_put(channel->tls, came) != 0)
         return -ENOMEM;
     frames_clear(in);
     return 0;
@@ -112,7 +112,7 @@ void channel_pause(struct channel *channel)
 void channel_resume(struct channel *channel)
 {
     channel->paused = false;
-    if (channel->tls != NULL)
+    if (channel->tls != nullptr)
         channel_pump(channel);
     if (channel->paused || is_over(channel))
         return;
@@ -131,7 +131,7 @@ static int make_room(struct channel_buffer *buffer, size_t bytes)
     while (capacity - buffer->len < bytes)
         capacity *= 2;
     uint8_t *grown = realloc(buffer->bytes, capacity);
-    if (grown == NULL)
+    if (grown == nullptr)
         return -ENOMEM;
     buffer->bytes = grown;
     buffer->capacity = capacity;
@@ -212,7 +212,7 @@ static int encrypt(struct channel *channel)
 /* What was gathered is what is sent next. */
 static int prepare(struct channel *channel)
 {
-    if (channel->tls != NULL)
+    if (channel->tls != nullptr)
         return encrypt(channel);
     struct channel_buffer empty = channel->sending;
     channel->sending = channel->gathered;
@@ -234,7 +234,7 @@ void channel_flush(struct channel *channel)
     int sent = sending->len > 0 ? uv_try_write(&channel->stream, &buffer, 1) : 0;
     if (sent == (int)sending->len) {
         clear(sending);
-        if (channel->hooks->sent != NULL)
+        if (channel->hooks->sent != nullptr)
             channel->hooks->sent(channel);
         return;
     }
@@ -253,7 +253,7 @@ void channel_flush(struct channel *channel)
 
 void channel_say(struct channel *channel, struct bytes said)
 {
-    if (channel->tls != NULL) {
+    if (channel->tls != nullptr) {
         if (tls_write(channel->tls, said) != 0)
             return; /* it ends when it is read from */
         said = tls_output(channel->tls);
@@ -261,7 +261,7 @@ void channel_say(struct channel *channel, struct bytes said)
     uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)said.at, (unsigned)said.len);
     if (said.len > 0)
         (void)uv_try_write(&channel->stream, &buffer, 1);
-    if (channel->tls != NULL)
+    if (channel->tls != nullptr)
         tls_sent(channel->tls);
 }
 
@@ -301,9 +301,9 @@ static void on_closed(uv_handle_t *handle)
     tls_free(channel->tls);
     free(channel->gathered.bytes);
     free(channel->sending.bytes);
-    channel->tls = NULL;
+    channel->tls = nullptr;
     channel->gathered = channel->sending = (struct channel_buffer){.len = 0};
-    if (channel->hooks->closed != NULL)
+    if (channel->hooks->closed != nullptr)
         channel->hooks->closed(channel);
 }
 
@@ -321,9 +321,9 @@ void channel_turn_away(uv_stream_t *listener)
 {
     static const struct channel_hooks hooks = {.closed = on_turned_away};
     struct channel *channel = malloc(sizeof(*channel));
-    if (channel == NULL)
+    if (channel == nullptr)
         return;
-    channel_open(channel, listener->loop, listener->type, NULL, 0, &hooks);
+    channel_open(channel, listener->loop, listener->type, nullptr, 0, &hooks);
     (void)uv_accept(listener, &channel->stream);
     channel_close(channel);
 }

@@ -25,11 +25,11 @@ struct channel_hooks {
     void (*received)(struct channel *channel);
     /* Nothing more comes: an error, UV_EOF, or UV_EPROTO with tls_why. */
     void (*ended)(struct channel *channel, int error);
-    /* Nothing more can be sent. NULL for a channel that gathers nothing. */
+    /* Nothing more can be sent. nullptr for a channel that gathers nothing. */
     void (*broken)(struct channel *channel, int error);
-    /* A flush has sent everything. May be NULL. */
+    /* A flush has sent everything. May be nullptr. */
     void (*sent)(struct channel *channel);
-    /* The channel may be opened again, or freed. May be NULL. */
+    /* The channel may be opened again, or freed. May be nullptr. */
     void (*closed)(struct channel *channel);
 };
 
@@ -46,7 +46,7 @@ struct channel {
     };
     uv_connect_t connect;
     uv_write_t write;
-    struct tls *tls; /* NULL: plain */
+    struct tls *tls; /* nullptr: plain */
     struct frames in;
     struct channel_buffer gathered, sending;
     const struct channel_hooks *hooks;

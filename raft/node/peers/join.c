@@ -45,11 +45,11 @@ static void hang_up(struct join *join)
 
 void join_stop(struct join *join)
 {
-    if (join == NULL || join->ending)
+    if (join == nullptr || join->ending)
         return;
     join->ending = true;
     hang_up(join);
-    uv_close((uv_handle_t *)&join->timer, NULL);
+    uv_close((uv_handle_t *)&join->timer, nullptr);
 }
 
 static void log_waiting_for(struct join *join, const char *why)
@@ -93,7 +93,7 @@ static void take_members(struct join *join, const struct peer_members *said)
     struct members members;
     const struct join_options *options = &join->options;
     if (members_decode(said->members, &members) != 0 ||
-        members_find(&members, (raft_node_id){options->config->id}) == NULL) {
+        members_find(&members, (raft_node_id){options->config->id}) == nullptr) {
         log_waiting(join, PEER_REFUSAL_BROKE_RULES);
         hang_up(join);
         return;
@@ -143,7 +143,7 @@ static const char no_node[] = "what answers there is no node: wanted is an addre
 static void ask_when_secure(struct join *join)
 {
     const struct tls *tls = join->channel.tls;
-    if (tls == NULL || !tls_is_ready(tls) || join->asked)
+    if (tls == nullptr || !tls_is_ready(tls) || join->asked)
         return;
     if (tls_names(tls, join->options.config->cluster, 0))
         ask(join);
@@ -169,7 +169,7 @@ static void on_ended(struct channel *channel, int error)
 {
     struct join *join = CONTAINER_OF(channel, struct join, channel);
     bool optional = join->options.security->tls == PEERS_TLS_ACCEPT;
-    if (optional && channel->tls != NULL && !tls_is_ready(channel->tls) && error != UV_EPROTO) {
+    if (optional && channel->tls != nullptr && !tls_is_ready(channel->tls) && error != UV_EPROTO) {
         /* The seed has no TLS and this node does not require it, so it asks again without. */
         join->plain = true;
         join->next = join->asking;
@@ -217,7 +217,7 @@ static void on_late(uv_timer_t *timer)
 static const struct sockaddr *address_of_round(const struct addrinfo *found, uint32_t round)
 {
     uint32_t count = 0;
-    for (const struct addrinfo *at = found; at != NULL; at = at->ai_next)
+    for (const struct addrinfo *at = found; at != nullptr; at = at->ai_next)
         count++;
     assert(count > 0);
     for (round %= count; round > 0; round--)
@@ -261,8 +261,8 @@ static void ask_next(uv_timer_t *timer)
 struct join *join_start(const struct join_options *options)
 {
     struct join *join = calloc(1, sizeof(*join));
-    if (join == NULL)
-        return NULL;
+    if (join == nullptr)
+        return nullptr;
     join->options = *options;
     join->next = options->config->join;
     if (uv_timer_init(options->loop, &join->timer) != 0)

@@ -24,9 +24,9 @@ struct join_options {
     void *context;
 };
 
-/* Borrows the configuration. NULL: no memory. */
+/* Borrows the configuration. nullptr: no memory. */
 struct join *join_start(const struct join_options *options);
-/* Closes what is open; free() the join after the loop has ended. NULL is fine. */
+/* Closes what is open; free() the join after the loop has ended. nullptr is fine. */
 void join_stop(struct join *join);
 
 #endif

@@ -24,7 +24,7 @@ static void on_connection(uv_stream_t *listener, int status)
     if (!inlet_accept(listener->data, -1))
         channel_turn_away(listener);
     for (int i = 0; i < BACKLOG; i++) {
-        int fd = accept4(listening, NULL, NULL, SOCK_CLOEXEC);
+        int fd = accept4(listening, nullptr, nullptr, SOCK_CLOEXEC);
         if (fd < 0)
             break;
         if (!inlet_accept(listener->data, fd))
@@ -134,8 +134,8 @@ static bool is_local(const struct addrinfo *address)
  */
 static const struct addrinfo *choose_address(const struct addrinfo *found)
 {
-    const struct addrinfo *awaited = NULL, *loopback = found;
-    for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
+    const struct addrinfo *awaited = nullptr, *loopback = found;
+    for (const struct addrinfo *at = found; at != nullptr; at = at->ai_next) {
         bool local = is_local(at);
         if (is_loopback(at->ai_addr))
             loopback = local ? at : loopback;
@@ -144,7 +144,7 @@ static const struct addrinfo *choose_address(const struct addrinfo *found)
         else
             awaited = at;
     }
-    return awaited != NULL ? awaited : loopback;
+    return awaited != nullptr ? awaited : loopback;
 }
 
 static void on_listen_resolved(uv_getaddrinfo_t *resolve, int status, struct addrinfo *found)
@@ -153,9 +153,9 @@ static void on_listen_resolved(uv_getaddrinfo_t *resolve, int status, struct add
     const struct addrinfo *at = choose_address(found);
     int result = 0;
     peers->listener_state = LISTENER_NONE;
-    if (!peers->closing && at == NULL)
+    if (!peers->closing && at == nullptr)
         result = await_address(peers, status != 0 ? status : UV_EAI_NODATA);
-    if (!peers->closing && at != NULL) {
+    if (!peers->closing && at != nullptr) {
         if (is_loopback(at->ai_addr) && has_others_elsewhere(peers))
             log_loopback(peers);
         result = listen_at(peers, at->ai_addr);
@@ -192,9 +192,9 @@ static void renew_next(struct peers *peers)
 {
     const struct link *last = peers_link(peers, peers->renewed);
     uint64_t now_ms = uv_now(peers->options.loop);
-    if (last != NULL && last->state == LINK_RENEWING)
+    if (last != nullptr && last->state == LINK_RENEWING)
         peers->renewed_ms = now_ms; /* the patience is for the new connection */
-    bool waits = last != NULL && last->state != LINK_UP &&
+    bool waits = last != nullptr && last->state != LINK_UP &&
                  (last->refused || now_ms - peers->renewed_ms < PEERS_RENEW_PATIENCE_MS);
     for (uint32_t i = 0; i < RAFT_PEERS_MAX && !waits; i++) {
         struct link *link = &peers->link[i];
@@ -231,7 +231,7 @@ static void on_tick(uv_timer_t *tick)
 static void network_send(struct network *network, raft_node_id to, struct bytes frames)
 {
     struct link *link = peers_link(CONTAINER_OF(network, struct peers, network), to);
-    if (link != NULL)
+    if (link != nullptr)
         link_send(link, frames);
 }
 
@@ -246,10 +246,10 @@ struct peers *peers_new(const struct peers_options *options)
 {
     static const struct peers_security none = {.tls = PEERS_TLS_OFF};
     struct peers *peers = calloc(1, sizeof(*peers));
-    if (peers == NULL)
-        return NULL;
+    if (peers == nullptr)
+        return nullptr;
     peers->options = *options;
-    if (options->security == NULL)
+    if (options->security == nullptr)
         peers->options.security = &none;
     peers->random = options->random | 1;
     peers->network = (struct network){
@@ -323,7 +323,7 @@ void peers_update(struct peers *peers, const struct members *members)
         return;
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++) {
         struct link *link = &peers->link[i];
-        if (link->id.n != 0 && members_find(members, link->id) == NULL)
+        if (link->id.n != 0 && members_find(members, link->id) == nullptr)
             link_leave(link);
     }
     inlets_revalidate(peers);
@@ -331,11 +331,11 @@ void peers_update(struct peers *peers, const struct members *members)
         const struct member *member = &members->member[i];
         const struct members *moved = peers->options.moved;
         struct link *link = peers_link(peers, member->id);
-        if (moved != NULL && members_find(moved, member->id) != NULL)
+        if (moved != nullptr && members_find(moved, member->id) != nullptr)
             member = members_find(moved, member->id);
         if (member->id.n == peers->options.node || member->address[0] == '\0')
             continue;
-        if (link != NULL)
+        if (link != nullptr)
             move_link(link, member->address);
         else if (add_link(peers, member->id, member->address) != 0)
             log_event("peer_uncalled",
@@ -354,31 +354,31 @@ bool peers_connected(struct peers *peers, raft_node_id id)
     if (id.n == peers->options.node)
         return peers->listener_state == LISTENER_OPEN;
     const struct link *link = peers_link(peers, id);
-    return link != NULL && link->state == LINK_UP;
+    return link != nullptr && link->state == LINK_UP;
 }
 
 size_t peers_unsent_bytes(struct peers *peers, raft_node_id id)
 {
     const struct link *link = peers_link(peers, id);
-    return link != NULL && link->state == LINK_UP ? channel_unsent(&link->channel) : 0;
+    return link != nullptr && link->state == LINK_UP ? channel_unsent(&link->channel) : 0;
 }
 
 void peers_close(struct peers *peers)
 {
-    if (peers == NULL || peers->closing)
+    if (peers == nullptr || peers->closing)
         return;
     peers->closing = true;
     if (!peers->tick_open)
         return;
     if (peers->listener_state == LISTENER_OPEN)
-        uv_close((uv_handle_t *)&peers->listener, NULL);
+        uv_close((uv_handle_t *)&peers->listener, nullptr);
     if (peers->listener_state == LISTENER_RESOLVING)
         (void)uv_cancel((uv_req_t *)&peers->listen_resolve);
-    uv_close((uv_handle_t *)&peers->tick, NULL);
-    uv_close((uv_handle_t *)&peers->again, NULL);
+    uv_close((uv_handle_t *)&peers->tick, nullptr);
+    uv_close((uv_handle_t *)&peers->again, nullptr);
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++) {
         link_close(&peers->link[i]);
-        uv_close((uv_handle_t *)&peers->link[i].timer, NULL);
+        uv_close((uv_handle_t *)&peers->link[i].timer, nullptr);
     }
     inlets_close(peers);
 }
@@ -390,12 +390,12 @@ struct peers_measures peers_measures(const struct peers *peers)
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++) {
         const struct link *link = &peers->link[i];
         all += link->state == LINK_UP;
-        measures.tls_connections += link->state == LINK_UP && link->channel.tls != NULL;
+        measures.tls_connections += link->state == LINK_UP && link->channel.tls != nullptr;
     }
     for (uint32_t i = 0; i < PEERS_INLETS_MAX; i++) {
         const struct inlet *inlet = &peers->inlet[i];
         all += inlet->state == INLET_PRESENT;
-        measures.tls_connections += inlet->state == INLET_PRESENT && inlet->channel.tls != NULL;
+        measures.tls_connections += inlet->state == INLET_PRESENT && inlet->channel.tls != nullptr;
     }
     measures.plain_connections = all - measures.tls_connections;
     return measures;
@@ -403,7 +403,7 @@ struct peers_measures peers_measures(const struct peers *peers)
 
 void peers_free(struct peers *peers)
 {
-    if (peers == NULL)
+    if (peers == nullptr)
         return;
     for (uint32_t i = 0; i < PEERS_INLETS_MAX; i++)
         free(peers->inlet[i].memory);

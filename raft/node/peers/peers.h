@@ -67,7 +67,7 @@
 enum peers_tls { PEERS_TLS_OFF, PEERS_TLS_ACCEPT, PEERS_TLS_REQUIRE };
 struct peers_security {
     enum peers_tls tls;
-    struct tls_keys *keys; /* NULL with OFF */
+    struct tls_keys *keys; /* nullptr with OFF */
 };
 
 struct peers;
@@ -87,7 +87,7 @@ struct peers_hooks {
     void (*unusable)(void *context, int error);
     /* What this node's directory knows of itself. */
     struct record_identity (*identity)(void *context);
-    /* The newest list of members that is committed; NULL: none is known. */
+    /* The newest list of members that is committed; nullptr: none is known. */
     const struct members *(*members)(void *context);
     /* A caller, by its greeting: the newest format of entries that it reads. */
     void (*reads)(void *context, raft_node_id peer, uint32_t format);
@@ -106,17 +106,18 @@ struct peers_options {
     uint64_t node;
     const char *cluster;
     const char *listen;                    /* as a member's address */
-    const struct peers_security *security; /* NULL: no TLS; new keys in it: peers_renew */
+    const struct peers_security *security; /* nullptr: no TLS; new keys in it: peers_renew */
     uint32_t members;
     struct peers_member member[RAFT_PEERS_MAX]; /* this node may be among them */
-    const struct members *moved; /* these addresses override those of peers_update; may be NULL */
+    const struct members
+        *moved;       /* these addresses override those of peers_update; may be nullptr */
     uint32_t dead_ms; /* a connection whose other side takes nothing for so long is dead */
     uint64_t random;  /* for pauses */
     const struct peers_hooks *hooks;
     void *context;
 };
 
-/* NULL: no memory. The options' texts are borrowed for good. */
+/* nullptr: no memory. The options' texts are borrowed for good. */
 struct peers *peers_new(const struct peers_options *options);
 
 /*
@@ -156,7 +157,7 @@ struct peers_measures {
 };
 struct peers_measures peers_measures(const struct peers *peers);
 
-/* Closes all; peers_free after the loop has ended. NULL is fine. */
+/* Closes all; peers_free after the loop has ended. nullptr is fine. */
 void peers_close(struct peers *peers);
 void peers_free(struct peers *peers);
 

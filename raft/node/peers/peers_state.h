@@ -146,7 +146,7 @@ void inlets_renew(struct peers *peers);
 void inlets_close(struct peers *peers);
 
 /* --- peers_links.c */
-/* NULL: it is no other member. */
+/* nullptr: it is no other member. */
 struct link *peers_link(struct peers *peers, raft_node_id id);
 /* That of the cluster's entries: a node that does not read them has nothing to say here. */
 uint32_t peers_format(const struct peers *peers);

@@ -51,7 +51,7 @@ static bool certificate_names(const X509 *certificate, const char *cluster, uint
 {
     char wanted[128];
     bool found = false;
-    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
     int len = node != 0 ? snprintf(wanted, sizeof(wanted), "rollcall:%s/%" PRIu64, cluster, node)
                         : snprintf(wanted, sizeof(wanted), "rollcall:%s/", cluster);
     for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
@@ -68,7 +68,7 @@ static bool certificate_names(const X509 *certificate, const char *cluster, uint
 static void print_names(const X509 *certificate, char ret_text[TLS_TEXT_BYTES])
 {
     size_t len = 0;
-    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
     for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
         struct bytes uri = uri_at(names, i);
         if (!bytes_begin(uri, "rollcall:") || len + uri.len + 2 > TLS_TEXT_BYTES)
@@ -105,7 +105,7 @@ static const char *take_reason(void)
     ERR_clear_error();
     if (ERR_SYSTEM_ERROR(error))
         return strerror(ERR_GET_REASON(error));
-    return reason != NULL ? reason : "OpenSSL does not say why";
+    return reason != nullptr ? reason : "OpenSSL does not say why";
 }
 
 static int refuse_file(char ret_why[TLS_TEXT_BYTES], const char *option, const char *path,
@@ -145,7 +145,7 @@ static int judge_chain(const SSL_CTX *context, X509 *certificate, STACK_OF(X509)
 {
     X509_STORE_CTX *judge = X509_STORE_CTX_new();
     int result = X509_V_ERR_OUT_OF_MEM;
-    if (judge != NULL &&
+    if (judge != nullptr &&
         X509_STORE_CTX_init(judge, SSL_CTX_get_cert_store(context), certificate, chain) == 1) {
         X509_STORE_CTX_set_flags(judge, X509_V_FLAG_NO_CHECK_TIME);
         (void)X509_verify_cert(judge);
@@ -159,7 +159,7 @@ static int judge_chain(const SSL_CTX *context, X509 *certificate, STACK_OF(X509)
 static int judge_certificate(SSL_CTX *context, const struct tls_files *files,
                              char ret_why[TLS_TEXT_BYTES])
 {
-    STACK_OF(X509) *chain = NULL;
+    STACK_OF(X509) *chain = nullptr;
     X509 *certificate = SSL_CTX_get0_certificate(context);
     if (X509_check_purpose(certificate, X509_PURPOSE_SSL_CLIENT, 0) != 1 ||
         X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) != 1)
@@ -202,15 +202,15 @@ static int load_files(SSL_CTX *context, const struct tls_files *files, const cha
 static struct tls_keys *keys_new(int version)
 {
     struct tls_keys *keys = calloc(1, sizeof(*keys));
-    SSL_CTX *context = keys != NULL ? SSL_CTX_new(TLS_method()) : NULL;
-    if (context == NULL || SSL_CTX_set_min_proto_version(context, version) != 1) {
+    SSL_CTX *context = keys != nullptr ? SSL_CTX_new(TLS_method()) : nullptr;
+    if (context == nullptr || SSL_CTX_set_min_proto_version(context, version) != 1) {
         SSL_CTX_free(context);
         free(keys);
-        return NULL;
+        return nullptr;
     }
     keys->context = context;
     SSL_CTX_set_default_passwd_cb(context, no_password);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
     SSL_CTX_set_verify_depth(context, CHAIN_DEPTH_MAX);
     SSL_CTX_set_max_cert_list(context, CHAIN_BYTES_MAX);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -223,7 +223,7 @@ int tls_trust_load(const char *authorities, struct tls_keys **ret_trust,
                    char ret_why[TLS_TEXT_BYTES])
 {
     struct tls_keys *trust = keys_new(TLS1_2_VERSION);
-    if (trust == NULL)
+    if (trust == nullptr)
         return -ENOMEM;
     if (SSL_CTX_load_verify_file(trust->context, authorities) != 1) {
         tls_keys_free(trust);
@@ -238,7 +238,7 @@ int tls_keys_load(const struct tls_files *files, const char *cluster, uint64_t n
                   struct tls_keys **ret_keys, char ret_why[TLS_TEXT_BYTES])
 {
     struct tls_keys *keys = keys_new(TLS1_3_VERSION);
-    if (keys == NULL)
+    if (keys == nullptr)
         return -ENOMEM;
     int result = load_files(keys->context, files, cluster, node, ret_why);
     ERR_clear_error();
@@ -252,7 +252,7 @@ int tls_keys_load(const struct tls_files *files, const char *cluster, uint64_t n
 
 void tls_keys_free(struct tls_keys *keys)
 {
-    if (keys != NULL)
+    if (keys != nullptr)
         SSL_CTX_free(keys->context);
     free(keys);
 }
@@ -272,18 +272,18 @@ uint64_t tls_keys_end_s(const struct tls_keys *keys)
 struct tls *tls_new(const struct tls_keys *keys, enum tls_side side)
 {
     struct tls *tls = calloc(1, sizeof(*tls));
-    if (tls == NULL)
-        return NULL;
+    if (tls == nullptr)
+        return nullptr;
     tls->side = side;
     tls->session = SSL_new(keys->context);
     tls->in = BIO_new(BIO_s_mem());
     tls->out = BIO_new(BIO_s_mem());
-    if (tls->session == NULL || tls->in == NULL || tls->out == NULL) {
+    if (tls->session == nullptr || tls->in == nullptr || tls->out == nullptr) {
         BIO_free(tls->in);
         BIO_free(tls->out);
         SSL_free(tls->session);
         free(tls);
-        return NULL;
+        return nullptr;
     }
     SSL_set_bio(tls->session, tls->in, tls->out);
     if (side == TLS_CALLER)
@@ -295,7 +295,7 @@ struct tls *tls_new(const struct tls_keys *keys, enum tls_side side)
 
 void tls_free(struct tls *tls)
 {
-    if (tls != NULL)
+    if (tls != nullptr)
         SSL_free(tls->session);
     free(tls);
 }
@@ -383,20 +383,21 @@ bool tls_is_ready(const struct tls *tls)
 bool tls_names(const struct tls *tls, const char *cluster, uint64_t node)
 {
     const X509 *certificate = SSL_get0_peer_certificate(tls->session);
-    return certificate != NULL && certificate_names(certificate, cluster, node);
+    return certificate != nullptr && certificate_names(certificate, cluster, node);
 }
 
 bool tls_is_trusted(const struct tls *tls, const struct tls_keys *keys)
 {
     X509 *certificate = SSL_get0_peer_certificate(tls->session);
-    return certificate != NULL && judge_chain(keys->context, certificate,
-                                              SSL_get_peer_cert_chain(tls->session)) == X509_V_OK;
+    return certificate != nullptr &&
+           judge_chain(keys->context, certificate, SSL_get_peer_cert_chain(tls->session)) ==
+               X509_V_OK;
 }
 
 void tls_print_names(const struct tls *tls, char ret_text[TLS_TEXT_BYTES])
 {
     const X509 *certificate = SSL_get0_peer_certificate(tls->session);
-    if (certificate != NULL)
+    if (certificate != nullptr)
         print_names(certificate, ret_text);
     else
         snprintf(ret_text, TLS_TEXT_BYTES, "nobody");

@@ -38,7 +38,7 @@ struct tls_keys;
 /* For servers that are no nodes: without a certificate of this side. -EBADMSG, -ENOMEM. */
 [[nodiscard]] int tls_trust_load(const char *authorities, struct tls_keys **ret_trust,
                                  char ret_why[TLS_TEXT_BYTES]);
-/* Sessions that began with them go on. NULL is fine. */
+/* Sessions that began with them go on. nullptr is fine. */
 void tls_keys_free(struct tls_keys *keys);
 /* When this node's certificate begins and ends, in seconds since 1970. */
 uint64_t tls_keys_begin_s(const struct tls_keys *keys);
@@ -48,9 +48,9 @@ struct tls; /* a session */
 
 enum tls_side { TLS_CALLER, TLS_CALLEE };
 
-/* Begins a handshake: the first tls_read of a caller has something to send. NULL: no memory. */
+/* Begins a handshake: the first tls_read of a caller has something to send. nullptr: no memory. */
 struct tls *tls_new(const struct tls_keys *keys, enum tls_side side);
-void tls_free(struct tls *tls); /* NULL is fine */
+void tls_free(struct tls *tls); /* nullptr is fine */
 
 /* Before its first tls_read: the callee's certificate is to be that of this name or address.
  * -ENOMEM.

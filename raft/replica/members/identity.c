@@ -79,7 +79,7 @@ static bool take_members(struct driver *driver, const struct record_identity *id
     options->members = identity->members;
     for (uint32_t i = 0; i < identity->members; i++) {
         options->member[i].n = identity->member[i];
-        options->address[i] = NULL;
+        options->address[i] = nullptr;
         for (uint32_t j = 0; j < given.members; j++) {
             if (given.member[j].n == identity->member[i])
                 options->address[i] = given.address[j];
@@ -92,7 +92,7 @@ int identity_open(struct driver *driver, struct wal_recovered *recovered, bool *
 {
     struct record_identity identity = wal_identity(driver->wal);
     *ret_ignored = identity.members > 0 && take_members(driver, &identity);
-    if (identity_is_alone(&driver->options) || driver->options.network != NULL)
+    if (identity_is_alone(&driver->options) || driver->options.network != nullptr)
         return 0;
     snprintf(recovered->text, sizeof(recovered->text),
              "this directory belongs to a cluster of %" PRIu32
@@ -135,7 +135,7 @@ void identity_follow(const struct driver *driver)
     identity.members = 0;
     memset(identity.member, 0, sizeof(identity.member));
     add_voters(&identity, membership_newest(membership));
-    add_voters(&identity, membership_committed(membership, driver, NULL));
+    add_voters(&identity, membership_committed(membership, driver, nullptr));
     if (identity.members == before.members &&
         memcmp(identity.member, before.member, sizeof(before.member)) == 0)
         return;
@@ -151,7 +151,7 @@ void identity_join(struct driver *driver, const struct members *members)
     options->members = identity.members;
     for (uint32_t i = 0; i < identity.members; i++) {
         options->member[i].n = identity.member[i];
-        options->address[i] = NULL;
+        options->address[i] = nullptr;
     }
     identity_learn(driver, members->cluster, "of the cluster that this node joins");
 }
@@ -174,7 +174,7 @@ void identity_found(const struct driver *driver)
 {
     struct network *network = driver->options.network;
     bool restored = raft_status(driver->raft).last.n > 0; /* a restore asks for a new cluster */
-    if (!restored && network->may_found != NULL && !network->may_found(network))
+    if (!restored && network->may_found != nullptr && !network->may_found(network))
         return;
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++) {
         const struct peer *peer = &driver->membership->peer[i];

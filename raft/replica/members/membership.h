@@ -55,7 +55,8 @@ struct membership {
 
 /* Before the log is read: the members are those of the options. */
 void membership_open(struct membership *membership, const struct driver *driver);
-/* In effect at `index`, where the log begins, or anew. NULL, or of no cluster: as the options say.
+/* In effect at `index`, where the log begins, or anew. nullptr, or of no cluster: as the options
+ * say.
  */
 void membership_begin(struct membership *membership, const struct driver *driver, raft_index index,
                       const struct members *members);
@@ -74,10 +75,10 @@ void membership_truncate(struct membership *membership, const struct driver *dri
 /* As of an entry that is not older than what is applied; as the last entry of the log says. */
 const struct members *membership_at(const struct membership *membership, raft_index index);
 const struct members *membership_newest(const struct membership *membership);
-/* The newest that is committed here, and its entry (NULL: not asked for). */
+/* The newest that is committed here, and its entry (nullptr: not asked for). */
 const struct members *membership_committed(const struct membership *membership,
                                            const struct driver *driver, uint64_t *ret_index);
-/* The newest list that is known, the log's or what others said, and its entry (NULL: not asked
+/* The newest list that is known, the log's or what others said, and its entry (nullptr: not asked
  * for): where whom to find. */
 const struct members *membership_known(const struct membership *membership, raft_index *ret_index);
 /* What the entry says with which the core founds a cluster, or goes on from one configuration. */

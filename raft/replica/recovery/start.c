@@ -34,7 +34,7 @@ static void wal_was_scrubbed(void *context, const struct wal_scrubbed *scrubbed)
 static int allocate(struct replica *replica)
 {
     replica->raft = calloc(1, raft_size());
-    if (replica->raft == NULL)
+    if (replica->raft == nullptr)
         return -ENOMEM;
     int result = writes_init(&replica->writes, replica->driver.options.random);
     if (result == 0)
@@ -49,7 +49,7 @@ int replica_open(const struct replica_options *options, struct replica **ret_rep
 {
     memset(ret_recovered, 0, sizeof(*ret_recovered));
     struct replica *replica = calloc(1, sizeof(*replica));
-    if (replica == NULL)
+    if (replica == nullptr)
         return -ENOMEM;
     replica->driver = (struct driver){
         .options = *options,
@@ -94,7 +94,7 @@ int replica_open(const struct replica_options *options, struct replica **ret_rep
 
 void replica_close(struct replica *replica)
 {
-    if (replica == NULL)
+    if (replica == nullptr)
         return;
     wal_close(replica->driver.wal);
     snapshot_send_drop_all(&replica->sends);
@@ -124,7 +124,7 @@ bool replica_members_ignored(const struct replica *replica)
 
 void replica_identify(struct replica *replica, struct raft_cluster_id cluster)
 {
-    assert(replica->driver.fsm == NULL && !cluster_id_known(replica_identity(replica).cluster));
+    assert(replica->driver.fsm == nullptr && !cluster_id_known(replica_identity(replica).cluster));
     identity_learn(&replica->driver, cluster, "of the snapshot that this node's Redis holds");
 }
 
@@ -166,7 +166,7 @@ static int restore_entry(void *context, raft_index index, raft_term term, enum r
 {
     struct replica *replica = context;
     if (kind != RAFT_CONFIGURATION)
-        return raft_restore_entry(replica->raft, term, (uint32_t)payload.len, NULL);
+        return raft_restore_entry(replica->raft, term, (uint32_t)payload.len, nullptr);
     struct members members;
     int result = decode_members(replica, index, payload, &members);
     if (result != 0)
@@ -306,7 +306,7 @@ static bool is_new_member(const struct replica *replica)
     const struct driver *driver = &replica->driver;
     const struct member *self =
         members_find(&replica->membership.told, (raft_node_id){driver->options.node});
-    return replica->recovered.hard.term.n == 0 && self != NULL &&
+    return replica->recovered.hard.term.n == 0 && self != nullptr &&
            (self->roles & (MEMBER_VOTER | MEMBER_OUTGOING)) == 0 && self->disk != 0 &&
            self->disk == wal_identity(driver->wal).disk;
 }
@@ -378,7 +378,8 @@ static int restore_core(struct replica *replica, const struct replica_state *sta
      * remembers (identity.h); the rest comes with the state of another node: install. */
     bool older = fsm_status(state->fsm).index < saved.log_start.n;
     raft_index since = {older ? 0 : saved.log_start.n};
-    membership_begin(&replica->membership, &replica->driver, since, older ? NULL : &state->members);
+    membership_begin(&replica->membership, &replica->driver, since,
+                     older ? nullptr : &state->members);
     saved.configuration = members_configuration(membership_newest(&replica->membership));
     saved.outdated = older && wal_identity(replica->driver.wal).members == 0;
     saved.implied = !older && !cluster_id_known(membership_newest(&replica->membership)->cluster);

@@ -118,7 +118,7 @@ static bool is_pending(const struct renewal_schedule *files, uint64_t erased)
 
 struct replica_erasure renewal_status(const struct renewal *renewal, const struct driver *driver)
 {
-    uint64_t erased = driver->fsm != NULL ? fsm_status(driver->fsm).erased : 0;
+    uint64_t erased = driver->fsm != nullptr ? fsm_status(driver->fsm).erased : 0;
     uint64_t log_ms = overdue_ms(&renewal->log, driver);
     uint64_t store_ms = overdue_ms(&renewal->store, driver);
     return (struct replica_erasure){

@@ -25,7 +25,7 @@ static void *open_http(const char *address, int *ret_socket)
     struct sockaddr_in to = {.sin_family = AF_INET};
     char host[16];
     const char *colon = strchr(address, ':');
-    if (http == NULL || colon == NULL)
+    if (http == nullptr || colon == nullptr)
         die(address);
     snprintf(host, sizeof(host), "%.*s", (int)(colon - address), address);
     to.sin_port = htons((uint16_t)number_option("port", colon + 1, 1, UINT16_MAX));
@@ -44,13 +44,13 @@ static void send_http(void *connection, unsigned step, char *request)
     char text[PROTOCOL_TEXT_BYTES + 512], bearer[256] = "", content[96] = "", *body = request;
     const char *line = strsep(&body, "\n");
     (void)step;
-    if (http->bearer != NULL && http->bearer[0] != '\0')
+    if (http->bearer != nullptr && http->bearer[0] != '\0')
         snprintf(bearer, sizeof(bearer), "Authorization: Bearer %.200s\r\n", http->bearer);
-    if (body != NULL)
+    if (body != nullptr)
         snprintf(content, sizeof(content),
                  "Content-Type: application/json\r\nContent-Length: %zu\r\n", strlen(body));
     int len = snprintf(text, sizeof(text), "%s HTTP/1.1\r\nHost: localhost\r\n%s%s\r\n%s", line,
-                       bearer, content, body != NULL ? body : "");
+                       bearer, content, body != nullptr ? body : "");
     http->len = 0;
     if (write(http->socket, text, (size_t)len) != len)
         die("write");
@@ -66,13 +66,13 @@ static const char *receive_http(void *connection)
     http->len += (size_t)got;
     head[http->len] = '\0';
     char *end = strstr(head, "\r\n\r\n"), *length = strstr(head, "\nContent-Length: ");
-    if (end == NULL)
-        return NULL;
+    if (end == nullptr)
+        return nullptr;
     size_t body_len = http->len - (size_t)(end + 4 - head);
-    if (length != NULL ? body_len < strtoul(strchr(length, ' '), NULL, 10)
-                       : strncmp(head + 9, "204", 3) != 0 &&
-                             strcmp(head + http->len - 7, "\r\n0\r\n\r\n") != 0)
-        return NULL;
+    if (length != nullptr ? body_len < strtoul(strchr(length, ' '), nullptr, 10)
+                          : strncmp(head + 9, "204", 3) != 0 &&
+                                strcmp(head + http->len - 7, "\r\n0\r\n\r\n") != 0)
+        return nullptr;
     end[0] = 'o'; /* The word takes the place of the line break before the body. */
     end[1] = 'k';
     return head[9] == '2' ? end : head;

@@ -76,7 +76,8 @@ static bool repeat_step(struct client *client, const char *answer)
         return false;
     const char *statuses = getenv("REPEAT");
     uint64_t first_ns = client->sent_ns;
-    if (statuses == NULL || strstr(statuses, status) == NULL || now_ns() - first_ns > REPEAT_MAX_NS)
+    if (statuses == nullptr || strstr(statuses, status) == nullptr ||
+        now_ns() - first_ns > REPEAT_MAX_NS)
         return false;
     repeated++;
     usleep(REPEAT_PAUSE_US);
@@ -88,9 +89,9 @@ static bool repeat_step(struct client *client, const char *answer)
 static bool take_answer(struct client *client, const char *answer)
 {
     const char *id = strstr(answer, "\"id\":\"");
-    if (id != NULL)
+    if (id != nullptr)
         snprintf(client->id, sizeof(client->id), "%.*s", (int)strcspn(id + 6, "\""), id + 6);
-    return strncmp(answer, "ok", 2) == 0 && strstr(answer, texts[2 * client->step + 1]) != NULL;
+    return strncmp(answer, "ok", 2) == 0 && strstr(answer, texts[2 * client->step + 1]) != nullptr;
 }
 
 /* Returns the processor time that the machine has spent outside this process. */
@@ -99,7 +100,7 @@ static double others_us(void)
     char line[256], *at = line + strlen("cpu");
     double ticks = 0;
     FILE *stat = fopen("/proc/stat", "re");
-    if (stat == NULL || fgets(line, sizeof(line), stat) == NULL)
+    if (stat == nullptr || fgets(line, sizeof(line), stat) == nullptr)
         die("/proc/stat");
     fclose(stat);
     for (int column = 0; column < 7; column++) /* Columns 3 and 4 are idle and iowait. */
@@ -125,7 +126,7 @@ int main(int argc, char **argv)
     const struct protocol *protocols[] = {&protocol_http, &protocol_postgres, &protocol_ldap};
     for (size_t i = 0; argc > 10 && argc % 2 == 1 && i < ARRAY_LEN(protocols); i++)
         protocol = strcmp(argv[1], protocols[i]->name) == 0 ? protocols[i] : protocol;
-    if (protocol == NULL)
+    if (protocol == nullptr)
         die("the head of tests/bench/peers/load.c has the usage");
     size_t connections = number_option("CONNECTIONS", argv[3], 1, CONNECTIONS_MAX), open = 0;
     uint64_t first = number_option("FIRST", argv[5], 0, UINT32_MAX), next = first, errors = 0;
@@ -153,7 +154,7 @@ int main(int argc, char **argv)
         for (int i = 0; i < ready; i++) {
             struct client *client = events[i].data.ptr;
             const char *answer = protocol->receive(client->connection);
-            if (answer == NULL || repeat_step(client, answer))
+            if (answer == nullptr || repeat_step(client, answer))
                 continue;
             samples_add(&samples, now_ns() - client->sent_ns);
             if (!take_answer(client, answer) && errors++ == 0)

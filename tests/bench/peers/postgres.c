@@ -19,8 +19,8 @@ struct postgres {
 static void *open_postgres(const char *address, int *ret_socket)
 {
     struct postgres *pg = calloc(1, sizeof(*pg));
-    if (pg == NULL || PQstatus(pg->link = PQconnectdb(address)) != CONNECTION_OK)
-        die(pg != NULL ? PQerrorMessage(pg->link) : "memory");
+    if (pg == nullptr || PQstatus(pg->link = PQconnectdb(address)) != CONNECTION_OK)
+        die(pg != nullptr ? PQerrorMessage(pg->link) : "memory");
     *ret_socket = PQsocket(pg->link);
     return pg;
 }
@@ -30,13 +30,13 @@ static void send_postgres(void *connection, unsigned step, char *request)
     struct postgres *pg = connection;
     const char name[] = {(char)('a' + step), '\0'}, *statement = strsep(&request, "\n"), *values[4];
     int count = 0;
-    while (request != NULL && count < 4)
+    while (request != nullptr && count < 4)
         values[count++] = strsep(&request, "\n");
     if (step == pg->prepared) {
-        PQclear(PQprepare(pg->link, name, statement, 0, NULL));
+        PQclear(PQprepare(pg->link, name, statement, 0, nullptr));
         pg->prepared++;
     }
-    if (PQsendQueryPrepared(pg->link, name, count, values, NULL, NULL, 0) != 1)
+    if (PQsendQueryPrepared(pg->link, name, count, values, nullptr, nullptr, 0) != 1)
         die(PQerrorMessage(pg->link));
 }
 
@@ -47,14 +47,14 @@ static const char *receive_postgres(void *connection)
         die(PQerrorMessage(pg->link));
     while (!PQisBusy(pg->link)) {
         PGresult *result = PQgetResult(pg->link);
-        if (result == NULL)
+        if (result == nullptr)
             return pg->answer;
         const char *error = PQresultErrorMessage(result);
         snprintf(pg->answer, sizeof(pg->answer), "%s: %s %s", error[0] != '\0' ? error : "ok",
                  PQcmdStatus(result), PQntuples(result) > 0 ? PQgetvalue(result, 0, 0) : "");
         PQclear(result);
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct protocol protocol_postgres = {"postgres", open_postgres, send_postgres,

@@ -11,7 +11,7 @@ struct protocol {
     /* Sends a request, which is a text of several lines. It may change the text. All requests with
      * one `step` have the same first line, apart from their placeholders. */
     void (*send)(void *connection, unsigned step, char *request);
-    /* Reads what has arrived. Returns NULL until the answer is complete, and then a text that
+    /* Reads what has arrived. Returns nullptr until the answer is complete, and then a text that
      * begins with "ok" if the request succeeded. */
     const char *(*receive)(void *connection);
 };

@@ -52,11 +52,11 @@ Test(access, each_token_opens_what_its_role_says_at_either_door, .timeout = 60)
             const char *method, *path, *header;
             long status;
         } rows[] = {
-            {"GET", "/livez", NULL, 200},
-            {"GET", "/readyz", NULL, 200},
-            {"GET", "/users", NULL, 401},
-            {"GET", "/nowhere", NULL, 401},
-            {"BREW", "/users", NULL, 401},
+            {"GET", "/livez", nullptr, 200},
+            {"GET", "/readyz", nullptr, 200},
+            {"GET", "/users", nullptr, 401},
+            {"GET", "/nowhere", nullptr, 401},
+            {"BREW", "/users", nullptr, 401},
             {"GET", "/users", "Authorization: Bearer rc_0", 401},
             {"GET", "/users", "Authorization: Basic cm9vdDpyb290", 401},
             {"GET", "/users", reader, 200},
@@ -120,15 +120,15 @@ Test(access, sighup_changes_the_tokens_and_a_bad_file_changes_nothing, .timeout 
     stack_up(&stack);
     operator_draws(&stack, "write", "walter", writer);
     cr_expect_eq(status_of(stack.port, "GET", "/users", writer), 401); /* nobody has read it yet */
-    operator_does(&stack, 0, NULL, hang_up);
+    operator_does(&stack, 0, nullptr, hang_up);
     cr_expect(wait_for(all_answer, &(struct wanted){stack.port, writer, 200}, 10));
 
-    operator_does(&stack, 0, NULL, "echo nonsense >>$D/tokens");
+    operator_does(&stack, 0, nullptr, "echo nonsense >>$D/tokens");
     operator_does(&stack, 1, "tokens line=4 text=\"64 lower case", LOCAL "reload --dir $D");
     cr_expect(all_answer(&(struct wanted){stack.port, reader, 200}));
     operator_does(&stack, 0, "rollcall_tokens_refused 1", metrics);
 
-    operator_does(&stack, 0, NULL, "sed -i '1d; 4d' $D/tokens");
+    operator_does(&stack, 0, nullptr, "sed -i '1d; 4d' $D/tokens");
     operator_does(&stack, 0, "count=2", LOCAL "reload --dir $D");
     operator_does(&stack, 0, "rollcall_tokens_refused 0", metrics);
     cr_expect(wait_for(all_answer, &(struct wanted){stack.port, reader, 401}, 10));
@@ -144,11 +144,11 @@ Test(access, first_tokens_wait_for_an_up_which_says_so_and_takes_them, .timeout 
     operator_does(&stack, 1, "`up` starts them again",
                   "echo nonsense >$D/tokens; " LOCAL "reload --dir $D");
     operator_does(&stack, 3, "tokens, line 1: 64 lower case", LOCAL "up --dir $D");
-    cr_expect_eq(status_of(stack.port, "GET", "/users", NULL), 200);
-    operator_does(&stack, 0, NULL, "rm $D/tokens");
+    cr_expect_eq(status_of(stack.port, "GET", "/users", nullptr), 200);
+    operator_does(&stack, 0, nullptr, "rm $D/tokens");
     operator_draws(&stack, "read", "rita", reader);
     stack_up(&stack);
-    cr_expect(all_answer(&(struct wanted){stack.port, NULL, 401}));
+    cr_expect(all_answer(&(struct wanted){stack.port, nullptr, 401}));
     cr_expect(all_answer(&(struct wanted){stack.port, reader, 200}));
     stack_stop(&stack);
 }
@@ -172,15 +172,15 @@ Test(access, elsewhere_than_on_loopback_deploy_wants_to_know_who_may_ask, .timeo
                   "mkdir -p $N; echo nobody >$N/tokens;" NODE
                   "up --id 1 --dir $N --http 0.0.0.0:$((P+1))");
     operator_draws(&stack, "read", "rita", header);
-    operator_does(&stack, 0, NULL, "mv $D/tokens $N/tokens");
-    operator_does(&stack, 0, NULL, NODE "up --id 1 --dir $N --http 0.0.0.0:$((P+1))");
-    cr_expect_eq(status_of(stack.port + 1, "GET", "/users", NULL), 401);
+    operator_does(&stack, 0, nullptr, "mv $D/tokens $N/tokens");
+    operator_does(&stack, 0, nullptr, NODE "up --id 1 --dir $N --http 0.0.0.0:$((P+1))");
+    cr_expect_eq(status_of(stack.port + 1, "GET", "/users", nullptr), 401);
     cr_expect_eq(status_of(stack.port + 1, "GET", "/users", header), 200);
-    operator_does(&stack, 0, NULL, NODE "down --dir $N; rm $N/tokens");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr, NODE "down --dir $N; rm $N/tokens");
+    operator_does(&stack, 0, nullptr,
                   "ROLLCALL_OPEN_ACCESS=yes " NODE "up --id 1 --dir $N --http 0.0.0.0:$((P+1))");
-    cr_expect_eq(status_of(stack.port + 1, "GET", "/users", NULL), 200);
-    operator_does(&stack, 0, NULL, NODE "down --dir $N");
+    cr_expect_eq(status_of(stack.port + 1, "GET", "/users", nullptr), 200);
+    operator_does(&stack, 0, nullptr, NODE "down --dir $N");
     stack_up(&stack);
     stack_stop(&stack);
 }
@@ -219,7 +219,7 @@ Test(access, a_worker_without_tokens_refuses_what_was_asked_elsewhere_and_says_w
         char command[1024];
 
         operator_does(
-            &stack, 0, NULL,
+            &stack, 0, nullptr,
             "for c in $D/listen.conf $N/listen.conf; do sed -i 's|listen 127.0.0.1:|listen "
             "0.0.0.0:|' $c; done; "
             "for p in $D/nginx.pid $N/nginx.pid; do kill -QUIT $(cat $p); while [ -e $p "
@@ -233,7 +233,7 @@ Test(access, a_worker_without_tokens_refuses_what_was_asked_elsewhere_and_says_w
                 output, port);
             operator_does(&stack, 0, "--tokens FILE", command);
             operator_does(&stack, 0, "403 Forbidden", command);
-            cr_expect_eq(status_of(port, "GET", "/users", NULL), 200);
+            cr_expect_eq(status_of(port, "GET", "/users", nullptr), 200);
         }
     }
     stack_stop(&stack);

@@ -42,7 +42,7 @@ static void expect(const struct sender *sender, const char *method, const char *
                    const char *body, long status, const char *text)
 {
     cr_assert(ask(sender, method, path, body) == status &&
-                  (strstr(last.body, text) != NULL || strstr(last.head, text) != NULL),
+                  (strstr(last.body, text) != nullptr || strstr(last.head, text) != nullptr),
               "%s %s: not %ld with %s, but %s%s", method, path, status, text, last.head, last.body);
 }
 
@@ -93,7 +93,7 @@ static bool log_names_token_and_directory(void *stack)
     return stack_shell(stack,
                        "grep -q '\"directory\":\"acme\",\"status\":201,.*\"token\":\"okta\"' "
                        "$D/log/access.log",
-                       NULL, 0) == 0;
+                       nullptr, 0) == 0;
 }
 
 Test(directories, are_isolated_and_a_revocation_holds_at_every_node, .timeout = 120)
@@ -114,7 +114,7 @@ Test(directories, are_isolated_and_a_revocation_holds_at_every_node, .timeout = 
     expect(&admin, "POST", "/users", ANN, 201, "Location: /users/1\r");
     expect(&admin, "POST", GLOBEX "/users", ANN, 201, "Location: " GLOBEX "/users/1\r");
     expect(&old, "POST", ACME "/users", ANN, 201, "Location: " ACME "/users/1\r");
-    admin.header = NULL;
+    admin.header = nullptr;
     expect(&new, "POST", ACME "/users", "{\"name\":\"Bob\"}", 201, "\"id\":2");
     expect_get(&new, ACME "/users?limit=1", 200, "Link: <" ACME "/users?limit=1&after=1>");
     expect_get(&new, ACME "/changes", 200, "Bob");
@@ -152,7 +152,7 @@ Test(directories, are_isolated_and_a_revocation_holds_at_every_node, .timeout = 
     expect(&admin, "POST", ACME "/users", ANN, 201, "\"id\":3");
     expect_get(&admin, "/tokens", 200, "[{\"id\":3,");
     cr_expect(wait_for(log_names_token_and_directory, &stack, 10));
-    operator_does(&stack, 1, NULL, "grep -rlsD skip 'rcd_[0-9a-f]' $D");
+    operator_does(&stack, 1, nullptr, "grep -rlsD skip 'rcd_[0-9a-f]' $D");
     stack_stop(&stack);
 }
 
@@ -177,16 +177,16 @@ Test(directories, tokens_expire_and_a_repeated_request_creates_one, .timeout = 6
         expect(&second, "DELETE", i == 0 ? "/tokens/1" : "/tokens/2", "", 204, "");
         cr_expect(is_unauthorized(&first) && is_unauthorized(&second));
     }
-    local.header = NULL;
+    local.header = nullptr;
 
     char members[96];
-    time_t expires = time(NULL) + 4;
+    time_t expires = time(nullptr) + 4;
     struct tm tm;
     strftime(members, sizeof members, "\"role\":\"read\",\"expires\":\"%FT%T.5+02:00\"",
              gmtime_r(&(time_t){expires + 7200}, &tm));
     struct sender brief = new_token(&local, members);
     cr_expect(wait_for(is_unauthorized, &brief, 20));
-    cr_expect_geq(time(NULL), expires);
+    cr_expect_geq(time(nullptr), expires);
     stack_stop(&stack);
 }
 
@@ -244,10 +244,10 @@ Test(directories, are_listed_whole_and_in_pages, .timeout = 120)
 Test(directories, allow_an_address_more_requests_than_the_root_does, .timeout = 120)
 {
     struct stack stack = stack_start_nodes(2);
-    operator_does(&stack, 0, NULL, "sed -i 's|127.0.0.0/8|127.0.0.1|' $D/guard.conf");
+    operator_does(&stack, 0, nullptr, "sed -i 's|127.0.0.0/8|127.0.0.1|' $D/guard.conf");
     operator_reloads_nginx(&stack, "$D");
     const char *statuses = operator_does(
-        &stack, 0, NULL,
+        &stack, 0, nullptr,
         "for at in /directories/default ''; do for path in 'changes?since=now&wait=2&_=[1-100]' "
         "'users/x?_=[1-2000]'; do curl -s --no-progress-meter -Z --parallel-max 100 "
         "--parallel-immediate "

@@ -27,7 +27,7 @@
 Test(directory_feed, is_isolated_and_ends_with_its_token_or_directory, .timeout = 180)
 {
     struct stack stack = stack_start_nodes(3);
-    operator_does(&stack, 0, NULL, SHELL DIRECTORIES);
+    operator_does(&stack, 0, nullptr, SHELL DIRECTORIES);
     operator_does(&stack, 0, "<Ann Bob Dan>",
                   SHELL "token acme >$D/t; stream a 2 $A/changes $(cat $D/t); "
                         "stream b 2 $B/changes ''; stream d 2 /changes $(token default); "
@@ -69,7 +69,7 @@ Test(directory_feed, is_isolated_and_ends_with_its_token_or_directory, .timeout 
 Test(directory_feed, in_the_scim_view_carries_everything, .timeout = 180)
 {
     struct stack stack = stack_start();
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   SHELL DIRECTORIES " && post /tokens '{\"name\":\"w\",\"role\":\"write\"}' | "
                                     "jq -r .token >$D/w");
     /* The names of Bob's extensions are also in `schemas`, so his event fills two records. */
@@ -117,7 +117,7 @@ Test(directory_feed, in_the_scim_view_carries_everything, .timeout = 180)
 Test(directory_feed, has_64_streams_at_a_node, .timeout = 180)
 {
     struct stack stack = stack_start();
-    operator_does(&stack, 0, NULL, SHELL DIRECTORIES);
+    operator_does(&stack, 0, nullptr, SHELL DIRECTORIES);
     operator_does(&stack, 0, "429 429 200 200 Retry-After: 1",
                   SHELL "for I in $(seq 64); do stream s$I 1 $A/changes ''; done; watchers 1 64; "
                         "stream over 1 $A/changes ''; "
@@ -136,7 +136,7 @@ Test(directory_feed, has_64_streams_at_a_node, .timeout = 180)
 Test(directory_feed, without_a_quorum_a_token_ends_in_503, .timeout = 180)
 {
     struct stack stack = stack_start_nodes(3);
-    operator_does(&stack, 0, NULL, SHELL DIRECTORIES);
+    operator_does(&stack, 0, nullptr, SHELL DIRECTORIES);
     operator_does(
         &stack, 0, "unknown 503 stream 200 poll 503 stale 503 without 200",
         SHELL "T=$(token acme); stream s 1 $A/changes $T; poll p 1 $A/changes?wait=60 $T; "

@@ -26,7 +26,7 @@ static void run(const struct stack *stack, const char *script)
 {
     char command[4096];
     cr_assert(snprintf(command, sizeof command, "%s%s", FUNCTIONS, script) < (int)sizeof command);
-    operator_does(stack, 0, NULL, command);
+    operator_does(stack, 0, nullptr, command);
 }
 
 /* Writes Quixote by all ways that leave a trace, and Sancho, who stays, into the directory $AT. */

@@ -161,13 +161,13 @@ static int open_stream(int port, const char *id)
 static void read_stream(int fd, long until, struct events *events)
 {
     FILE *in = fdopen(fd, "r");
-    char *line = NULL;
+    char *line = nullptr;
     size_t room = 0;
     long id = 0;
     while ((until == 0 || events->last < until) && getline(&line, &room, in) > 0) {
         const char *user = strstr(line, "\"user\":{\"id\":");
-        if (strncmp(line, "data: ", 6) == 0 && user != NULL)
-            id = strtol(user + 13, NULL, 10);
+        if (strncmp(line, "data: ", 6) == 0 && user != nullptr)
+            id = strtol(user + 13, nullptr, 10);
         if (strncmp(line, "id: ", 4) != 0)
             continue;
         cr_assert(events->last == 0 || id == events->last + 1, "%ld after %ld", id, events->last);
@@ -182,7 +182,7 @@ static void read_stream(int fd, long until, struct events *events)
 static bool nobody_watches(int port)
 {
     struct answer answer = http_get(port, "/metrics");
-    bool none = answer.status == 200 && strstr(answer.body, "\nrollcall_watchers 0\n") != NULL;
+    bool none = answer.status == 200 && strstr(answer.body, "\nrollcall_watchers 0\n") != nullptr;
     answer_done(&answer);
     return none;
 }
@@ -223,7 +223,7 @@ Test(feed, keeps_a_copy_through_a_storm, .timeout = 300)
     setenv("ROLLCALL_SNAPSHOT_ENTRIES", "200", 1);
     struct stack stack = stack_start_nodes(3);
     struct load *load = load_start(stack.port, 4, false);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "( $ROOT/tests/e2e/api/follow localhost:$P $D/copy & echo $! >$D/follow.pid ) "
                   ">/dev/null 2>&1; "
                   "( while [ -d $D -a ! -e $D/calm ]; do I=$((RANDOM % 300 + 1)); "
@@ -235,11 +235,11 @@ Test(feed, keeps_a_copy_through_a_storm, .timeout = 300)
         char command[200];
         snprintf(command, sizeof command, "kill -9 $(cat $D/node-%d/%s.pid | head -n1); sleep 0.%d",
                  i % 3 + 1, i % 2 == 0 ? "raft" : "app", 3 + i % 5);
-        operator_does(&stack, 0, NULL, command);
+        operator_does(&stack, 0, nullptr, command);
         stack_up(&stack);
     }
     (void)load_stop(load);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "touch $D/calm; sleep 0.5; for I in $(seq 300); do "
                   "[ \"$(ls -v $D/copy/users | sed \"s|^|$D/copy/users/|\" | xargs cat | "
                   "paste -sd,)\" = \"$(curl -s localhost:$P/users | sed 's/^.//;s/.$//')\" ] && "
@@ -253,11 +253,11 @@ Test(feed, begins_again_after_a_restore, .timeout = 200)
 {
     struct stack first = stack_start(), second;
     operator_enrols(first.port, 1, 20);
-    operator_does(&first, 0, NULL,
+    operator_does(&first, 0, nullptr,
                   FEED "feed 1 | next >$D/cursor; " CTL "backup $D/file --socket $N/raft.sock");
     second = stack_prepare();
     setenv("FROM", first.dir, 1);
-    operator_does(&second, 0, NULL, CTL "restore $FROM/file --dir $N/wal --cluster second");
+    operator_does(&second, 0, nullptr, CTL "restore $FROM/file --dir $N/wal --cluster second");
     setenv("ROLLCALL_CLUSTER", "second", 1);
     stack_up(&second);
     unsetenv("ROLLCALL_CLUSTER");

@@ -177,7 +177,7 @@ static void change_one(struct model *m, unsigned id)
         expected = deletes ? 204 : is_taken(m, wish.email, id) ? 409 : 200;
     cr_assert_eq(answer.status, expected, "%s %u: %ld, not %ld (%s / %s): %s", method, id,
                  answer.status, expected, match.text, none_match.text, answer.body);
-    unsigned long index = strtoul(answer_header(&answer, "Raft-Index"), NULL, 10);
+    unsigned long index = strtoul(answer_header(&answer, "Raft-Index"), nullptr, 10);
     if (expected == 200) {
         if (wish.name != user->name || wish.email != user->email)
             m->changed = wish.etag = index;
@@ -187,7 +187,7 @@ static void change_one(struct model *m, unsigned id)
         user->there = false;
         m->changed = index;
     } else if (expected == 412) {
-        cr_assert_eq(strtoul(answer_header(&answer, "ETag") + 1, NULL, 10), user->etag);
+        cr_assert_eq(strtoul(answer_header(&answer, "ETag") + 1, nullptr, 10), user->etag);
     }
     answer_done(&answer);
 }
@@ -207,7 +207,7 @@ static void create_one(struct model *m)
     cr_assert_eq(answer.status, expected, "POST: %ld, not %ld (%s / %s)", answer.status, expected,
                  match.text, none_match.text);
     if (expected == 201) {
-        m->changed = wish.etag = strtoul(answer_header(&answer, "Raft-Index"), NULL, 10);
+        m->changed = wish.etag = strtoul(answer_header(&answer, "Raft-Index"), nullptr, 10);
         expect_user(&answer, m->next_id, &wish);
         m->user[m->next_id++] = wish;
     }
@@ -277,7 +277,7 @@ static void *count(void *context)
         answer_done(&wrote);
     }
     client_close(client);
-    return NULL;
+    return nullptr;
 }
 
 Test(items, no_update_is_lost_between_clients_who_say_what_they_read, .timeout = 120)
@@ -291,11 +291,11 @@ Test(items, no_update_is_lost_between_clients_who_say_what_they_read, .timeout =
     answer_done(&answer);
     for (int i = 0; i < COUNTERS; i++) {
         counters[i] = (struct counter){.port = stack.port + i % 4};
-        cr_assert_eq(pthread_create(&threads[i], NULL, count, &counters[i]), 0);
+        cr_assert_eq(pthread_create(&threads[i], nullptr, count, &counters[i]), 0);
     }
     int retried = 0;
     for (int i = 0; i < COUNTERS; i++) {
-        pthread_join(threads[i], NULL);
+        pthread_join(threads[i], nullptr);
         retried += counters[i].retried;
     }
     char expected[64];
@@ -333,7 +333,7 @@ static void *send_one(void *context)
 {
     struct sender *sender = context;
     sender->answer = send_key(sender->port, sender->key);
-    return NULL;
+    return nullptr;
 }
 
 static bool is_replayed(const struct answer *answer)
@@ -349,10 +349,10 @@ static void send_everywhere(const struct stack *stack, int key, char ret_body[12
     int replayed = 0;
     for (int i = 0; i < 3; i++) {
         senders[i] = (struct sender){.port = stack->port + 1 + i, .key = key};
-        cr_assert_eq(pthread_create(&threads[i], NULL, send_one, &senders[i]), 0);
+        cr_assert_eq(pthread_create(&threads[i], nullptr, send_one, &senders[i]), 0);
     }
     for (int i = 0; i < 3; i++)
-        pthread_join(threads[i], NULL);
+        pthread_join(threads[i], nullptr);
     for (int i = 0; i < 3; i++) {
         struct answer *answer = &senders[i].answer;
         cr_assert_eq(answer->status, 201, "key %d: %ld %s", key, answer->status, answer->body);
@@ -380,7 +380,7 @@ static int leader_of(const struct stack *stack)
 {
     struct answer answer = http_get(stack->port, "/cluster");
     const char *at = strstr(answer.body, "\"leader\":");
-    int leader = at != NULL ? (int)strtol(at + strlen("\"leader\":"), NULL, 10) : 0;
+    int leader = at != nullptr ? (int)strtol(at + strlen("\"leader\":"), nullptr, 10) : 0;
     answer_done(&answer);
     return leader;
 }
@@ -397,7 +397,7 @@ Test(items, a_request_under_a_key_happens_once_through_kills_restarts_and_a_snap
     int leader = leader_of(&stack);
     cr_assert(leader >= 1 && leader <= 3);
     snprintf(command, sizeof(command), "kill -9 $(cat $D/node-%d/raft.pid)", leader);
-    operator_does(&stack, 0, NULL, command);
+    operator_does(&stack, 0, nullptr, command);
     expect_replays(stack.port + 1 + leader % 3, bodies, "after kill -9 of the leader");
     stack_up(&stack);
 
@@ -406,7 +406,7 @@ Test(items, a_request_under_a_key_happens_once_through_kills_restarts_and_a_snap
     expect_replays(stack.port, bodies, "after a restart of all");
 
     /* Node 2 loses its disk, while the log that made these users goes. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "kill -9 $(cat $D/node-2/raft.pid); \"$ROOT/deploy/node\" down --dir $D/node-2 "
                   "&& rm -rf $D/node-2");
     operator_enrols(stack.port, KEYS + 1, KEYS + 200);

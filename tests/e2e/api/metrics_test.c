@@ -23,7 +23,7 @@ static double value_at(int port, const char *name)
     cr_assert_eq(answer.status, 200, "%ld %s", answer.status, answer.body);
     snprintf(start, sizeof start, "\n%s ", name);
     at = strstr(answer.body, start);
-    if (at != NULL)
+    if (at != nullptr)
         sscanf(at + strlen(start), "%lf", &value);
     answer_done(&answer);
     return value;
@@ -91,10 +91,10 @@ Test(metrics, are_what_promtool_wants_and_move, .timeout = 90)
                       rows[i].name, before[i], value_at(port, rows[i].name));
     cr_expect_eq(value_at(port, "rollcall_node_up"), 1);
     cr_expect_gt(value_at(port, "rollcall_snapshot_last_success_timestamp_seconds"), 1.7e9);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for I in 1 2 3; do curl -s http://127.0.0.1:$((P + I))/metrics | "
                   "promtool check metrics || exit; done");
-    operator_does(&stack, 0, NULL, /* one leads, and it alone tells of lag: of two */
+    operator_does(&stack, 0, nullptr, /* one leads, and it alone tells of lag: of two */
                   "for I in 1 2 3; do curl -s http://127.0.0.1:$((P + I))/metrics; done >$D/all; "
                   "[ $(grep -c '^rollcall_raft_role{role=\"leader\"} 1' $D/all) = 1 ] && "
                   "[ $(grep -c '^rollcall_peer_lag_entries{' $D/all) = 2 ] && "
@@ -117,7 +117,7 @@ Test(metrics, are_there_when_the_node_is_not, .timeout = 60)
                        answer.body);
     cr_expect_null(strstr(answer.body, "\nrollcall_users "));
     answer_done(&answer);
-    operator_does(&stack, 0, NULL, PAGE "promtool check metrics <$D/page");
+    operator_does(&stack, 0, nullptr, PAGE "promtool check metrics <$D/page");
     stack_up(&stack);
     cr_expect_eq(value_at(port, "rollcall_users"), 3);
     stack_stop(&stack);
@@ -134,21 +134,21 @@ Test(metrics, that_deploy_speaks_of_are_there, .timeout = 60)
     struct stack stack = stack_prepare();
     const char *output;
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   CTL "tls init --dir $D/tls && " CTL "tls issue 1 --dir $D/tls && mkdir -p $N && "
                       "chmod 700 $N && cp -r $D/tls/node-1 $N/peer-tls");
     stack_up(&stack);
     operator_enrols(stack.port + 1, 1, 1);
-    output = operator_does(&stack, 0, NULL, PAGE FAMILIES NAMES("alerts.yml"));
+    output = operator_does(&stack, 0, nullptr, PAGE FAMILIES NAMES("alerts.yml"));
     cr_expect_str_empty(output, "alerts.yml knows what is not there:\n%s", output);
-    output = operator_does(&stack, 0, NULL, NAMES("grafana.json"));
+    output = operator_does(&stack, 0, nullptr, NAMES("grafana.json"));
     cr_expect_str_empty(output, "grafana.json knows what is not there:\n%s", output);
-    output = operator_does(&stack, 0, NULL,
+    output = operator_does(&stack, 0, nullptr,
                            "for NAME in $(cat $D/families); do "
                            "grep -q \"^# HELP $NAME [^ ]\" $D/page || echo $NAME; done");
     cr_expect_str_empty(output, "these metrics have no # HELP:\n%s", output);
     output =
-        operator_does(&stack, 0, NULL,
+        operator_does(&stack, 0, nullptr,
                       "for NAME in $(cat $D/families); do "
                       "grep -q $NAME $ROOT/deploy/monitoring/grafana.json || echo $NAME; done");
     /* The ends of the log, but for what moves them, and the one that says how it is. */

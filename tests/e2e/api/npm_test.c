@@ -23,5 +23,5 @@ Test(openapi, generates_a_typescript_client_that_compiles_and_works, .timeout = 
 
 Test(example, the_demo_does_what_it_prints_and_cleans_up, .timeout = 300)
 {
-    run(stack_prepare(), NULL, "node \"$ROOT/tests/stories/demo.js\" $P");
+    run(stack_prepare(), nullptr, "node \"$ROOT/tests/stories/demo.js\" $P");
 }

@@ -54,8 +54,8 @@ static char *column(char **line, const char *separator)
 {
     char *start = *line, *end = strstr(start, separator);
 
-    *line = end != NULL ? end + strlen(separator) : start + strlen(start);
-    if (end != NULL)
+    *line = end != nullptr ? end + strlen(separator) : start + strlen(start);
+    if (end != nullptr)
         *end = '\0';
     for (size_t len = strlen(start); len > 0 && start[len - 1] == ' '; len--)
         start[len - 1] = '\0';
@@ -136,7 +136,7 @@ static void expect_answer(const struct row *row, const struct answer *answer,
     if (answer->status == 200 || answer->status == 201)
         cr_expect_str_eq(answer_header(answer, "Content-Type"), "application/json", "%s",
                          row->name);
-    if (row->allow != NULL)
+    if (row->allow != nullptr)
         cr_expect_str_eq(answer_header(answer, "Allow"), row->allow, "%s: Allow", row->name);
     if (answer->status >= 400) {
         char member[32];
@@ -144,10 +144,10 @@ static void expect_answer(const struct row *row, const struct answer *answer,
         snprintf(member, sizeof member, "\"status\":%s,", status);
         cr_expect_str_eq(answer_header(answer, "Content-Type"), "application/problem+json", "%s",
                          row->name);
-        cr_expect(strstr(answer->body, "\"type\":") != NULL &&
-                      strstr(answer->body, member) != NULL &&
-                      strstr(answer->body, "\"title\":") != NULL &&
-                      strstr(answer->body, "\"detail\":") != NULL,
+        cr_expect(strstr(answer->body, "\"type\":") != nullptr &&
+                      strstr(answer->body, member) != nullptr &&
+                      strstr(answer->body, "\"title\":") != nullptr &&
+                      strstr(answer->body, "\"detail\":") != nullptr,
                   "%s: no problem: %s", row->name, answer->body);
     }
 }
@@ -159,7 +159,7 @@ static int run_table(int port, struct directory *directory)
     int rows = 0;
 
     cr_assert_not_null(table);
-    while (fgets(line, sizeof line, table) != NULL) {
+    while (fgets(line, sizeof line, table) != nullptr) {
         static struct row row;
         struct answer answer;
 

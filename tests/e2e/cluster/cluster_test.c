@@ -91,7 +91,7 @@ Test(cluster, every_node_logs_a_new_leader_once, .timeout = 120)
             "done; said | grep -v 'leader=%d ' && [ -z \"$(said | uniq -d)\" ]",
             node, leader, leader);
         if (node != leader)
-            cr_expect_eq(stack_shell(&cluster.stack, command, NULL, 0), 0, "at node %d", node);
+            cr_expect_eq(stack_shell(&cluster.stack, command, nullptr, 0), 0, "at node %d", node);
     }
     cluster_stop(&cluster);
 }

@@ -14,7 +14,7 @@ static int kills(int usual)
 {
     const char *setting = getenv("E2E_KILLS");
 
-    return setting != NULL ? (int)strtol(setting, NULL, 10) : usual;
+    return setting != nullptr ? (int)strtol(setting, nullptr, 10) : usual;
 }
 
 Test(crash, a_node_killed_under_load_again_and_again_loses_no_acknowledged_user, .timeout = 1800)

@@ -26,7 +26,7 @@
 static int trials(void)
 {
     const char *setting = getenv("E2E_TRIALS");
-    int count = setting != NULL ? (int)strtol(setting, NULL, 10) : 3;
+    int count = setting != nullptr ? (int)strtol(setting, nullptr, 10) : 3;
 
     cr_assert(count > 0 && count <= TRIALS_MAX);
     return count;
@@ -34,7 +34,7 @@ static int trials(void)
 
 static bool in_earnest(void)
 {
-    return getenv("E2E_TRIALS") != NULL;
+    return getenv("E2E_TRIALS") != nullptr;
 }
 
 static int64_t clock_us(void)
@@ -93,7 +93,7 @@ static void *write_users(void *context)
         sleep_ms(PAUSE_MS);
     }
     client_close(client);
-    return NULL;
+    return nullptr;
 }
 
 /* --- who leads -------------------------------------------------------------------------------- */
@@ -108,7 +108,7 @@ static bool is_settled(void *context)
         struct answer ready = http_get(trial->stack.port + node, "/readyz");
         struct answer view = http_get(trial->stack.port + node, "/cluster");
         const char *at = strstr(view.body, "\"leader\":");
-        int said = at != NULL ? (int)strtol(at + strlen("\"leader\":"), NULL, 10) : 0;
+        int said = at != nullptr ? (int)strtol(at + strlen("\"leader\":"), nullptr, 10) : 0;
         bool good = ready.status == 200 && said != 0 && (node == 1 || said == leader);
 
         leader = said;
@@ -157,7 +157,7 @@ static void *probe(void *context)
 
     probing->us = write_user(probing->client);
     probing->answered_us = clock_us();
-    return NULL;
+    return nullptr;
 }
 
 /* A node that hangs without dying: the front has to wait for a second to know. */
@@ -176,12 +176,12 @@ static void watch(struct trial *trial, enum blow blow, int victim, int64_t blow_
     for (int i = 0; i < NODES; i++) {
         probing[i] = (struct probing){.client = trial->probes[i]};
         if (i + 1 != victim)
-            cr_assert_eq(pthread_create(&probing[i].thread, NULL, probe, &probing[i]), 0);
+            cr_assert_eq(pthread_create(&probing[i].thread, nullptr, probe, &probing[i]), 0);
     }
     for (int i = 0; i < NODES; i++) {
         if (i + 1 == victim)
             continue;
-        pthread_join(probing[i].thread, NULL);
+        pthread_join(probing[i].thread, nullptr);
         figures->failed += probing[i].us < 0;
         if (probing[i].us >= 0 && probing[i].answered_us - blow_us < first)
             first = probing[i].answered_us - blow_us;
@@ -238,7 +238,7 @@ static void start(struct trial *ret_trial)
 
         hand->trial = trial;
         hand->node = node;
-        cr_assert_eq(pthread_create(&hand->thread, NULL, write_users, hand), 0);
+        cr_assert_eq(pthread_create(&hand->thread, nullptr, write_users, hand), 0);
     }
 }
 
@@ -246,7 +246,7 @@ static void finish(struct trial *trial)
 {
     trial->stop = true;
     for (int node = 0; node <= NODES; node++)
-        pthread_join(trial->hands[node].thread, NULL);
+        pthread_join(trial->hands[node].thread, nullptr);
     for (int i = 0; i < NODES; i++)
         client_close(trial->probes[i]);
     stack_stop(&trial->stack);

@@ -40,8 +40,8 @@ struct tally {
 
 static bool is_permitted(const struct stack *stack)
 {
-    return stack_shell(stack, "strace -f --seccomp-bpf -qq -o /dev/null -e trace=fsync true", NULL,
-                       0) == 0;
+    return stack_shell(stack, "strace -f --seccomp-bpf -qq -o /dev/null -e trace=fsync true",
+                       nullptr, 0) == 0;
 }
 
 /* --- the node --------------------------------------------------------------------------------- */
@@ -69,7 +69,7 @@ static void start_node(struct trial *trial, bool faults)
         if (faults)
             setenv("ASAN_OPTIONS", "detect_leaks=0:abort_on_error=1", 1);
         close_range(3, ~0u, 0);
-        execl("/bin/bash", "bash", "-c", command, (char *)NULL);
+        execl("/bin/bash", "bash", "-c", command, (char *)nullptr);
         _exit(127);
     }
 }
@@ -175,8 +175,8 @@ static void expect_one_line(const struct trial *trial)
     shell(trial, "grep -E 'event=(fatal|refused)|^rollcall-node' $N/run.log", said);
     snprintf(dir, sizeof dir, "%s/wal", trial->stack->node_dir);
     const char *end = strchr(said, '\n');
-    cr_expect(end != NULL && end[1] == '\0' && strstr(said, reason) != NULL &&
-                  strstr(said, dir) != NULL,
+    cr_expect(end != nullptr && end[1] == '\0' && strstr(said, reason) != nullptr &&
+                  strstr(said, dir) != nullptr,
               "%s:%s:%d: it said: %s", trial->call, trial->error, trial->n, said);
 }
 

@@ -33,7 +33,7 @@ static void is_ready(const struct stack *stack, int node)
     char command[160];
     snprintf(command, sizeof command,
              "until curl -sf localhost:$((P + %d))/readyz >/dev/null; do sleep 0.1; done", node);
-    operator_does(stack, 0, NULL, command);
+    operator_does(stack, 0, nullptr, command);
 }
 
 Test(members, a_host_is_lost, .timeout = 300)
@@ -42,13 +42,13 @@ Test(members, a_host_is_lost, .timeout = 300)
     struct load *load = load_start(stack.port, 8, true);
     char *users;
 
-    operator_does(&stack, 0, NULL, MAY_FAIL("1 host"));
-    operator_does(&stack, 0, NULL, "kill -9 $(cat $D/node-3/raft.pid)");
+    operator_does(&stack, 0, nullptr, MAY_FAIL("1 host"));
+    operator_does(&stack, 0, nullptr, "kill -9 $(cat $D/node-3/raft.pid)");
     /* The one that is well is not to go instead. */
     operator_does(&stack, 1, "`rollcallctl member replace 3 ID ADDR:PORT` is allowed",
                   CTL "member remove 2" SOCKET);
-    operator_does(&stack, 0, NULL, JOINS(4, "member replace 3 4 " AT(4)));
-    operator_does(&stack, 0, NULL, MAY_FAIL("1 host"));
+    operator_does(&stack, 0, nullptr, JOINS(4, "member replace 3 4 " AT(4)));
+    operator_does(&stack, 0, nullptr, MAY_FAIL("1 host"));
     is_ready(&stack, 4);
     cr_expect_eq(load_stop(load).other, 0);
     load_judge(load, stack.port);
@@ -64,7 +64,7 @@ Test(members, a_host_is_lost, .timeout = 300)
     operator_does(&stack, 1, "its id is never reused",
                   NODE "up --id 3 --dir $D/node-3 --http 127.0.0.1:$((P + 3)) --raft " AT(3));
     operator_does(&stack, 1, "ids are never reused: use 5", CTL "member add 3 " AT(3) SOCKET);
-    operator_does(&stack, 0, NULL, NODE "down --dir $D/node-4");
+    operator_does(&stack, 0, nullptr, NODE "down --dir $D/node-4");
     free(users);
     stack_stop(&stack);
 }
@@ -79,24 +79,24 @@ Test(members, from_three_to_five_and_back, .timeout = 300)
                   CTL "member add 4 " AT(4) " --no-wait" SOCKET);
     operator_does(&stack, 0, "after this change, 4 nodes vote: 1 may fail, no more than with 3",
                   JOINS(4, "member add 4 " AT(4)));
-    operator_does(&stack, 0, NULL, JOINS(5, "member add 5 " AT(5)));
-    operator_does(&stack, 0, NULL, MAY_FAIL("2 hosts"));
-    operator_does(&stack, 0, NULL, CTL "lead 5" SOCKET);
+    operator_does(&stack, 0, nullptr, JOINS(5, "member add 5 " AT(5)));
+    operator_does(&stack, 0, nullptr, MAY_FAIL("2 hosts"));
+    operator_does(&stack, 0, nullptr, CTL "lead 5" SOCKET);
     is_ready(&stack, 5);
     /* The leader goes, and hands over first; it is the one that is asked. */
-    operator_does(&stack, 0, NULL, CTL "member remove 5 --socket $D/node-5/raft.sock");
+    operator_does(&stack, 0, nullptr, CTL "member remove 5 --socket $D/node-5/raft.sock");
     operator_enrols(stack.port, 51, 60);
     operator_does(&stack, 0, "event=stopped exit=4",
                   "until grep 'event=stopped' $D/node-5/log/raft.log; do sleep 0.1; done");
     /* A read replica: it has all, and its failure costs nothing. */
-    operator_does(&stack, 0, NULL, CTL "member demote 4" SOCKET);
+    operator_does(&stack, 0, nullptr, CTL "member demote 4" SOCKET);
     operator_does(&stack, 0, "\"role\":\"learner\",\"state\":\"ready\"",
                   "until " CTL "member list --json" SOCKET " | grep '\"state\":\"ready\"'; "
                   "do sleep 0.1; done");
     users = operator_lists(stack.port);
     must_have(&stack, 4, users);
     operator_does(&stack, 0, "does not vote", CTL "drain --socket $D/node-4/raft.sock");
-    operator_does(&stack, 0, NULL, NODE "down --dir $D/node-4; " NODE "down --dir $D/node-5");
+    operator_does(&stack, 0, nullptr, NODE "down --dir $D/node-4; " NODE "down --dir $D/node-5");
     operator_enrols(stack.port, 61, 70);
     free(users);
     stack_stop(&stack);
@@ -114,13 +114,13 @@ Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300)
     operator_does(&stack, 0, "learner", LOCAL("member add --learner"));
     operator_does(&stack, 0, "2 nodes vote", LOCAL("member promote 2"));
     operator_does(&stack, 0, "may fail now", LOCAL("member add"));
-    operator_does(&stack, 0, NULL, MAY_FAIL("1 host"));
+    operator_does(&stack, 0, nullptr, MAY_FAIL("1 host"));
     operator_does(&stack, 0, "4    127.0.0.1", LOCAL("member replace 1"));
     operator_does(&stack, 1, "there is no node 9", LOCAL("member remove 9"));
     operator_does(&stack, 0, "0 hosts may fail", LOCAL("member remove 3"));
     load_end_without_failure(load, stack.port);
-    operator_does(&stack, 0, NULL, LOCAL("down") "; " LOCAL("up"));
-    operator_does(&stack, 1, NULL, LOCAL("status") " | grep -e stopped -e 'node [13]:'");
+    operator_does(&stack, 0, nullptr, LOCAL("down") "; " LOCAL("up"));
+    operator_does(&stack, 1, nullptr, LOCAL("status") " | grep -e stopped -e 'node [13]:'");
     operator_enrols(stack.port, 1, 5);
     stack_stop(&stack);
 }
@@ -131,10 +131,10 @@ Test(members, the_front_never_reads_a_file_that_is_being_written, .timeout = 60)
 {
     struct stack stack = stack_prepare();
 
-    operator_does(&stack, 0, NULL, LOCAL("config --nodes 3 --port $P"));
-    operator_does(&stack, 0, NULL, "cd $D; mkdir open was; ln *.conf open; cp *.conf was");
-    operator_does(&stack, 0, NULL, LOCAL("config --nodes 2 --port $P"));
-    operator_does(&stack, 0, NULL, "cd $D; diff -r open was && ! grep node-3 workers.conf");
+    operator_does(&stack, 0, nullptr, LOCAL("config --nodes 3 --port $P"));
+    operator_does(&stack, 0, nullptr, "cd $D; mkdir open was; ln *.conf open; cp *.conf was");
+    operator_does(&stack, 0, nullptr, LOCAL("config --nodes 2 --port $P"));
+    operator_does(&stack, 0, nullptr, "cd $D; diff -r open was && ! grep node-3 workers.conf");
     stack_stop(&stack);
 }
 
@@ -143,7 +143,7 @@ Test(members, a_local_cluster_with_a_name_and_certificates_of_its_own_grows, .ti
 {
     struct stack stack = stack_prepare();
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "umask 077; " CTL "tls init --dir $D/ca --cluster own; for i in 1 2; do " CTL
                   "tls issue $i --dir $D/ca; done; mkdir $N && mv $D/ca/node-1 $N/peer-tls && "
                   "ROLLCALL_CLUSTER=own " LOCAL("up --nodes 1 --port $P"));
@@ -171,12 +171,12 @@ Test(members, a_new_host_that_asked_at_a_wrong_address_asks_at_the_right_one, .t
     struct stack stack = stack_start_nodes(3);
 
     operator_does(
-        &stack, 0, NULL,
+        &stack, 0, nullptr,
         "for i in 1 2; do " NEW(
             4) "--join 127.0.0.1:9 & pid=$!; until [ $(grep -c "
                "event=join_waits $D/node-4/log/raft.log) = $i ]; do sleep 0.1; done 2>/dev/null; "
                "kill $pid; wait $pid; done; true");
-    operator_does(&stack, 0, NULL, JOINS(4, "member add 4 " AT(4)));
+    operator_does(&stack, 0, nullptr, JOINS(4, "member add 4 " AT(4)));
     is_ready(&stack, 4);
     stack_stop(&stack);
 }
@@ -201,14 +201,14 @@ Test(members, a_host_is_drained, .timeout = 120)
 {
     struct stack stack = stack_start_nodes(3);
 
-    operator_does(&stack, 0, NULL, CTL "lead 1" SOCKET);
+    operator_does(&stack, 0, nullptr, CTL "lead 1" SOCKET);
     operator_does(&stack, 0, "node 1 is drained and may be stopped",
                   "until " CTL "drain" SOCKET "; do sleep 0.2; done");
     operator_does(&stack, 0, "503",
                   "curl -s -o /dev/null -w '%{http_code}' localhost:$((P + 1))/readyz");
     operator_does(&stack, 0, "the node is drained", "curl -s localhost:$((P + 1))/readyz");
     operator_enrols(stack.port, 1, 10);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "until " CTL "member list" SOCKET
                   " | grep drained; do sleep 0.1; done"); /* and does not count for others */
     operator_does(&stack, 1, "not a majority", REFUSES_DRAIN(2));
@@ -218,14 +218,14 @@ Test(members, a_host_is_drained, .timeout = 120)
     operator_does(&stack, 0, "node 1 is not drained", CTL "drain --undo" SOCKET);
     is_ready(&stack, 1);
     /* Of two drains at once at most one succeeds, and only that one leaves its node drained. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for i in 1 2; do (" CTL "drain --socket $D/node-$i/raft.sock && echo true || "
                   "echo false) >$D/drained-$i & done; wait; grep false $D/drained-[12] && "
                   "for i in 1 2; do export ROLLCALL_SOCKET=$D/node-$i/raft.sock; " CTL
                   "status --json | grep \"draining.:$(cat $D/drained-$i)\" && " CTL
                   "drain --undo || exit; done");
     /* With another one away it would cost the majority. */
-    operator_does(&stack, 0, NULL, "kill -9 $(cat $D/node-3/raft.pid)");
+    operator_does(&stack, 0, nullptr, "kill -9 $(cat $D/node-3/raft.pid)");
     operator_does(&stack, 1, "not a majority", REFUSES_DRAIN(1));
     is_ready(&stack, 1);
     stack_stop(&stack);
@@ -272,6 +272,6 @@ Test(members, commands_that_make_no_sense_say_so, .timeout = 120)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         operator_does(&stack, rows[i].code, rows[i].text, rows[i].command);
-    operator_does(&stack, 0, NULL, MAY_FAIL("1 host"));
+    operator_does(&stack, 0, nullptr, MAY_FAIL("1 host"));
     stack_stop(&stack);
 }

@@ -59,14 +59,14 @@ Test(replace, a_dead_disk_while_another_host_is_down, .timeout = 300)
     go_on(clients, &cluster, "at first");
     cluster_lose(&cluster, 4);
     cluster_lose(&cluster, 5);
-    operator_does(&cluster.stack, 0, NULL, "rm -rf $D/node-5/wal $D/node-5/redis");
+    operator_does(&cluster.stack, 0, nullptr, "rm -rf $D/node-5/wal $D/node-5/redis");
     cluster_up(&cluster, 5);
     go_on(clients, &cluster, "two hosts are away");
-    operator_does(&cluster.stack, 1, NULL,
+    operator_does(&cluster.stack, 1, nullptr,
                   "grep event=admitted $D/node-5/log/raft.log | sed 1d | grep .");
     cluster_replace(&cluster, 6, 5, 1);
     go_on(clients, &cluster, "the disk was replaced by another host");
-    operator_does(&cluster.stack, 0, NULL,
+    operator_does(&cluster.stack, 0, nullptr,
                   "until grep 'event=stopped exit=4' $D/node-5/log/raft.log; do sleep 0.1; done");
     clients_judge(clients, "a disk dead, a host down");
     clients_free(clients);

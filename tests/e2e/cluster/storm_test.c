@@ -161,7 +161,7 @@ Test(storm, whatever_happens_the_history_is_linearizable, .timeout = 7200)
 {
     const char *storms = getenv("E2E_STORMS");
     unsigned first = stack_seed();
-    long count = storms != NULL ? strtol(storms, NULL, 10) : 1;
+    long count = storms != nullptr ? strtol(storms, nullptr, 10) : 1;
 
     setenv("ROLLCALL_SNAPSHOT_ENTRIES", "300", 1);
     for (long i = 0; i < count; i++)

@@ -38,9 +38,9 @@ Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300)
 
     operator_does(&stack, 0, "not on their hosts", TLS "init" DIR);
     issue(&stack);
-    operator_does(&stack, 0, NULL, "export ROLLCALL_PEER_TLS=accept; " EACH RESTART);
-    operator_does(&stack, 0, NULL, EACH HAS("no", "0") HAS("yes", "4") "done");
-    operator_does(&stack, 0, NULL, EACH RESTART);
+    operator_does(&stack, 0, nullptr, "export ROLLCALL_PEER_TLS=accept; " EACH RESTART);
+    operator_does(&stack, 0, nullptr, EACH HAS("no", "0") HAS("yes", "4") "done");
+    operator_does(&stack, 0, nullptr, EACH RESTART);
     operator_does(&stack, 0, "364 days", "sleep 1; " CTL "member list --socket $N/raft.sock");
 
     /* Renewal. */
@@ -49,7 +49,7 @@ Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300)
 
     /* A new authority: trusted beside the old one first, and alone last. */
     operator_does(&stack, 1, "--renew", TLS "init" DIR);
-    operator_does(&stack, 0, NULL, TLS "init --renew" DIR);
+    operator_does(&stack, 0, nullptr, TLS "init --renew" DIR);
     operator_does(&stack, 0, "event=tls-loaded",
                   EACH "cp $D/tls/ca.crt $D/node-$i/peer-tls/; " RELOAD "done");
     issue(&stack);
@@ -57,13 +57,13 @@ Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300)
     operator_does(&stack, 0, "only the newest authority", TLS "retire" DIR);
     operator_does(&stack, 0, "event=tls-loaded",
                   EACH "cp $D/tls/ca.crt $D/node-$i/peer-tls/; " RELOAD "done");
-    operator_does(&stack, 0, NULL, EACH HAS("yes", "4") "done");
+    operator_does(&stack, 0, nullptr, EACH HAS("yes", "4") "done");
 
     /* The key of node 3 is known to others: its certificate is still valid, and of no use. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "umask 077; i=4; " TLS "issue $i" DIR " && " BRING
                   "\"$ROOT/deploy/local\" member replace 3 --dir $D");
-    operator_does(&stack, 0, NULL, "for i in 1 2 4; do " HAS("yes", "4") "done");
+    operator_does(&stack, 0, nullptr, "for i in 1 2 4; do " HAS("yes", "4") "done");
     operator_does(&stack, 0, "364 days", "sleep 1; " TLS "show" DIR " | grep node-4");
     load_end_without_failure(load, stack.port);
     stack_stop(&stack);
@@ -73,10 +73,10 @@ Test(tls, what_does_not_fit_is_refused_and_the_old_certificate_holds, .timeout =
 {
     struct stack stack = stack_prepare_nodes(3);
 
-    operator_does(&stack, 0, NULL, TLS "init" DIR);
+    operator_does(&stack, 0, nullptr, TLS "init" DIR);
     issue(&stack);
     stack_up(&stack);
-    operator_does(&stack, 0, NULL, EACH HAS("yes", "4") "done");
+    operator_does(&stack, 0, nullptr, EACH HAS("yes", "4") "done");
     operator_does(&stack, 1, "event=tls-refused",
                   "truncate -s 100 $N/peer-tls/node.crt; " NODE "reload --dir $N");
     operator_does(&stack, 0, "peer_tls_refused 1", "curl -s localhost:$((P + 1))/metrics");
@@ -113,13 +113,14 @@ Test(tls, no_host_may_fail_until_expired_certificates_are_renewed, .timeout = 12
 {
     struct stack stack = stack_prepare_nodes(3);
 
-    operator_does(&stack, 0, NULL, TLS "init" DIR);
+    operator_does(&stack, 0, nullptr, TLS "init" DIR);
     issue(&stack);
     stack_up(&stack);
-    operator_does(&stack, 0, NULL, EACH HAS("yes", "4") "done");
-    operator_does(&stack, 0, NULL, CTL "lead 1 --socket $N/raft.sock");
-    operator_does(&stack, 0, NULL, "i=2; until " SHORTEN NODE "reload --dir $D/node-2; do :; done");
-    operator_does(&stack, 0, NULL, LISTS("renew it") "! grep 'may fail' $D/list");
-    operator_does(&stack, 0, NULL, "i=2; " BRING RELOAD LISTS("1 host may fail now"));
+    operator_does(&stack, 0, nullptr, EACH HAS("yes", "4") "done");
+    operator_does(&stack, 0, nullptr, CTL "lead 1 --socket $N/raft.sock");
+    operator_does(&stack, 0, nullptr,
+                  "i=2; until " SHORTEN NODE "reload --dir $D/node-2; do :; done");
+    operator_does(&stack, 0, nullptr, LISTS("renew it") "! grep 'may fail' $D/list");
+    operator_does(&stack, 0, nullptr, "i=2; " BRING RELOAD LISTS("1 host may fail now"));
     stack_stop(&stack);
 }

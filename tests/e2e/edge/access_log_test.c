@@ -19,13 +19,13 @@ static bool logs_tell(void *stack)
         "\"scimType\":\"\","
         "\"raft_index\":\"[23]\",\"raft_node\":\"1\",\"token\":\"\"\\}$' $f || exit; done";
 
-    return stack_shell(stack, command, NULL, 0) == 0;
+    return stack_shell(stack, command, nullptr, 0) == 0;
 }
 
 static bool log_has_the_failed_post(void *stack)
 {
     return stack_shell(stack, "grep -q '\"method\":\"POST\".*\"status\":50' $N/log/access.log",
-                       NULL, 0) == 0;
+                       nullptr, 0) == 0;
 }
 
 Test(access_log, tells_of_a_request_by_its_id_and_where_it_stands_in_the_log, .timeout = 60)
@@ -37,7 +37,7 @@ Test(access_log, tells_of_a_request_by_its_id_and_where_it_stands_in_the_log, .t
     cr_expect(wait_for(logs_tell, &stack, 10));
 
     /* The method is the client's also when nginx answers with an error page. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "kill -KILL $(cat $N/app-master.pid $N/app.pid); "
                   "curl -s -d {} http://127.0.0.1:$((P + 1))/users");
     cr_expect(wait_for(log_has_the_failed_post, &stack, 10));
@@ -52,7 +52,7 @@ static bool log_says_who(void *stack)
         "= "
         "'GET 200 true rita,GET 401 true ,POST 201 true walter,POST 403 true rita' ]";
 
-    return stack_shell(stack, command, NULL, 0) == 0;
+    return stack_shell(stack, command, nullptr, 0) == 0;
 }
 
 Test(access_log, names_the_token_of_a_request_and_tells_it_no_client, .timeout = 60)
@@ -101,7 +101,7 @@ static bool recipe_finds_each_write(void *stack)
         "[ \"$found\" = '\"POST\",\"/scim/v2/Users\",\"okta\"' ] || exit; "
         "done <$D/etags";
 
-    return stack_shell(stack, command, NULL, 0) == 0;
+    return stack_shell(stack, command, nullptr, 0) == 0;
 }
 
 Test(access_log, says_who_changed_a_user_among_concurrent_scim_writes, .timeout = 120)
@@ -129,7 +129,7 @@ static int json_lines(const char *path)
     FILE *file = fopen(path, "re");
 
     cr_assert_not_null(file, "%s", path);
-    while (fgets(line, sizeof line, file) != NULL) {
+    while (fgets(line, sizeof line, file) != nullptr) {
         struct json_tokener *parser = json_tokener_new();
         struct json_object *object;
 
@@ -148,7 +148,8 @@ static int json_lines(const char *path)
 
 static bool logs_are_written(void *stack)
 {
-    return stack_shell(stack, "grep -q /whoami $D/log/access.log $N/log/access.log", NULL, 0) == 0;
+    return stack_shell(stack, "grep -q /whoami $D/log/access.log $N/log/access.log", nullptr, 0) ==
+           0;
 }
 
 Test(access_log, whatever_bytes_come_the_logs_are_short_lines_of_json_that_name_nobody,
@@ -172,7 +173,7 @@ Test(access_log, whatever_bytes_come_the_logs_are_short_lines_of_json_that_name_
     memset(longer + 11, 'a', 8000);
     stpcpy(longer + 8011, "?email=ann@example.org HTTP/1.1\r\nHost: localhost\r\n"
                           "Connection: close\r\n\r\n");
-    operator_does(&stack, 0, NULL, /* every line for this once, sampled ones too */
+    operator_does(&stack, 0, nullptr, /* every line for this once, sampled ones too */
                   "sed -i 's/^    \"100 0\" 0;//' $D/log.conf $N/log.conf && "
                   "kill -HUP $(cat $D/nginx.pid) $(cat $N/nginx.pid)");
     for (int round = 0; round < 2; round++) { /* the old workers may take the first */
@@ -195,7 +196,7 @@ Test(access_log, whatever_bytes_come_the_logs_are_short_lines_of_json_that_name_
     cr_expect_geq(json_lines(path), 11);
     snprintf(path, sizeof path, "%s/log/access.log", stack.node_dir);
     cr_expect_geq(json_lines(path), 11);
-    operator_does(&stack, 1, NULL, "grep -r example.org $D/log $N/log");
+    operator_does(&stack, 1, nullptr, "grep -r example.org $D/log $N/log");
     stack_stop(&stack);
 }
 
@@ -205,7 +206,7 @@ Test(access_log, has_a_path_only_as_far_as_it_is_part_of_a_route, .timeout = 60)
     struct stack stack = stack_start();
 
     operator_does(
-        &stack, 0, NULL,
+        &stack, 0, nullptr,
         "cd $D; jq -r '.paths | keys[]' \"$ROOT/app/openapi.json\" | "
         "sed 's/{directory}/acme/; s/{id}/7/; s/{type}/not-found/; "
         "s/{group}/g7/; s/{role}//; s/{domain}.*//; s/{kind}/quota/' >routes; "
@@ -217,7 +218,7 @@ Test(access_log, has_a_path_only_as_far_as_it_is_part_of_a_route, .timeout = 60)
         ">wrong; for path in $(cat routes wrong); do curl -so /dev/null localhost:$P$path; "
         "done; curl -sX DELETE localhost:$P/tokens/rcd_5ec2e7");
     stack_down(&stack); /* nginx flushes its logs */
-    operator_does(&stack, 0, NULL, "! grep -vxFf <(jq -r .path $D/log/access.log) $D/routes");
-    operator_does(&stack, 1, NULL, "grep -rEi 'zelda|5ec2e7' $D/log $N/log");
+    operator_does(&stack, 0, nullptr, "! grep -vxFf <(jq -r .path $D/log/access.log) $D/routes");
+    operator_does(&stack, 1, nullptr, "grep -rEi 'zelda|5ec2e7' $D/log $N/log");
     stack_stop(&stack);
 }

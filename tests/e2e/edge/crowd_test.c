@@ -17,7 +17,7 @@ static struct stack start_with(const char *places)
     char command[128];
 
     snprintf(command, sizeof(command), "sed -i s/max_conns=256/%s/ $N/workers.conf", places);
-    operator_does(&stack, 0, NULL, command);
+    operator_does(&stack, 0, nullptr, command);
     operator_reloads_nginx(&stack, "$N");
     return stack;
 }
@@ -62,7 +62,7 @@ Test(crowd, requests_that_a_client_can_prolong_take_no_place, .timeout = 120)
     }
     stack_down(&stack); /* flushes the log */
     cr_expect_str_eq(
-        operator_does(&stack, 0, NULL, "grep '\"limited' $N/log/access.log | jq -r .path"),
+        operator_does(&stack, 0, nullptr, "grep '\"limited' $N/log/access.log | jq -r .path"),
         "/users/2\n");
     stack_stop(&stack);
 }

@@ -22,58 +22,58 @@ static const struct {
     {"trace", "TRACE /users HTTP/1.1\r\n" H C "\r\n", "405", "GET,HEAD,POST"},
     {"unknown method", "FOO /users HTTP/1.1\r\n" H C "\r\n", "405", "GET,HEAD,POST"},
     {"delete on the list", "DELETE /users HTTP/1.1\r\n" H C "\r\n", "405", "GET,HEAD,POST"},
-    {"lower case method", "get /users HTTP/1.1\r\n" H C "\r\n", "400 405", NULL},
-    {"options of the server", "OPTIONS * HTTP/1.1\r\n" H C "\r\n", "400", NULL},
-    {"two slashes", "GET //users HTTP/1.1\r\n" H C "\r\n", "404", NULL},
-    {"escaped letter", "GET /user%73 HTTP/1.1\r\n" H C "\r\n", "404", NULL},
-    {"dot segment", "GET /./users HTTP/1.1\r\n" H C "\r\n", "404", NULL},
-    {"dot dot segment", "GET /x/../users HTTP/1.1\r\n" H C "\r\n", "404", NULL},
-    {"escaped slash", "GET /users%2F HTTP/1.1\r\n" H C "\r\n", "404", NULL},
-    {"above the root", "GET /../users HTTP/1.1\r\n" H C "\r\n", "400", NULL},
-    {"escaped NUL", "GET /users%00 HTTP/1.1\r\n" H C "\r\n", "400", NULL},
-    {"broken escape", "GET /%zz HTTP/1.1\r\n" H C "\r\n", "400", NULL},
-    {"nginx's own place", "GET /.problem HTTP/1.1\r\n" H C "\r\n", "404", NULL},
-    {"its other one", "GET /.broken HTTP/1.1\r\n" H C "\r\n", "404", NULL},
-    {"HTTP/2.0 in words", "GET /users HTTP/2.0\r\n" H C "\r\n", "505", NULL},
-    {"no host", "GET /users HTTP/1.1\r\n" C "\r\n", "400", NULL},
-    {"space in a header's name", "GET /users HTTP/1.1\r\n" H "A B: c\r\n" C "\r\n", "400", NULL},
+    {"lower case method", "get /users HTTP/1.1\r\n" H C "\r\n", "400 405", nullptr},
+    {"options of the server", "OPTIONS * HTTP/1.1\r\n" H C "\r\n", "400", nullptr},
+    {"two slashes", "GET //users HTTP/1.1\r\n" H C "\r\n", "404", nullptr},
+    {"escaped letter", "GET /user%73 HTTP/1.1\r\n" H C "\r\n", "404", nullptr},
+    {"dot segment", "GET /./users HTTP/1.1\r\n" H C "\r\n", "404", nullptr},
+    {"dot dot segment", "GET /x/../users HTTP/1.1\r\n" H C "\r\n", "404", nullptr},
+    {"escaped slash", "GET /users%2F HTTP/1.1\r\n" H C "\r\n", "404", nullptr},
+    {"above the root", "GET /../users HTTP/1.1\r\n" H C "\r\n", "400", nullptr},
+    {"escaped NUL", "GET /users%00 HTTP/1.1\r\n" H C "\r\n", "400", nullptr},
+    {"broken escape", "GET /%zz HTTP/1.1\r\n" H C "\r\n", "400", nullptr},
+    {"nginx's own place", "GET /.problem HTTP/1.1\r\n" H C "\r\n", "404", nullptr},
+    {"its other one", "GET /.broken HTTP/1.1\r\n" H C "\r\n", "404", nullptr},
+    {"HTTP/2.0 in words", "GET /users HTTP/2.0\r\n" H C "\r\n", "505", nullptr},
+    {"no host", "GET /users HTTP/1.1\r\n" C "\r\n", "400", nullptr},
+    {"space in a header's name", "GET /users HTTP/1.1\r\n" H "A B: c\r\n" C "\r\n", "400", nullptr},
     {"a line that is no header", "GET /users HTTP/1.1\r\n" H ": x\r\n\x01\r\n" C "\r\n", "400",
-     NULL},
+     nullptr},
     {"two lengths",
      "POST /users HTTP/1.1\r\n" H J "Content-Length: 2\r\nContent-Length: 3\r\n" C "\r\n{}", "400",
-     NULL},
+     nullptr},
     {"length and chunks",
      "POST /users HTTP/1.1\r\n" H J "Content-Length: 2\r\nTransfer-Encoding: chunked\r\n" C
      "\r\n0\r\n\r\n",
-     "400", NULL},
+     "400", nullptr},
     {"negative length", "POST /users HTTP/1.1\r\n" H J "Content-Length: -1\r\n" C "\r\n", "400",
-     NULL},
+     nullptr},
     {"broken chunk", "POST /users HTTP/1.1\r\n" H J "Transfer-Encoding: chunked\r\n" C "\r\nzz\r\n",
-     "400", NULL},
+     "400", nullptr},
     {"unknown coding", "POST /users HTTP/1.1\r\n" H J "Transfer-Encoding: gzip\r\n" C "\r\n", "501",
-     NULL},
+     nullptr},
     {"declared too big", "POST /users HTTP/1.1\r\n" H J "Content-Length: 65537\r\n" C "\r\n", "413",
-     NULL},
+     nullptr},
     {"declared too big, expecting 100",
      "POST /users HTTP/1.1\r\n" H J "Content-Length: 9999999\r\nExpect: 100-continue\r\n" C "\r\n",
-     "413", NULL},
-    {"no body", "POST /users HTTP/1.1\r\n" H J C "\r\n", "400", NULL},
+     "413", nullptr},
+    {"no body", "POST /users HTTP/1.1\r\n" H J C "\r\n", "400", nullptr},
     {"another type",
      "POST /users HTTP/1.1\r\n" H "Content-Type: text/plain\r\nContent-Length: 2\r\n" C "\r\n{}",
-     "415", NULL},
+     "415", nullptr},
     {"too big in another type",
      "POST /users HTTP/1.1\r\n" H "Content-Type: text/plain\r\nContent-Length: 65537\r\n" C "\r\n",
-     "415", NULL},
+     "415", nullptr},
     {"too big by another method",
-     "PUT /users HTTP/1.1\r\n" H J "Content-Length: 65537\r\n" C "\r\n", "405", NULL},
+     "PUT /users HTTP/1.1\r\n" H J "Content-Length: 65537\r\n" C "\r\n", "405", nullptr},
     {"too big for nothing", "POST /nope HTTP/1.1\r\n" H J "Content-Length: 65537\r\n" C "\r\n",
-     "404", NULL},
+     "404", nullptr},
     {"too big where none is wanted",
-     "DELETE /users/1 HTTP/1.1\r\n" H "Content-Length: 65537\r\n" C "\r\n", "413", NULL},
+     "DELETE /users/1 HTTP/1.1\r\n" H "Content-Length: 65537\r\n" C "\r\n", "413", nullptr},
     {"part of a user",
      "PUT /users/1 HTTP/1.1\r\n" H J "Content-Range: bytes 0-1/2\r\nContent-Length: 2\r\n" C
      "\r\n{}",
-     "400", NULL},
+     "400", nullptr},
 };
 
 static void expect_problem(const char *name, const struct answer *answer, const char *status)
@@ -82,7 +82,7 @@ static void expect_problem(const char *name, const struct answer *answer, const 
 
     snprintf(got, sizeof got, "%ld", answer->status);
     snprintf(member, sizeof member, "\"status\":%s,", got);
-    cr_expect(answer->status != 0 && strstr(status, got) != NULL, "%s: %s for %s\n%s\n%s", name,
+    cr_expect(answer->status != 0 && strstr(status, got) != nullptr, "%s: %s for %s\n%s\n%s", name,
               got, status, answer->head, answer->body);
     cr_expect_str_eq(answer_header(answer, "Content-Type"), "application/problem+json", "%s", name);
     cr_expect_not_null(strstr(answer->body, member), "%s: %s", name, answer->body);
@@ -105,10 +105,10 @@ Test(edge, bytes_that_are_no_request_are_refused_as_problems_and_change_nothing,
             struct answer answer = http_raw(port, bytes_of_text(refused[i].bytes));
 
             expect_problem(refused[i].name, &answer, refused[i].status);
-            if (refused[i].allow != NULL)
+            if (refused[i].allow != nullptr)
                 cr_expect_str_eq(answer_header(&answer, "Allow"), refused[i].allow, "%s",
                                  refused[i].name);
-            if (strstr(refused[i].bytes, "OPTIONS *") != NULL) /* which is well-formed */
+            if (strstr(refused[i].bytes, "OPTIONS *") != nullptr) /* which is well-formed */
                 cr_expect_not_null(strstr(answer.body, "OPTIONS *"), "%s", answer.body);
             answer_done(&answer);
         }
@@ -167,7 +167,7 @@ Test(edge, what_is_too_long_is_refused_by_its_own_status, .timeout = 120)
         struct answer answer = send_long(stack.port, cases[i].frame, cases[i].fill);
 
         if (cases[i].status[0] == '2')
-            cr_expect_eq(answer.status, strtol(cases[i].status, NULL, 10), "%s: %ld %s",
+            cr_expect_eq(answer.status, strtol(cases[i].status, nullptr, 10), "%s: %ld %s",
                          cases[i].name, answer.status, answer.body);
         else
             expect_problem(cases[i].name, &answer, cases[i].status);
@@ -220,7 +220,7 @@ Test(edge, no_other_header_and_no_malformed_id_makes_two_requests_one, .timeout 
         answer_done(&answer);
     }
     users = http_get(stack.port, "/users");
-    cr_expect_eq(users_read(users.body, NULL, NULL), 4 * (long)ARRAY_LEN(headers), "%s",
+    cr_expect_eq(users_read(users.body, nullptr, nullptr), 4 * (long)ARRAY_LEN(headers), "%s",
                  users.body);
     answer_done(&users);
     stack_stop(&stack);
@@ -273,7 +273,7 @@ static bool is_replayed_from(const char *address, const struct stack *stack)
                                "Rollcall-Request-Id: 00000000000000000000000000000000\r\n\r\n"
                                "{\"name\":\"Ann\"}";
     struct answer answer = http_raw_from(address, stack->port + 1, bytes_of_text(post));
-    bool replayed = strstr(answer.body, "{\"id\":1,") != NULL;
+    bool replayed = strstr(answer.body, "{\"id\":1,") != nullptr;
 
     cr_assert_eq(answer.status, 201, "%s: %ld", address, answer.status);
     answer_done(&answer);
@@ -310,7 +310,7 @@ Test(edge, one_request_id_tried_twice_is_carried_out_once_and_answered_alike, .t
     }
     cr_expect(is_replayed_from("127.0.0.8", &stack));
     /* From here on, the other addresses of loopback stand for other hosts. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "sed -i 's|127.0.0.0/8 1|127.0.0.1 1|' $N/guard.conf && "
                   "kill -HUP $(cat $N/nginx.pid)");
     cr_expect(wait_for(a_stranger_makes_another_user, &stack, 20));

@@ -34,7 +34,7 @@ static struct stack start(int ret_ports[FRONTS])
 
     setenv("ROLLCALL_FRONTS", "127.0.0.9", 1);
     stack = stack_start_nodes(NODES);
-    operator_does(&stack, 0, NULL, other_host);
+    operator_does(&stack, 0, nullptr, other_host);
     ret_ports[0] = stack.port;
     ret_ports[1] = stack.port + 50;
     return stack;
@@ -43,7 +43,7 @@ static struct stack start(int ret_ports[FRONTS])
 static void stop(struct stack *stack)
 {
     operator_does(
-        stack, 0, NULL,
+        stack, 0, nullptr,
         "kill -QUIT $(cat $D/far/nginx.pid); while [ -e $D/far/nginx.pid ]; do sleep 0.05; "
         "done");
     stack_stop(stack);
@@ -84,7 +84,7 @@ static void expect_scim_error(int port, const char *method, long status)
         .headers = {"Authorization: Bearer rcd_1", "Accept: application/json"}};
     struct answer answer = http_send(port, &request);
 
-    cr_expect(answer.status == status && strstr(answer.body, ":2.0:Error\"]") != NULL,
+    cr_expect(answer.status == status && strstr(answer.body, ":2.0:Error\"]") != nullptr,
               "%d: %s: %ld %s", port, method, answer.status, answer.body);
     cr_expect_str_eq(answer_header(&answer, "Content-Type"), "application/json");
     answer_done(&answer);
@@ -204,11 +204,11 @@ Test(front, asks_another_node_when_one_does_not_know_what_became_of_a_write, .ti
     pthread_t threads[6 * FRONTS];
     void *status;
 
-    operator_does(&stack, 0, NULL, "kill -STOP $(cat $N/app.pid)");
+    operator_does(&stack, 0, nullptr, "kill -STOP $(cat $N/app.pid)");
     for (size_t i = 0; i < ARRAY_LEN(threads); i++)
-        cr_assert_eq(pthread_create(&threads[i], NULL, posts, &ports[i % FRONTS]), 0);
+        cr_assert_eq(pthread_create(&threads[i], nullptr, posts, &ports[i % FRONTS]), 0);
     sleep_ms(300); /* one in three is at node 1, and not yet given up by the front */
-    operator_does(&stack, 0, NULL, "kill -KILL $(cat $N/app-master.pid) $(cat $N/app.pid)");
+    operator_does(&stack, 0, nullptr, "kill -KILL $(cat $N/app-master.pid) $(cat $N/app.pid)");
     for (size_t i = 0; i < ARRAY_LEN(threads); i++) {
         pthread_join(threads[i], &status);
         cr_expect_eq((long)status, 201, "front %zu: %ld", i % FRONTS, (long)status);
@@ -221,7 +221,7 @@ Test(front, passes_on_the_origin_and_the_proxy_headers_of_its_client, .timeout =
     int ports[FRONTS];
     struct stack stack = start(ports);
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for u in localhost:$P/directories localhost:$((P + 50))/directories; do "
                   "curl -s -H 'Rollcall-Front-Origin: http://other' $u | "
                   "grep \"http://${u%/*}/scim/v2\" && "
@@ -234,7 +234,7 @@ Test(front, and_a_node_give_https_urls_to_a_proxy_that_ends_tls, .timeout = 120)
     int ports[FRONTS];
     struct stack stack = start(ports);
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "token=$(curl -fs --retry 20 localhost:$P/tokens "
                   "--json '{\"name\":\"proxied\",\"role\":\"admin\"}' | jq -r .token); "
                   "gives() { curl -s --retry 20 -H \"X-Forwarded-Proto: $1\" "
@@ -252,7 +252,7 @@ Test(front, passes_on_the_503_of_the_doctor_and_asks_no_other_node, .timeout = 1
 
     for (int node = 1; node <= NODES; node++)
         stack_kill(raft_of(&stack, node));
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "curl -s localhost:{$P,$((P + 50))}/doctor; "
                   "for log in $D/{,far/}log/access.log; do "
                   "until grep /doctor $log; do sleep 0.1; done; "
@@ -324,12 +324,13 @@ static void run_everywhere(const char *test)
     struct stack stack = start(ports);
     char command[128];
 
-    operator_does(&stack, 0, NULL, "sed -i 's|127.0.0.0/8|127.0.0.1|' {$D,$N,$D/far}/guard.conf");
+    operator_does(&stack, 0, nullptr,
+                  "sed -i 's|127.0.0.0/8|127.0.0.1|' {$D,$N,$D/far}/guard.conf");
     operator_reloads_nginx(&stack, "$D");
     operator_reloads_nginx(&stack, "$N");
     operator_reloads_nginx(&stack, "$D/far");
     snprintf(command, sizeof command, OVERLOAD "%s $((P + 1)) %d %d", test, ports[0], ports[1]);
-    operator_does(&stack, 0, NULL, command);
+    operator_does(&stack, 0, nullptr, command);
     stop(&stack);
 }
 
@@ -355,7 +356,7 @@ Test(front, and_a_node_wait_longer_than_what_they_ask, .timeout = 120)
     int ports[FRONTS];
     struct stack stack = start(ports);
 
-    operator_does(&stack, 0, NULL, "\"$ROOT\"/tests/e2e/edge/timeouts.py");
+    operator_does(&stack, 0, nullptr, "\"$ROOT\"/tests/e2e/edge/timeouts.py");
     stop(&stack);
 }
 
@@ -374,12 +375,12 @@ Test(front, keeps_the_429_of_a_second_try_unless_the_first_may_have_been_execute
     int ports[FRONTS];
     struct stack stack = start(ports);
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "sed -i \"s/:$((P + 1)) /:$((P + 52)) /; s/:\\($((P + 2))\\|$((P + 3))\\) /:$((P "
                   "+ 51)) /\" "
                   "$D/far/nginx.conf");
     operator_reloads_nginx(&stack, "$D/far");
-    operator_does(&stack, 0, NULL, OVERLOAD "second_tries $((P + 50))");
+    operator_does(&stack, 0, nullptr, OVERLOAD "second_tries $((P + 50))");
     stop(&stack);
 }
 

@@ -35,7 +35,7 @@ static void expect_problem(const char *what, struct answer answer, long status)
 /* The front of the stack and its node, from now on, take 127.0.0.2 for somebody else. */
 static void estrange(const struct stack *stack)
 {
-    operator_does(stack, 0, NULL,
+    operator_does(stack, 0, nullptr,
                   "sed -i 's|127.0.0.0/8|127.0.0.1|' $D/guard.conf $D/watchers.conf $N/guard.conf "
                   "$N/watchers.conf");
     operator_reloads_nginx(stack, "$D");
@@ -118,7 +118,7 @@ static int count_of(const char *text, const char *part)
 {
     int count = 0;
 
-    for (const char *at = text; (at = strstr(at, part)) != NULL; at += strlen(part))
+    for (const char *at = text; (at = strstr(at, part)) != nullptr; at += strlen(part))
         count++;
     return count;
 }
@@ -153,7 +153,7 @@ Test(guard, a_client_that_asks_too_often_is_told_to_wait_and_no_neighbour_is, .t
     answer_done(&streams);
     free(requests);
     sleep_ms(1500); /* nginx keeps lines for a second */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for f in $D/log/access.log $N/log/access.log; do "
                   "[ $(grep -c '\"status\":429' $f) -lt 60 ] || { wc $f; exit 1; }; done");
     stack_stop(&stack);
@@ -274,7 +274,8 @@ Test(guard, thousands_of_heads_that_do_not_end_shut_out_nobody_else, .timeout = 
         cr_expect(closed == 0 || clock_ms() - began_ms > 4000, "%zu were closed early", closed);
         let_go(fds, ARRAY_LEN(fds));
     }
-    operator_does(&stack, 0, NULL, "! grep -r 'worker_connections are not' $D --include='*.log'");
+    operator_does(&stack, 0, nullptr,
+                  "! grep -r 'worker_connections are not' $D --include='*.log'");
     stack_stop(&stack);
 }
 
@@ -306,7 +307,7 @@ Test(guard, watchers_elsewhere_are_let_in_by_name_of_their_addresses, .timeout =
 
     setenv("ROLLCALL_WATCHERS", "10.9.0.0/16 ::2", 1);
     stack_up(&stack);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for d in $D $N; do grep -qx 'allow 10.9.0.0/16;' $d/watchers.conf && "
                   "grep -qx 'allow ::2;' $d/watchers.conf || exit 1; done");
     setenv("ROLLCALL_WATCHERS", "monitor.example.org", 1);
@@ -360,7 +361,7 @@ Test(guard, every_answer_tells_browsers_what_to_leave_alone_once, .timeout = 60)
         expect_headers(
             port, POST_HEAD "Content-Type: application/json\r\nContent-Length: 65537\r\n\r\n", 413);
     }
-    operator_does(&stack, 0, NULL, "kill -KILL $(cat $N/app-master.pid) $(cat $N/app.pid)");
+    operator_does(&stack, 0, nullptr, "kill -KILL $(cat $N/app-master.pid) $(cat $N/app.pid)");
     for (int port = stack.port; port <= stack.port + 1; port++)
         expect_headers(port, GET("/livez"), 503); /* nginx' own */
     stack_stop(&stack);
@@ -425,7 +426,7 @@ Test(guard, the_list_is_compressed_for_who_asks_and_a_users_own_answer_never_is,
         answer = http_get(port, "/users");
         cr_expect_str_eq(answer_header(&answer, "Content-Encoding"), "");
         cr_expect_str_eq(answer_header(&answer, "Vary"), "Accept, Accept-Encoding");
-        cr_expect_eq(users_read(answer.body, NULL, NULL), 40);
+        cr_expect_eq(users_read(answer.body, nullptr, nullptr), 40);
         answer_done(&answer);
     }
     stack_stop(&stack);
@@ -443,7 +444,7 @@ static int sockets_of(const struct stack *stack, const char *pid_file)
              "for p in $(cat /proc/$(cat %s)/task/*/children); do ls -l /proc/$p/fd; done | "
              "grep -c socket: || true",
              pid_file);
-    return (int)strtol(operator_does(stack, 0, NULL, command), NULL, 10);
+    return (int)strtol(operator_does(stack, 0, nullptr, command), nullptr, 10);
 }
 
 /*
@@ -469,18 +470,18 @@ Test(guard, nginx_without_descriptors_says_503_and_when_to_come_again, .timeout 
                  "for p in $(cat /proc/$(cat %s)/task/*/children); do "
                  "prlimit --pid $p --nofile=3: && kill -STOP $p || exit 1; done",
                  pid_file);
-        operator_does(&stack, 0, NULL, command);
+        operator_does(&stack, 0, nullptr, command);
         for (size_t i = 0; i < ARRAY_LEN(fds); i++)
             cr_assert_eq(send(fds[i], "{\"name\":\"A\"}", 12, MSG_NOSIGNAL), 12);
         snprintf(command, sizeof command,
                  "for p in $(cat /proc/$(cat %s)/task/*/children); do kill -CONT $p; done",
                  pid_file);
-        operator_does(&stack, 0, NULL, command);
+        operator_does(&stack, 0, nullptr, command);
         for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
             ssize_t got = read(fds[i], text, sizeof text - 1);
 
             text[got > 0 ? got : 0] = '\0';
-            if (strstr(text, "HTTP/1.1 201 ") != NULL)
+            if (strstr(text, "HTTP/1.1 201 ") != nullptr)
                 continue;
             refused++;
             cr_expect_not_null(strstr(text, "HTTP/1.1 503 "), "%s", text);
@@ -492,7 +493,7 @@ Test(guard, nginx_without_descriptors_says_503_and_when_to_come_again, .timeout 
                  "for p in $(cat /proc/$(cat %s)/task/*/children); do "
                  "prlimit --pid $p --nofile=1024:; done",
                  pid_file);
-        operator_does(&stack, 0, NULL, command);
+        operator_does(&stack, 0, nullptr, command);
     }
     stack_stop(&stack);
 }
@@ -550,14 +551,14 @@ Test(guard, one_line_switches_tls_on_at_either_door, .timeout = 120)
     snprintf(own, sizeof own, get, "localhost");
     snprintf(strange, sizeof strange, get, "evil.example");
     operator_does(
-        &stack, 0, NULL,
+        &stack, 0, nullptr,
         "mkdir -p $N && openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost "
         "-keyout $D/key.pem -out $D/certificate.pem && "
         "tls() { sed \"s|/etc/rollcall/tls|$D|; s|0.0.0.0:8443|127.0.0.1:$1|\" "
         "\"$ROOT/deploy/nginx/tls.conf\"; }; "
         "tls $((P + 60)) >$D/tls.conf; tls $((P + 61)) >$N/tls.conf");
     stack_up(&stack);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "grep -q '^include tls.conf;' $D/listen.conf && "
                   "grep -q '^include tls.conf;' $N/listen.conf && "
                   "nginx -t -q -c $D/nginx.conf -e $D/log/nginx.log && "
@@ -590,7 +591,7 @@ Test(guard, nginx_takes_every_configuration_that_is_shipped, .timeout = 60)
 {
     struct stack stack = stack_prepare();
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "mkdir -p $N && openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj "
                   "/CN=localhost -keyout $D/key.pem -out $D/certificate.pem");
     for (int tls = 0; tls < 2; tls++) {
@@ -602,13 +603,13 @@ Test(guard, nginx_takes_every_configuration_that_is_shipped, .timeout = 60)
                       "\"$ROOT/deploy/node\" config --dir $N --http localhost:$P");
         operator_does(&stack, 0, "nginx.conf",
                       "\"$ROOT/deploy/local\" config --nodes 3 --dir $D --port $P");
-        operator_does(&stack, 0, NULL,
+        operator_does(&stack, 0, nullptr,
                       "for d in $D $N; do sed \"s|/etc/rollcall/tls|$D|\" "
                       "\"$ROOT/deploy/nginx/tls.conf\" >$d/tls.conf; done");
     }
     operator_does(&stack, 1, "nginx refuses",
                   "rm $D/key.pem; \"$ROOT/deploy/node\" config --dir $N --http 127.0.0.1:$P");
-    operator_does(&stack, 0, NULL, "rm $D/tls.conf $N/tls.conf");
+    operator_does(&stack, 0, nullptr, "rm $D/tls.conf $N/tls.conf");
     stack_up(&stack);
     stack_stop(&stack);
 }

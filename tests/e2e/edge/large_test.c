@@ -31,7 +31,7 @@ static struct stack start(void)
 Test(large, a_body_is_refused_before_it_is_sent, .timeout = 120)
 {
     struct stack stack = start();
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   SHELL "group 30000 >body; head -c 16777217 /dev/zero >huge; "
                         "ask localhost:$P/directories -d '{\"name\":\"acme\"}'");
     static const char *const rows[][2] = {
@@ -67,11 +67,12 @@ Test(large, a_body_is_refused_before_it_is_sent, .timeout = 120)
 Test(large, bodies_of_one_basic_password_have_three_keys_whatever_the_user_name, .timeout = 60)
 {
     struct stack stack = stack_start();
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "echo \"server { listen 127.0.0.1:$((P + 50)); access_log off; "
                   "return 200 \\$sender; }\" >>$N/guard.conf");
     operator_reloads_nginx(&stack, "$N");
-    operator_does(&stack, 0, NULL, "\"$ROOT\"/tests/e2e/edge/overload.py basic_keys $((P + 50))");
+    operator_does(&stack, 0, nullptr,
+                  "\"$ROOT\"/tests/e2e/edge/overload.py basic_keys $((P + 50))");
     stack_stop(&stack);
 }
 
@@ -113,7 +114,7 @@ Test(large, a_group_of_250000_arrives_whole_also_if_the_leader_dies, .timeout = 
                         "[ ${said%% *} = 429 ]; do sleep 1; done; echo $said; }; "
                         "for i in $(seq 8); do put & done | cat >said; cat said; "
                         "echo served=$(grep -c '^200 sent' said)");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for pid in $(cat $D/node-*/app.pid); do awk '/^VmHWM/ && $2 > 49152 "
                   "{ print; exit 1 }' /proc/$pid/status || exit 1; done");
 #endif

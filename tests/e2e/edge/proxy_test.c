@@ -25,7 +25,7 @@ Test(proxy, gives_each_client_its_own_limits_by_the_last_forwarded_address, .tim
     setenv("ROLLCALL_FRONTS", "127.0.0.9", 1);
     stack = stack_start();
     /* All but 127.0.0.1 get one request a minute. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "sed -i 's|127.0.0.0/8|127.0.0.1|; s|=200r/s|=1r/m|; s| burst=400 nodelay||' "
                   "$N/guard.conf");
     operator_reloads_nginx(&stack, "$N");

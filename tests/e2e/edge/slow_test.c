@@ -105,7 +105,7 @@ Test(slow, readers_of_the_list_who_stop_reading_hold_up_nobody_and_get_all_of_it
     cr_expect_str_empty(answer_header(&all, "Content-Encoding"));
     cr_expect_str_empty(answer_header(&all, "Rollcall-Type"));
     cr_expect_str_eq(answer_header(&all, "Content-Type"), "application/json");
-    cr_expect_eq(users_read(all.body, NULL, NULL), USERS + 2);
+    cr_expect_eq(users_read(all.body, nullptr, nullptr), USERS + 2);
     answer_done(&all);
     stack_stop(&stack);
 }
@@ -136,7 +136,7 @@ static bool has_ended(void *pid)
 
 static bool node_is_stopping(void *stack)
 {
-    return stack_shell(stack, "grep -q event=stopping $N/log/raft.log", NULL, 0) == 0;
+    return stack_shell(stack, "grep -q event=stopping $N/log/raft.log", nullptr, 0) == 0;
 }
 
 Test(slow, a_reader_does_not_hold_up_a_restart_and_sees_that_its_list_is_cut, .timeout = 120)
@@ -150,7 +150,7 @@ Test(slow, a_reader_does_not_hold_up_a_restart_and_sees_that_its_list_is_cut, .t
     char first;
 
     /* Each of these characters takes six bytes as JSON: 12 MB, more than all buffers hold. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "jq -nc 'range(2000) | {name: (\"\\u0001\" * 1000)}' | " CTL
                   "import - --socket $N/raft.sock");
     int reader = connect_to(stack.port + 1);
@@ -170,7 +170,7 @@ Test(slow, a_reader_does_not_hold_up_a_restart_and_sees_that_its_list_is_cut, .t
     stack_node_up(&stack);
     bool in_time = now_ms() - began_ms < DEADLINE_MS; /* a busy machine may start too slowly */
     tail = read_tail(writer);
-    cr_expect(strstr(tail, " 201 ") != NULL || !in_time, "%s", tail);
+    cr_expect(strstr(tail, " 201 ") != nullptr || !in_time, "%s", tail);
     stack_stop(&stack);
 }
 

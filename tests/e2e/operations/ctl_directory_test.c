@@ -37,7 +37,7 @@ Test(ctl_directory, has_texts_and_a_link, .timeout = 120)
     operator_does(&stack, 0, "\"token_days\":731",
                   CTL "directory link acme --token-days 731" AT_NODE
                       "&& curl -s localhost:$P/tokens");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "mkdir $D/far && ln -s $N/raft.sock $D/far && for at in 0.0.0.0 '[::]'; do "
                   "ROLLCALL_HTTP=$at:81 " CTL "directory link acme --socket $D/far/raft.sock | "
                   "grep ^http://localhost:81/setup/ || exit; done");
@@ -70,7 +70,7 @@ Test(ctl_directory, is_added_filled_rotated_and_removed, .timeout = 120)
                       "&& curl -s localhost:$((P + 1))/metrics | grep -B1 ^rollcall_limited");
     operator_does(&stack, 0, "[{\"id\":1,\"name\":\"Ann\"}]", USERS_BY "users_by $D/one");
 
-    operator_does(&stack, 0, NULL, CTL "directory token acme --role read" AT_NODE ">$D/two");
+    operator_does(&stack, 0, nullptr, CTL "directory token acme --role read" AT_NODE ">$D/two");
     operator_does(&stack, 0, "token=3 name=acme role=read directory=acme expires_ms=0\n",
                   CTL "directory list" AT_NODE);
     operator_does(&stack, 0, "\"status\":401",

@@ -75,7 +75,7 @@ Test(deploy, a_first_start_that_failed_is_done_over_by_the_next, .timeout = 60)
     operator_does(&stack, 1, "node 2 did not start", LOCAL "up --dir $D --port $P");
     expect_nothing_runs(&stack);
     close(fd);
-    operator_does(&stack, 0, NULL, LOCAL "up --dir $D");
+    operator_does(&stack, 0, nullptr, LOCAL "up --dir $D");
     operator_does(&stack, 0, "node 3: raft   running", LOCAL "status --dir $D");
     operator_enrols(stack.port + 3, 1, 2);
     stack_stop(&stack);
@@ -88,13 +88,13 @@ Test(deploy, another_port_is_that_of_clients_alone, .timeout = 120)
 
     stack_down(&stack);
     operator_does(&stack, 1, "would be taken", LOCAL "up --dir $D --port $((P + 100))");
-    operator_does(&stack, 0, NULL, LOCAL "up --dir $D --port $((P + 10))");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr, LOCAL "up --dir $D --port $((P + 10))");
+    operator_does(&stack, 0, nullptr,
                   NODE "down --dir $D/node-3 && " NODE
                        "up --id 3 --dir $D/node-3 --http 127.0.0.1:$((P + 13)) --raft "
                        "127.0.0.1:$((P + 120)) && " CTL
                        "member address 3 127.0.0.1:$((P + 120)) --socket $N/raft.sock");
-    operator_does(&stack, 0, NULL, LOCAL "down --dir $D; " LOCAL "up --dir $D");
+    operator_does(&stack, 0, nullptr, LOCAL "down --dir $D; " LOCAL "up --dir $D");
     operator_enrols(stack.port + 13, 1, 2);
     stack_stop(&stack);
 }
@@ -105,13 +105,13 @@ Test(deploy, a_node_of_two_moves, .timeout = 120)
 {
     struct stack stack = stack_start_nodes(2);
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   CTL "member address 2 127.0.0.1:$((P + 121)) --socket $N/raft.sock");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   NODE "down --dir $D/node-2 && " NODE "up --id 2 --dir $D/node-2 --http "
                        "127.0.0.1:$((P + 2)) --raft 127.0.0.1:$((P + 102))");
     operator_enrols(stack.port + 1, 1, 1);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   CTL "member address 2 127.0.0.1:$((P + 120)) --socket $N/raft.sock && " NODE
                       "down --dir $D/node-2 && " NODE "up --id 2 --dir $D/node-2 --http "
                       "127.0.0.1:$((P + 2)) --raft 127.0.0.1:$((P + 120))");
@@ -224,10 +224,10 @@ Test(deploy, a_pid_file_that_names_a_stranger_is_not_believed, .timeout = 60)
     snprintf(command, sizeof command,
              "for f in redis raft app-master nginx ../nginx; do echo %d >$N/$f.pid; done",
              (int)getpid());
-    stack_shell(&stack, command, NULL, 0);
+    stack_shell(&stack, command, nullptr, 0);
     expect_nothing_runs(&stack);
     stack_down(&stack);
-    stack_shell(&stack, command, NULL, 0);
+    stack_shell(&stack, command, nullptr, 0);
     stack_up(&stack);
     stack_stop(&stack);
 }
@@ -266,7 +266,7 @@ Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout =
                     "env --$INHERITED-signal=INT setsid " LOCAL
                     "run --nodes $NODES --dir $D --port $P >$D/run.out 2>&1 </dev/null & echo $! "
                     ">$D/run.pid",
-                    NULL, 0);
+                    nullptr, 0);
         cr_assert(wait_for(answers, &stack.port, 30), "run does not get ready");
         client = client_open(stack.port, true);
         answer = http_post_name(client, "Ann");
@@ -282,7 +282,7 @@ Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout =
                  "kill -%s $(cat $D/run.pid); while [ -e /proc/$(cat $D/run.pid)/exe ]; do sleep "
                  "0.1; done",
                  signals[round - 1]);
-        stack_shell(&stack, command, NULL, 0);
+        stack_shell(&stack, command, nullptr, 0);
         cr_expect(wait_for(says_nothing, &stack.port, 10));
         expect_nothing_runs(&stack);
     }
@@ -306,8 +306,8 @@ Test(deploy, starts_stop_on_ctrl_c_during_a_command_substitution, .timeout = 120
                 "esac\n"
                 "END\n"
                 "chmod +x $D/bin/stat",
-                NULL, 0);
-    operator_does(&stack, 130, NULL,
+                nullptr, 0);
+    operator_does(&stack, 130, nullptr,
                   "PATH=$D/bin:$PATH env --default-signal=INT " LOCAL
                   "up --nodes $NODES --dir $D --port $P & echo $! >$D/run.pid; wait $!");
     expect_nothing_runs(&stack);
@@ -315,7 +315,7 @@ Test(deploy, starts_stop_on_ctrl_c_during_a_command_substitution, .timeout = 120
                 "PATH=$D/bin:$PATH env --default-signal=INT " LOCAL
                 "run --nodes $NODES --dir $D --port $P >$D/run.out 2>&1 </dev/null & "
                 "echo $! >$D/run.pid; wait $!; grep -q stopping $D/run.out",
-                NULL, 0);
+                nullptr, 0);
     expect_nothing_runs(&stack);
     stack_stop(&stack);
 }
@@ -329,7 +329,7 @@ Test(deploy, up_twice_changes_nothing_and_down_twice_is_no_error, .timeout = 60)
     operator_does(&stack, 0, "node 1: runs on http://127.0.0.1:",
                   NODE "up --id 1 --dir $N --http 127.0.0.1:$((P + 1))");
     cr_expect_eq(stack_pid(&stack, "raft.pid"), before);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for pid in $(cat $N/*.pid $D/*.pid); do kill -0 $pid || exit; done");
     stack_down(&stack);
     expect_nothing_runs(&stack);
@@ -341,7 +341,7 @@ Test(deploy, member_add_is_repeated_with_the_same_id_after_a_wrong_certificate, 
 {
     struct stack stack = stack_prepare();
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "umask 077; " CTL "tls init --dir $D/ca; for i in 1 2 3; do " CTL
                   "tls issue $i --dir $D/ca; done; mkdir $N $D/node-2; mv $D/ca/node-1 "
                   "$N/peer-tls; mv $D/ca/node-3 $D/node-2/peer-tls; " LOCAL
@@ -360,7 +360,7 @@ Test(deploy, what_is_well_runs_when_a_part_or_a_node_does_not_start, .timeout = 
     operator_enrols(stack.port, 1, 3);
     stack_down(&stack);
     /* One node's Redis file has a bad byte before a valid command, so it is not merely torn. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "printf 'X*1\\r\\n$4\\r\\nPING\\r\\n' | "
                   "dd of=$(ls $D/node-2/redis/appendonlydir/*.incr.aof) bs=1 seek=0 "
                   "conv=notrunc 2>/dev/null");
@@ -368,7 +368,7 @@ Test(deploy, what_is_well_runs_when_a_part_or_a_node_does_not_start, .timeout = 
     operator_enrols(stack.port, 4, 5);
     operator_does(&stack, 1, "node 2: redis  stopped", LOCAL "status --dir $D");
     /* And a node that does not start at all. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   NODE "down --dir $D/node-3; mv $D/node-3/wal $D/wal; echo none >$D/node-3/wal");
     operator_does(&stack, 3, "node 3 did not start; the others serve",
                   LOCAL "up --dir $D --port $P");
@@ -410,7 +410,7 @@ Test(deploy, what_files_and_the_environment_say_is_not_executed, .timeout = 60)
         snprintf(command, sizeof command, "EVIL='a[$(touch $D/executed)]'; %s", commands[i]);
         expect_failure(&stack, command, "a[$(touch");
     }
-    operator_does(&stack, 0, NULL, "[ ! -e $D/executed ]");
+    operator_does(&stack, 0, nullptr, "[ ! -e $D/executed ]");
     stack_stop(&stack);
 }
 
@@ -418,10 +418,10 @@ Test(deploy, a_folder_that_others_may_write_to_is_refused, .timeout = 60)
 {
     struct stack stack = stack_prepare();
 
-    operator_does(&stack, 0, NULL, "mkdir -m 777 $D/open; echo kept >$D/kept");
+    operator_does(&stack, 0, nullptr, "mkdir -m 777 $D/open; echo kept >$D/kept");
     expect_failure(&stack, LOCAL "up --dir $D/open --port $P", "chmod go-w");
     expect_failure(&stack, NODE "down --dir $D/open", "chmod go-w");
-    operator_does(&stack, 0, NULL, "ln -s $D/kept $D/.lock");
+    operator_does(&stack, 0, nullptr, "ln -s $D/kept $D/.lock");
     expect_failure(&stack, LOCAL "up --dir $D --port $P", "is a link");
     operator_does(&stack, 0, "kept", "cat $D/kept; rm $D/.lock");
     stack_stop(&stack);
@@ -432,13 +432,13 @@ Test(deploy, strangers_in_the_session_of_a_stale_pid_file_are_left_alone, .timeo
 {
     struct stack stack = stack_prepare();
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "mkdir $N; setsid bash -c 'sleep 60 >/dev/null 2>&1 & echo $! >$D/stranger; echo "
                   "$$ >$D/leader'; "
                   "while kill -0 $(cat $D/leader) 2>/dev/null; do sleep 0.1; done; "
                   "for f in redis raft app-master nginx; do cp $D/leader $N/$f.pid; done");
-    operator_does(&stack, 0, NULL, NODE "down --dir $N");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr, NODE "down --dir $N");
+    operator_does(&stack, 0, nullptr,
                   "grep -q '^State:.S' /proc/$(cat $D/stranger)/status && kill $(cat $D/stranger)");
     stack_stop(&stack);
 }
@@ -491,7 +491,7 @@ Test(deploy, all_files_are_private, .timeout = 60)
     struct stack stack = stack_start();
 
     operator_enrols(stack.port, 1, 2);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "left=$(find $D -perm /077 ! -type l); echo \"$left\"; [ -z \"$left\" ]");
     stack_stop(&stack);
 }
@@ -500,7 +500,7 @@ Test(deploy, no_part_dumps_core, .timeout = 60)
 {
     struct stack stack = stack_prepare();
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "ulimit -c $(ulimit -Hc); " NODE "up --id 1 --dir $N --http 127.0.0.1:$P && "
                   "for pid in $(cat $N/*.pid); do "
                   "grep 'core file size  *0 ' /proc/$pid/limits || exit; done");
@@ -526,7 +526,7 @@ Test(deploy, a_folder_that_was_moved_while_it_ran_is_not_said_to_be_down, .timeo
 {
     struct stack stack = stack_start();
 
-    operator_does(&stack, 0, NULL, "cp -r $N $D/copy");
+    operator_does(&stack, 0, nullptr, "cp -r $N $D/copy");
     operator_does(&stack, 1, "was not started from this folder", NODE "down --dir $D/copy");
     stack_stop(&stack);
 }
@@ -535,13 +535,13 @@ Test(deploy, signals_that_mean_nothing_do_not_end_a_node, .timeout = 60)
 {
     struct stack stack = stack_start();
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "P=$(cat $N/raft.pid); for s in HUP USR2 ALRM VTALRM PROF IO PWR XCPU RTMIN+3 "
                   "RTMAX; do kill -$s $P; done; "
                   "until [ $(grep -c event=signal_ignored $N/log/raft.log) -ge 10 ]; do sleep 0.1; "
                   "done; kill -0 $P");
     operator_enrols(stack.port, 1, 2);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "P=$(cat $N/raft.pid); kill -QUIT $P; while kill -0 $P 2>/dev/null; do sleep "
                   "0.1; done; grep 'event=stopped exit=0' $N/log/raft.log");
     stack_stop(&stack);
@@ -552,7 +552,7 @@ Test(deploy, up_starts_a_node_again_that_is_still_stopping, .timeout = 60)
 {
     struct stack stack = stack_start_nodes(3);
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "old=$(cat $N/raft.pid); kill -STOP $old; kill $old; "
                   "(sleep 1; kill -CONT $old) & " NODE
                   "up --id 1 --dir $N --http 127.0.0.1:$((P + 1)) && "
@@ -574,7 +574,8 @@ static void ask_both(const struct stack *stack)
 
 static bool both_have_been_asked(void *stack)
 {
-    return stack_shell(stack, "[ -s $D/log/access.log ] && [ -s $N/log/access.log ]", NULL, 0) == 0;
+    return stack_shell(stack, "[ -s $D/log/access.log ] && [ -s $N/log/access.log ]", nullptr, 0) ==
+           0;
 }
 
 /* Logs lie on the disk of the log that counts, and clients decide how much there is to write. */
@@ -584,7 +585,7 @@ Test(deploy, keeps_every_log_below_a_size_and_loses_none_that_is_written_later, 
 
     ask_both(&stack);
     cr_assert(wait_for(both_have_been_asked, &stack, 20));
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for d in $D $N; do kill -0 $(cat $d/rotate.pid) && "
                   "ROLLCALL_LOG_BYTES=1 \"$ROOT/deploy/rotate\" $d --once || exit 1; done; "
                   "for f in $D/log/access.log $N/log/access.log $N/log/raft.log; do "
@@ -594,12 +595,12 @@ Test(deploy, keeps_every_log_below_a_size_and_loses_none_that_is_written_later, 
         sleep_ms(100);
     }
     cr_expect(both_have_been_asked(&stack), "nginx did not open its log anew");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "p=$(cat $N/rotate.pid); kill $p; while kill -0 $p; do sleep 0.05; done");
     stack_up(&stack);
-    operator_does(&stack, 0, NULL, "kill -0 $(cat $N/rotate.pid)");
+    operator_does(&stack, 0, nullptr, "kill -0 $(cat $N/rotate.pid)");
     /* A stale pid file names the nginx of another folder, which gets no signal. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "mkdir -p $D/old/log; echo x >$D/old/log/access.log; cp $N/nginx.pid $D/old; "
                   "ROLLCALL_LOG_BYTES=1 bash -x \"$ROOT/deploy/rotate\" $D/old --once 2>$D/trace; "
                   "[ -s $D/old/log/access.log.1 ] && ! grep kill $D/trace");

@@ -21,7 +21,7 @@ static void node_ends(const struct stack *stack, int code, const char *text, con
              "grep '^RestartPreventExitStatus=' \"$ROOT/deploy/units/rollcall-node.service\" | "
              "grep -qw %d",
              code);
-    operator_does(stack, code == 1, NULL, prevented);
+    operator_does(stack, code == 1, nullptr, prevented);
 }
 
 Test(exit, a_node_is_restarted_only_if_that_can_help, .timeout = 120)
@@ -31,7 +31,7 @@ Test(exit, a_node_is_restarted_only_if_that_can_help, .timeout = 120)
     operator_enrols(stack.port, 1, 3);
     node_ends(&stack, 1, "in use by another process", NODE);
     node_ends(&stack, 1, "another process listens there", NODE "--dir $D/other --id 2");
-    operator_does(&stack, 0, NULL, STOP_NODE "; echo text >$D/file");
+    operator_does(&stack, 0, nullptr, STOP_NODE "; echo text >$D/file");
     node_ends(&stack, 2, "--id", NODE "--id none");
     node_ends(&stack, 3, "belongs to another node", NODE "--id 2");
     node_ends(&stack, 3, "Not a directory", NODE "--dir $D/file");
@@ -49,10 +49,10 @@ Test(exit, a_node_whose_snapshot_is_missing_is_not_restarted, .timeout = 120)
 {
     struct stack stack = stack_start();
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   CTL "backup $D/file" SOCKET " && " CTL
                       "restore $D/file --dir $D/new --cluster new");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   NODE "--dir $D/new --cluster new --socket $D/new.sock & until " CTL
                        "status --socket $D/new.sock; do sleep 0.05; done; kill $!; wait $! && "
                        "redis-cli -s $N/redis.sock flushall");
@@ -68,14 +68,14 @@ Test(exit, a_file_size_limit_or_a_closed_pipe_is_an_error_and_no_signal, .timeou
     operator_does(&stack, 1, "File too large; nothing was written",
                   "set -o pipefail; mkdir $D/out; (ulimit -f 0; exec " SIGNALS CTL
                   "backup $D/out/file" SOCKET ") 2>&1 | cat");
-    operator_does(&stack, 0, NULL, "rmdir $D/out");
+    operator_does(&stack, 0, nullptr, "rmdir $D/out");
     operator_does(&stack, 1, "Broken pipe", BROKEN_PIPE SIGNALS CTL "backup -" SOCKET " >&4");
     operator_does(&stack, 1, "Broken pipe", BROKEN_PIPE SIGNALS CTL "export -" SOCKET " >&4");
     operator_does(&stack, 1, "standard output: Broken pipe",
                   BROKEN_PIPE SIGNALS CTL "status" SOCKET " >&4");
-    operator_does(&stack, 2, NULL,
+    operator_does(&stack, 2, nullptr,
                   BROKEN_PIPE SIGNALS "\"$ROLLCALL_BIN/rollcall-node\" --id none 2>&4");
-    operator_does(&stack, 2, NULL,
+    operator_does(&stack, 2, nullptr,
                   BROKEN_PIPE SIGNALS "\"$ROLLCALL_BIN/rollcall-app\" --unknown 2>&4");
     stack_stop(&stack);
 }

@@ -26,7 +26,7 @@ Test(import, that_is_killed_again_and_again_brings_everybody_once, .timeout = 30
                   USERS "seq 60000 | sed 's/.*/{\"name\":\"u&\"}/' >$D/all; "
                         "for I in 1 20000 40000; do " IMPORT "$D/all & beyond $I; "
                         "kill -9 $!; wait $! || echo killed; done 2>/dev/null");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   IMPORT "$D/all 2>&-"); /* no file gets its number, and its lines */
     operator_does(&stack, 0, "refused=0", IMPORT "$D/all");
     operator_does(&stack, 0, "60000\n60000\n", EACH_ONCE);
@@ -266,7 +266,7 @@ static void put_file(const struct stack *stack, const char *name, const char *te
     char path[4096];
     snprintf(path, sizeof(path), "%s/%s", stack->dir, name);
     FILE *file = fopen(path, "w");
-    cr_assert(file != NULL);
+    cr_assert(file != nullptr);
     for (; *text != '\0'; text++)
         fputc(*text == '\'' ? '"' : *text, file);
     cr_assert(fclose(file) == 0);

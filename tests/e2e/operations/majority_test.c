@@ -18,44 +18,44 @@ static void lose_majority_and_recover(const char *option, const char *reporters)
     operator_enrols(stack.port, 1, 5);
     char *users = operator_lists(stack.port);
     operator_expects(&stack, users);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "tr '\\0' '\\n' </proc/$(cat $N/raft.pid)/cmdline | grep ^1= >$D/list && " NODE
                   "down --dir $N");
     operator_enrols(stack.port + 2, 6, 10);
     setenv("OPTION", option, 1);
     setenv("REPORTERS", reporters, 1);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   LOCAL
                   "down --dir $D && rm -rf $D/node-[23] && for I in 1 2 3; do "
                   "set -- --cluster $(cat $D/list); "
                   "[ $I = 1 ] || [ $OPTION = $1 ] || set -- --join $(sed 's/.=//g' $D/list); " NODE
                   "up --id $I --dir $D/node-$I --http 127.0.0.1:$((P + I)) "
                   "--raft $(cut -d, -f$I $D/list | cut -c3-) \"$@\" >$D/up-$I 2>&1 & done");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for I in $REPORTERS; do H=127.0.0.1:$((P + I)); "
                   "until curl -s $H/readyz | grep 'voters came back empty' && "
                   "curl -s $H/metrics | grep '^rollcall_raft_majority_empty 1' && "
                   "grep event=majority_empty $D/node-$I/log/raft.log; do sleep 0.1; done; done");
     operator_does(&stack, 0, "HTTP/1.1 503", POST("1"));
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   CTL "member list --socket $N/raft.sock 2>&1 | grep 'came back empty'");
     if (strcmp(option, "--cluster") == 0) /* With --join, deploy/node still holds its lock. */
-        operator_does(&stack, 0, NULL,
+        operator_does(&stack, 0, nullptr,
                       "until ROLLCALL_UP_SECONDS=2 " LOCAL "up --dir $D 2>&1 | "
                       "grep 'cluster waits: a majority'; do sleep 0.1; done");
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "pid=$(cat $N/raft.pid); kill $pid $(cat $D/node-[23]/raft.pid); "
                   "while kill -0 $pid 2>/dev/null; do sleep 0.1; done; " CTL
                   "recover $D/file --dir $N/wal --redis $N/redis.sock --accept-loss");
     /* The new cluster has two empty nodes as well, and must form. */
     struct stack second = stack_prepare_nodes(3);
     setenv("FROM", stack.dir, 1);
-    operator_does(&second, 0, NULL,
+    operator_does(&second, 0, nullptr,
                   CTL "restore $FROM/file --dir $N/wal --cluster two && "
                       "ROLLCALL_CLUSTER=two " LOCAL "up --nodes 3 --dir $D --port $P");
     operator_expects(&second, users);
-    operator_does(&second, 0, NULL, POST("2") " | grep -E '\"id\":\"?[0-9]{13}'");
+    operator_does(&second, 0, nullptr, POST("2") " | grep -E '\"id\":\"?[0-9]{13}'");
     free(users);
     stack_stop(&second);
     stack_stop(&stack);

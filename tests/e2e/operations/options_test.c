@@ -25,7 +25,7 @@ static bool is_logged(void *context)
     char command[256];
     snprintf(command, sizeof(command), "grep -q '%s' $D/node-%d/log/raft.log", line->pattern,
              line->node);
-    return stack_shell(line->stack, command, NULL, 0) == 0;
+    return stack_shell(line->stack, command, nullptr, 0) == 0;
 }
 
 static void await_log(const struct stack *stack, int node, const char *pattern)
@@ -45,25 +45,26 @@ static bool founds_nothing_alone(void *stack)
                        "until grep -E 'event=(founding_held|started)' alone.log; do "
                        "kill -0 $! || exit; sleep 0.05; done; sleep 1.5; kill $!; wait $! && "
                        "grep founding_held alone.log && ! grep cluster_id alone.log",
-                       NULL, 0) == 0;
+                       nullptr, 0) == 0;
 }
 
 Test(options, an_emptied_node_waits_for_the_members_that_its_options_leave_out, .timeout = 180)
 {
     struct stack stack = stack_start_nodes(3);
 
-    operator_does(&stack, 0, NULL, SHELL "down 1");
+    operator_does(&stack, 0, nullptr, SHELL "down 1");
     operator_enrols(stack.port + 2, 1, 1);
     char *users = operator_lists(stack.port + 2);
-    operator_does(&stack, 0, NULL, SHELL "down 2 3; rm -r $D/node-2; up 1 100 1 2 3; up 2 100 1 2");
+    operator_does(&stack, 0, nullptr,
+                  SHELL "down 2 3; rm -r $D/node-2; up 1 100 1 2 3; up 2 100 1 2");
     await_log(&stack, 2, "event=voter_awaited.*waits for node 3");
     operator_does(&stack, 0, "although a majority runs",
                   CTL "member list --socket $N/raft.sock 2>&1 | tee $D/list && "
                       "grep -q '^ *2 .* yes' $D/list && grep -q '^ *3 .* no' $D/list");
-    operator_does(&stack, 0, NULL, SHELL "up 3 100 1 2 3");
+    operator_does(&stack, 0, nullptr, SHELL "up 3 100 1 2 3");
     operator_expects(&stack, users);
 
-    operator_does(&stack, 0, NULL, SHELL "down 2");
+    operator_does(&stack, 0, nullptr, SHELL "down 2");
     cr_expect(wait_for(founds_nothing_alone, &stack, 60));
     free(users);
     stack_stop(&stack);
@@ -78,15 +79,15 @@ Test(options, a_stopped_cluster_moves_to_new_addresses, .timeout = 180)
     setenv("HOST", "127.0.0.2", 1);
     operator_does(&stack, 0, "ROLLCALL_MOVED=yes",
                   SHELL "down 1 2 3; up 1 100 1 2 3 && grep addresses_differ $N/log/raft.log");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   SHELL "down 1; export ROLLCALL_MOVED=yes; up 1 100 1 2 3 && up 2 100 1 2 3");
     await_log(&stack, 1, "event=moved");
     await_log(&stack, 2, "event=moved");
-    operator_does(&stack, 0, NULL, SHELL "ROLLCALL_MOVED=yes up 3 100 1 2 3");
+    operator_does(&stack, 0, nullptr, SHELL "ROLLCALL_MOVED=yes up 3 100 1 2 3");
     await_log(&stack, 3, "event=moved");
 
     /* The log has the addresses now, and a setting that was left in place does nothing. */
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   SHELL "down 1 2 3; up 1 100 1 && up 2 100 2 && ROLLCALL_MOVED=yes up 3 100 1 2 3 "
                         "&& [ $(grep -c event=move_begun $D/node-3/log/raft.log) = 1 ]");
     operator_expects(&stack, users);
@@ -100,7 +101,7 @@ Test(options, a_node_listens_on_the_address_of_its_name_that_the_machine_has, .t
 {
     struct stack stack = stack_prepare();
 
-    if (stack_shell(&stack, "unshare -mn ip link set lo up", NULL, 0) != 0) {
+    if (stack_shell(&stack, "unshare -mn ip link set lo up", nullptr, 0) != 0) {
         stack_stop(&stack);
         cr_skip_test("this machine permits no namespaces, or lacks ip");
     }

@@ -31,8 +31,8 @@ static struct stack with_late_logs(int nodes)
     struct stack first = with_snapshots(1), stack = stack_prepare_nodes(nodes);
 
     setenv("FROM", first.dir, 1);
-    operator_does(&first, 0, NULL, CTL "backup $D/file --socket $N/raft.sock");
-    operator_does(&stack, 0, NULL,
+    operator_does(&first, 0, nullptr, CTL "backup $D/file --socket $N/raft.sock");
+    operator_does(&stack, 0, nullptr,
                   "for I in $(seq $NODES); do " CTL
                   "restore $FROM/file --dir $D/node-$I/wal --cluster second || exit; done; "
                   "ROLLCALL_CLUSTER=second " LOCAL "up --nodes $NODES --dir $D --port $P");
@@ -45,12 +45,12 @@ Test(runbook, the_disk_of_a_node_dies, .timeout = 120)
     struct stack stack = with_snapshots(3);
     char *users;
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "kill -9 $(cat $D/node-2/raft.pid); " NODE
                   "down --dir $D/node-2 && rm -rf $D/node-2");
     operator_enrols(stack.port, 221, 240);
     users = operator_lists(stack.port);
-    operator_does(&stack, 0, NULL, UP);
+    operator_does(&stack, 0, nullptr, UP);
     operator_does(&stack, 0, "event=admitted",
                   "until grep event=admitted $D/node-2/log/raft.log; do sleep 0.1; done");
     operator_expects(&stack, users);
@@ -65,17 +65,17 @@ Test(runbook, redis_of_one_node_of_three_is_lost, .timeout = 120)
     char *users = operator_lists(stack.port);
 
     stack_kill(stack_pid(&stack, "../node-2/redis.pid"));
-    operator_does(&stack, 0, NULL, "rm -rf $D/node-2/redis");
+    operator_does(&stack, 0, nullptr, "rm -rf $D/node-2/redis");
     operator_enrols(stack.port + 2, 221, 230); /* it serves without */
     free(users);
     users = operator_lists(stack.port);
-    operator_does(&stack, 0, NULL, UP);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr, UP);
+    operator_does(&stack, 0, nullptr,
                   "until [ \"$(redis-cli -s $D/node-2/redis.sock HGET rollcall:rollcall:2:meta "
                   "users)\" = 230 ]; do sleep 0.1; done"); /* a whole one, by itself */
 
     /* Lost while the node is down. */
-    operator_does(&stack, 0, NULL, NODE "down --dir $D/node-2 && rm -rf $D/node-2/redis && " UP);
+    operator_does(&stack, 0, nullptr, NODE "down --dir $D/node-2 && rm -rf $D/node-2/redis && " UP);
     operator_expects(&stack, users);
     free(users);
     stack_stop(&stack);
@@ -88,9 +88,9 @@ Test(runbook, redis_of_a_lone_node_is_lost, .timeout = 120)
 
     operator_enrols(stack.port, 221, 222);
     /* While the node runs: it has everything in memory, and saves it. */
-    operator_does(&stack, 0, NULL, CTL "backup $D/file --socket $N/raft.sock");
-    operator_does(&stack, 0, NULL, "kill -9 $(cat $N/redis.pid); rm -rf $N/redis; " UP);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr, CTL "backup $D/file --socket $N/raft.sock");
+    operator_does(&stack, 0, nullptr, "kill -9 $(cat $N/redis.pid); rm -rf $N/redis; " UP);
+    operator_does(&stack, 0, nullptr,
                   "until [ \"$(redis-cli -s $N/redis.sock HGET rollcall:second:1:meta users)\" "
                   "= 222 ]; do sleep 0.1; done");
     users = operator_lists(stack.port);
@@ -100,7 +100,7 @@ Test(runbook, redis_of_a_lone_node_is_lost, .timeout = 120)
                   LOCAL "down --dir $D && rm -rf $N/redis && " UP);
     operator_does(&stack, 1, "there is no snapshot of the users before that",
                   CTL "recover $D/recovered --dir $N/wal --accept-loss");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   LOCAL "down --dir $D && mv $N $D/lost && " CTL
                         "restore $D/file --dir $N/wal --cluster two && "
                         "ROLLCALL_CLUSTER=two " UP);
@@ -121,13 +121,13 @@ Test(runbook, a_majority_is_lost, .timeout = 180)
     operator_does(&stack, 1, "a node runs on this log",
                   CTL "recover $D/file --dir $D/node-2/wal --redis $D/node-2/redis.sock "
                       "--accept-loss");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "for file in $D/node-[13]/*.pid; do for pid in $(cat $file); do "
                   "kill -9 $pid $(ps -o pid= --ppid $pid); done; done; sleep 0.2; "
                   "rm -rf $D/node-1 $D/node-3");
     operator_does(&stack, 1, "no leader", CTL "backup $D/file --socket $D/node-2/raft.sock");
 
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   "pid=$(cat $D/node-2/raft.pid); kill $pid; while kill -0 $pid 2>/dev/null; do "
                   "sleep 0.2; done");
     operator_does(&stack, 1, "nothing was written",
@@ -140,7 +140,7 @@ Test(runbook, a_majority_is_lost, .timeout = 180)
 
     second = stack_prepare_nodes(3);
     setenv("FROM", stack.dir, 1);
-    operator_does(&second, 0, NULL,
+    operator_does(&second, 0, nullptr,
                   "for I in 1 2 3; do " CTL
                   "restore $FROM/file --dir $D/node-$I/wal --cluster two || exit; done; "
                   "ROLLCALL_CLUSTER=two " LOCAL "up --nodes 3 --dir $D --port $P");
@@ -165,10 +165,10 @@ Test(runbook, the_log_of_one_node_of_three_is_damaged, .timeout = 120)
     struct stack stack = with_snapshots(3);
     char *users = operator_lists(stack.port);
 
-    operator_does(&stack, 0, NULL, NODE "down --dir $N");
-    operator_does(&stack, 0, NULL, ROT);
+    operator_does(&stack, 0, nullptr, NODE "down --dir $N");
+    operator_does(&stack, 0, nullptr, ROT);
     operator_does(&stack, 3, "member=opens", CTL "wal verify $N/wal");
-    operator_does(&stack, 0, NULL, UP);
+    operator_does(&stack, 0, nullptr, UP);
     operator_does(&stack, 0, "event=log_", "grep -h 'event=log_[dc]' $N/log/raft.log");
     operator_expects(&stack, users);
     operator_does(&stack, 0, "verdict=opens",
@@ -183,14 +183,14 @@ Test(runbook, the_log_of_one_node_of_three_does_not_open, .timeout = 120)
     struct stack stack = with_snapshots(3);
     char *users = operator_lists(stack.port);
 
-    operator_does(&stack, 0, NULL, NODE "down --dir $N");
-    operator_does(&stack, 0, NULL, ROT);
+    operator_does(&stack, 0, nullptr, NODE "down --dir $N");
+    operator_does(&stack, 0, nullptr, ROT);
     operator_does(&stack, 3, "damaged_bytes=", CTL "wal dump $N/wal");
-    operator_does(&stack, 0, NULL, "rm -r $N/wal && cp -r $D/node-2/wal $N/wal");
+    operator_does(&stack, 0, nullptr, "rm -r $N/wal && cp -r $D/node-2/wal $N/wal");
     operator_does(&stack, 3, "belongs to another node", UP);
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   NODE "down --dir $N; mv $N/wal $D/damaged-wal && mv $N/redis $D/damaged-redis");
-    operator_does(&stack, 0, NULL, UP);
+    operator_does(&stack, 0, nullptr, UP);
     operator_expects(&stack, users);
     operator_does(&stack, 0, "verdict=opens", CTL "wal verify $N/wal");
     free(users);
@@ -201,17 +201,17 @@ Test(runbook, the_log_of_a_lone_node_does_not_open, .timeout = 120)
 {
     struct stack stack = with_snapshots(1);
 
-    operator_does(&stack, 0, NULL, LOCAL "down --dir $D");
-    operator_does(&stack, 0, NULL, ROT);
+    operator_does(&stack, 0, nullptr, LOCAL "down --dir $D");
+    operator_does(&stack, 0, nullptr, ROT);
     operator_does(&stack, 3, "is damaged at offset", CTL "wal verify $N/wal");
     operator_does(&stack, 1, "is damaged at offset", UP);
-    operator_does(&stack, 0, NULL, NODE "redis --dir $N");
+    operator_does(&stack, 0, nullptr, NODE "redis --dir $N");
     operator_does(&stack, 3, "is damaged at offset",
                   CTL "recover $D/file --dir $N/wal --redis $N/redis.sock --accept-loss");
     operator_does(&stack, 0, "log=left_out",
                   CTL "recover $D/file --dir $N/wal --redis $N/redis.sock --without-log "
                       "--accept-loss");
-    operator_does(&stack, 0, NULL,
+    operator_does(&stack, 0, nullptr,
                   LOCAL "down --dir $D; mv $N $D/damaged && " CTL
                         "restore $D/file --dir $N/wal --cluster two && ROLLCALL_CLUSTER=two " UP);
     operator_enrols(stack.port, 1000, 1010);

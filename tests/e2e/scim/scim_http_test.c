@@ -29,16 +29,16 @@ static void expect(const char *method, const char *path, const char *body, long 
 {
     struct request request = {.method = method, .path = path, .body = bytes_of_text(body)};
     size_t count = 0;
-    if (header == NULL || strncmp(header, "Content-Type", 12) != 0)
+    if (header == nullptr || strncmp(header, "Content-Type", 12) != 0)
         request.headers[count++] = "Content-Type: application/scim+json; charset=utf-8";
     if (token[0] != '\0')
         request.headers[count++] = token;
     request.headers[count] = header;
-    header = NULL;
+    header = nullptr;
     answer_done(&last);
     last = client_send(client, &request);
     cr_assert(last.status == status &&
-                  (strstr(last.body, text) != NULL || strstr(last.head, text) != NULL),
+                  (strstr(last.body, text) != nullptr || strstr(last.head, text) != nullptr),
               "%s %.200s: not %ld with %s, but %s%.2000s", method, path, status, text, last.head,
               last.body);
     char error[128];
@@ -47,7 +47,7 @@ static void expect(const char *method, const char *path, const char *body, long 
              status);
     cr_assert(status < 400 ||
                   (strncmp(last.body, error, strlen(error)) == 0 &&
-                   strstr(last.body, "\"detail\":\"") != NULL &&
+                   strstr(last.body, "\"detail\":\"") != nullptr &&
                    strcmp(answer_header(&last, "Content-Type"), "application/scim+json") == 0),
               "%s %.200s: %s%s", method, path, last.head, last.body);
 }
@@ -163,7 +163,7 @@ static bool logs_tell(void *stack)
                "$D/log/access.log && grep -q invalidFilter $D/log/access.log && "
                "! grep -E 'secret|/ann' $D/log/access.log && "
                "grep -rq 'members_skipped.*directory=acme group=g1 count=2' $N/log",
-               NULL, 0) == 0;
+               nullptr, 0) == 0;
 }
 
 Test(scim_http, serves_resources_and_refuses_with_scim_errors, .timeout = 120)
@@ -220,14 +220,14 @@ static const char *expect_page(long first, long count)
     static char cursor[64];
     struct json_object *list = json_tokener_parse(last.body);
     struct json_object *users = json_object_object_get(list, "Resources");
-    cr_assert(users != NULL && (long)json_object_array_length(users) == count);
+    cr_assert(users != nullptr && (long)json_object_array_length(users) == count);
     cr_assert_eq(json_object_get_int(json_object_object_get(list, "itemsPerPage")), count);
     for (long i = 0; i < count; i++) {
         struct json_object *user = json_object_array_get_idx(users, (size_t)i);
         cr_assert_eq(json_object_get_int(json_object_object_get(user, "id")), first + i);
     }
     const char *next = json_object_get_string(json_object_object_get(list, "nextCursor"));
-    snprintf(cursor, sizeof(cursor), "%s", next != NULL ? next : "");
+    snprintf(cursor, sizeof(cursor), "%s", next != nullptr ? next : "");
     json_object_put(list);
     return cursor;
 }

@@ -21,7 +21,7 @@ static long number_after(const char *text, const char *what)
     const char *at = strstr(text, what);
 
     cr_assert_not_null(at, "%s is not in %s", what, text);
-    return strtol(at + strlen(what), NULL, 10);
+    return strtol(at + strlen(what), nullptr, 10);
 }
 
 /* Of a user in a list of them. */
@@ -31,7 +31,7 @@ static long id_of(const char *users, const char *name)
     char wanted[64];
 
     snprintf(wanted, sizeof wanted, "\"name\":\"%s\"", name);
-    while ((next = strstr(at, "{\"id\":")) != NULL && next < strstr(users, wanted))
+    while ((next = strstr(at, "{\"id\":")) != nullptr && next < strstr(users, wanted))
         at = next + 1;
     cr_assert(at != users, "%s is not in %s", name, users);
     return number_after(at, "\"id\":");
@@ -71,14 +71,14 @@ Test(backup, taken_while_clients_write_it_holds_all_that_was_acknowledged_before
         users = number_after(operator_does(&stack, 0, "backup_done", command), " users=");
         cr_expect_geq(users, before);
         cr_expect_leq(users, load_counts(load).created + 8);
-        cr_expect_eq(number_after(operator_does(&stack, 0, NULL, CTL "check $D/file"), " users="),
-                     users);
+        cr_expect_eq(
+            number_after(operator_does(&stack, 0, nullptr, CTL "check $D/file"), " users="), users);
         sleep_ms(200);
     }
     cr_expect_gt(load_stop(load).created, 100);
     load_judge(load, stack.port);
     load_free(load);
-    operator_does(&stack, 0, NULL, "! ls $D/file.tmp");
+    operator_does(&stack, 0, nullptr, "! ls $D/file.tmp");
     stack_stop(&stack);
 }
 
@@ -96,7 +96,7 @@ static long restore_into(const char *name, struct stack *first, const char *user
     operator_expects(&second, users);
     cr_expect_str_eq(operator_tries(&second, nodes, "Once"), once);
     operator_expects(&second, users);
-    operator_does(&second, 0, NULL, "! ls $D/node-*/wal/restore");
+    operator_does(&second, 0, nullptr, "! ls $D/node-*/wal/restore");
     operator_enrols(second.port, 1000, 1010);
     all = operator_lists(second.port);
     next = id_of(all, "user-1000");
@@ -144,7 +144,7 @@ static void create_in_restored(const struct stack *from, int nodes, long *ret_id
     *ret_etag = number_after(answer_header(&answer, "ETag"), "\"");
     answer_done(&answer);
     client_close(client);
-    operator_does(&stack, 1, NULL, "grep snapshot_fetching $D/node-*/log/raft.log");
+    operator_does(&stack, 1, nullptr, "grep snapshot_fetching $D/node-*/log/raft.log");
     stack_stop(&stack);
 }
 
@@ -153,7 +153,7 @@ Test(backup, restored_twice_under_one_name_it_repeats_no_id_and_no_etag, .timeou
     struct stack first = stack_start();
     long id[2], etag[2];
 
-    operator_does(&first, 0, NULL, CTL "directory add acme --socket $N/raft.sock && " BACKUP);
+    operator_does(&first, 0, nullptr, CTL "directory add acme --socket $N/raft.sock && " BACKUP);
     const char *said = operator_does(&first, 0, "revoke them again",
                                      CTL "restore $D/file --dir $D/other --cluster other");
     cr_expect_not_null(strstr(said, "role=write directory=acme"), "%s", said);
@@ -178,7 +178,7 @@ Test(backup, restored_into_a_wrong_folder_it_starts_no_empty_directory, .timeout
     struct stack stack = stack_start();
 
     operator_enrols(stack.port, 1, 1);
-    operator_does(&stack, 0, NULL, BACKUP);
+    operator_does(&stack, 0, nullptr, BACKUP);
     for (size_t i = 0; i < ARRAY_LEN(of_local); i++) {
         setenv("WRONG", of_local[i], 1);
         operator_does(&stack, 1, "/x/d/node-1/wal/, or delete it",
@@ -213,7 +213,7 @@ Test(backup, is_refused_where_it_could_do_harm, .timeout = 120)
 
     operator_enrols(first.port, 1, 20);
     setenv("FROM", first.dir, 1);
-    operator_does(&first, 0, NULL, BACKUP);
+    operator_does(&first, 0, nullptr, BACKUP);
     operator_does(&first, 1, "the same name",
                   CTL "restore $D/file --dir $D/new/wal --cluster rollcall");
     operator_does(&first, 1, "the directory has a file",
@@ -223,7 +223,7 @@ Test(backup, is_refused_where_it_could_do_harm, .timeout = 120)
                   CTL "restore $D/file --dir $D/new/wal --cluster 'a b'");
     operator_does(&first, 1, "No such file", CTL "restore $D/none --dir $D/new --cluster second");
     operator_does(&first, 1, "No such file", CTL "backup $D/file --socket $D/none");
-    operator_does(&first, 0, NULL, "cp $D/file $D/bad; " FLIP("$D/bad", "300"));
+    operator_does(&first, 0, nullptr, "cp $D/file $D/bad; " FLIP("$D/bad", "300"));
     operator_does(&first, 3, "damaged at offset",
                   CTL "restore $D/bad --dir $D/new/wal --cluster second");
     operator_does(&first, 3, "it is incomplete",
@@ -233,21 +233,21 @@ Test(backup, is_refused_where_it_could_do_harm, .timeout = 120)
     operator_does(&first, 3, "pipe it through `xz -dc`", "xz -k $D/file; " CTL "check $D/file.xz");
     operator_does(&first, 3, "it is incomplete",
                   "head -c 500 $D/file | " CTL "restore - --dir $D/new/wal --cluster second");
-    operator_does(&first, 0, NULL, "! ls -d $D/new");
+    operator_does(&first, 0, nullptr, "! ls -d $D/new");
 
     /* A node whose Redis has something under its name already; or that is of another cluster. */
     second = restored(&first, 1);
     operator_enrols(second.port, 100, 120);
-    operator_does(&second, 0, NULL,
+    operator_does(&second, 0, nullptr,
                   "kill -USR1 $(cat $N/raft.pid); until [ \"$(redis-cli -s $N/redis.sock HGET "
                   "rollcall:second:1:meta users)\" = 41 ]; do sleep 0.1; done");
     stack_down(&second);
-    operator_does(&second, 0, NULL, "mv $N/wal $N/kept; I=1; " RESTORE);
+    operator_does(&second, 0, nullptr, "mv $N/wal $N/kept; I=1; " RESTORE);
     operator_does(&second, 1, "it is for cluster 'second'",
                   "ROLLCALL_CLUSTER=other \"$ROOT/deploy/local\" up --dir $D --port $P");
     operator_does(&second, 1, "Redis holds a snapshot of another state",
                   "\"$ROOT/deploy/local\" up --dir $D --port $P");
-    operator_does(&second, 0, NULL, "rm -r $N/wal; mv $N/kept $N/wal");
+    operator_does(&second, 0, nullptr, "rm -r $N/wal; mv $N/kept $N/wal");
     stack_up(&second);
     operator_enrols(second.port, 121, 130);
     stack_stop(&second);
@@ -262,23 +262,23 @@ Test(backup, whose_restore_is_cut_off_anywhere_is_restored_all_the_same, .timeou
 
     operator_enrols(first.port, 1, 50);
     users = operator_lists(first.port);
-    operator_does(&first, 0, NULL, BACKUP);
+    operator_does(&first, 0, nullptr, BACKUP);
     second = restored(&first, 3);
     operator_expects(&second, users);
     stack_down(&second);
 
     /* The log has begun, and only the file is left: the log counts. */
-    operator_does(&second, 0, NULL,
+    operator_does(&second, 0, nullptr,
                   EACH "mkdir $D/x && ( cd $D && " CTL "restore $FROM/file --dir $D/x/wal "
                        "--cluster second ) && mv $D/x/wal/restore $D/node-$I/wal/ && rm -r $D/x "
                        "|| exit; done");
     stack_up(&second);
-    operator_does(&second, 0, NULL, "! ls $D/node-*/wal/restore");
+    operator_does(&second, 0, nullptr, "! ls $D/node-*/wal/restore");
     operator_expects(&second, users);
     stack_down(&second);
 
     /* Redis has it, and the log has not begun. */
-    operator_does(&second, 0, NULL, EACH "rm -r $D/node-$I/wal && " RESTORE " || exit; done");
+    operator_does(&second, 0, nullptr, EACH "rm -r $D/node-$I/wal && " RESTORE " || exit; done");
     stack_up(&second);
     operator_expects(&second, users);
     operator_enrols(second.port, 51, 60);
@@ -294,19 +294,19 @@ Test(backup, restored_again_into_a_cluster_that_lives_takes_nothing_from_it, .ti
     char *users;
 
     operator_enrols(first.port, 1, 20);
-    operator_does(&first, 0, NULL, BACKUP);
-    operator_does(&first, 0, NULL, CTL "restore $D/file --dir $D/new/wal --cluster second");
+    operator_does(&first, 0, nullptr, BACKUP);
+    operator_does(&first, 0, nullptr, CTL "restore $D/file --dir $D/new/wal --cluster second");
     operator_does(&first, 0, "would restore the backup", CTL "wal verify $D/new/wal");
     /* A pipe gives the same result, also on a new file system. */
     operator_does(&first, 0, "users=20", CTL "backup - --socket $N/raft.sock | " CTL "check -");
-    operator_does(&first, 0, NULL,
+    operator_does(&first, 0, nullptr,
                   "for F in - /dev/stdin; do rm -rf $D/pipe; mkdir -p $D/pipe/lost+found; "
                   "cat $D/file | " CTL "restore $F --dir $D/pipe --cluster second && "
                   "cmp $D/pipe/restore $D/new/wal/restore || exit; done");
     second = restored(&first, 3);
     operator_enrols(second.port, 21, 60);
     users = operator_lists(second.port);
-    operator_does(&second, 0, NULL,
+    operator_does(&second, 0, nullptr,
                   "\"$ROOT/deploy/node\" down --dir $D/node-3 && rm -r $D/node-3/wal "
                   "$D/node-3/redis && I=3 && " RESTORE);
     stack_up(&second);

@@ -99,13 +99,14 @@ static void expect_users(int port, long count)
     struct answer users = http_get(port, "/users");
 
     cr_expect_eq(users.status, 200);
-    cr_expect_eq(users_read(users.body, NULL, NULL), count);
+    cr_expect_eq(users_read(users.body, nullptr, nullptr), count);
     answer_done(&users);
 }
 
 static void alone_with_mounts(void)
 {
-    if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
+    if (unshare(CLONE_NEWNS) != 0 ||
+        mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
         cr_skip_test("no mount is permitted here: %s", strerror(errno));
 }
 

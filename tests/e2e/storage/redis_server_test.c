@@ -46,7 +46,7 @@ Test(redis_server, needs_only_the_acl_rules_that_the_node_names, .timeout = 120)
     stack_up(&stack);
     operator_does(&stack, 0, "users=2",
                   "ls $N/redis/dump.rdb && grep snapshot_loaded $N/log/raft.log | tail -n 1");
-    operator_does(&stack, 1, NULL, CLI "ACL LOG | grep .");
+    operator_does(&stack, 1, nullptr, CLI "ACL LOG | grep .");
     stack_stop(&stack);
 }
 
@@ -105,7 +105,7 @@ Test(redis_server, must_confirm_a_restored_snapshot_before_the_backup_is_removed
         "&& mkdir -p $N/redis $N/log && \"$ROOT/deploy/node\" redis --dir $N && " CLI
         "ACL SETUSER default -waitaof; " CLI "CONFIG SET appendfsync everysec");
     operator_does(
-        &stack, 0, NULL,
+        &stack, 0, nullptr,
         "\"$ROOT/deploy/local\" up --nodes 1 --dir $D --port $P >$D/up.log 2>&1 & "
         "until grep -qs event=restored $N/log/raft.log || " CLI
         "INFO commandstats | grep -E 'exec:calls=([2-9]|[0-9]{2})'; do sleep 0.05; done; "

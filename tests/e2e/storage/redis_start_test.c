@@ -34,7 +34,7 @@ static void expect_users(struct stack *stack, long count)
 {
     struct answer users = http_get(stack->port, "/users");
 
-    cr_assert_eq(users_read(users.body, NULL, NULL), count, "%s", users.body);
+    cr_assert_eq(users_read(users.body, nullptr, nullptr), count, "%s", users.body);
     answer_done(&users);
 }
 

@@ -19,7 +19,7 @@ static long meta(struct stack *stack, const char *field)
 
     snprintf(command, sizeof command, CLI "HGET " KEYS "meta %s", field);
     stack_shell(stack, command, output, sizeof output);
-    return strtol(output, NULL, 10);
+    return strtol(output, nullptr, 10);
 }
 
 static void create(struct stack *stack, int from, int to)
@@ -54,7 +54,7 @@ static void expect_users(struct stack *stack, long count)
 {
     struct answer users = http_get(stack->port, "/users");
 
-    cr_expect_eq(users_read(users.body, NULL, NULL), count, "%s", users.body);
+    cr_expect_eq(users_read(users.body, nullptr, nullptr), count, "%s", users.body);
     answer_done(&users);
 }
 
@@ -74,7 +74,7 @@ Test(redis, a_snapshot_can_be_read_with_redis_cli_and_the_log_before_it_goes, .t
     cr_expect_geq(meta(&stack, "index"), 150);
     cr_expect_geq(meta(&stack, "term"), 1);
     stack_shell(&stack, CLI "HLEN " KEYS "users", output, sizeof output);
-    cr_expect_eq(strtol(output, NULL, 10), meta(&stack, "users"));
+    cr_expect_eq(strtol(output, nullptr, 10), meta(&stack, "users"));
 
     stack_down(&stack);
     stack_up(&stack);
@@ -89,7 +89,7 @@ static bool ready_without_redis(void *context)
 {
     const struct stack *stack = context;
     struct answer ready = http_get(stack->port, "/readyz?verbose");
-    bool so = ready.status == 200 && strstr(ready.body, "redis-down") != NULL;
+    bool so = ready.status == 200 && strstr(ready.body, "redis-down") != nullptr;
 
     answer_done(&ready);
     return so;

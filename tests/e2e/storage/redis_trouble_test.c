@@ -57,7 +57,7 @@ static void create_long(int port, int from, int to, long *slowest_ms)
         answer = http_post_name(client, name);
         cr_assert_eq(answer.status, 201, "%d: %ld %s", i, answer.status, answer.body);
         answer_done(&answer);
-        if (slowest_ms != NULL && now_ms() - began > *slowest_ms)
+        if (slowest_ms != nullptr && now_ms() - began > *slowest_ms)
             *slowest_ms = now_ms() - began;
     }
     client_close(client);
@@ -71,8 +71,8 @@ static void *create_part(void *context)
 {
     const struct creating *part = context;
 
-    create_long(part->port, part->from, part->to, NULL);
-    return NULL;
+    create_long(part->port, part->from, part->to, nullptr);
+    return nullptr;
 }
 
 /* The same by several clients at a time: many of them share a flush. */
@@ -86,17 +86,17 @@ static void create_many_long(int port, int from, int to)
         int last = from + (i + 1) * each - 1;
 
         parts[i] = (struct creating){port, from + i * each, last < to ? last : to};
-        cr_assert_eq(pthread_create(&threads[i], NULL, create_part, &parts[i]), 0);
+        cr_assert_eq(pthread_create(&threads[i], nullptr, create_part, &parts[i]), 0);
     }
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        pthread_join(threads[i], NULL);
+        pthread_join(threads[i], nullptr);
 }
 
 static void expect_users(int port, long count)
 {
     struct answer users = http_get(port, "/users");
 
-    cr_expect_eq(users_read(users.body, NULL, NULL), count, "%s", users.body);
+    cr_expect_eq(users_read(users.body, nullptr, nullptr), count, "%s", users.body);
     answer_done(&users);
 }
 
@@ -285,14 +285,14 @@ Test(redis, lost_old_or_changed_while_down_a_lone_node_refuses_and_says_what_to_
     setenv("ROLLCALL_SNAPSHOT_ENTRIES", "100000", 1);
     stack_down(&stack);
     stack_up(&stack);
-    create_long(stack.port, 1, 100, NULL);
+    create_long(stack.port, 1, 100, nullptr);
     save(&stack, 100);
     stack_down(&stack);
     run(&stack, "cp -a $N/redis $D/old");
     stack_up(&stack);
     create_many_long(stack.port, 101, MANY);
     save(&stack, MANY);
-    create_long(stack.port, MANY + 1, MANY + 10, NULL);
+    create_long(stack.port, MANY + 1, MANY + 10, nullptr);
     save(&stack, MANY + 10);
     stack_down(&stack);
     run(&stack, "mv $N/redis $D/new; cp -a $D/old $N/redis");

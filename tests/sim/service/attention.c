@@ -31,7 +31,7 @@ struct attention {
 struct attention *attention_new(void)
 {
     struct attention *all = calloc(1, sizeof(*all));
-    assert(all != NULL);
+    assert(all != nullptr);
     return all;
 }
 
@@ -45,7 +45,7 @@ void attention_free(struct attention *all)
 static bool dismisses(const struct users_command *command, const struct users_answer *answer,
                       unsigned kind)
 {
-    return command != NULL && command->kind == USERS_ADMIN && answer->kind == USERS_DONE &&
+    return command != nullptr && command->kind == USERS_ADMIN && answer->kind == USERS_DONE &&
            command->admin.wanted.type == ADMIN_DIRECTORY &&
            command->admin.wanted.directory.warning == kind + 1;
 }
@@ -80,13 +80,13 @@ static void check_unconfirmed(const struct state_view *view, const struct attent
     uint64_t wanted = 0, listed = 0;
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
         struct fact user = {.ref = ref_of(ITEM_USER, row.user.id)};
-        bool is_written = facts_find(&model->written, user) != NULL;
+        bool is_written = facts_find(&model->written, user) != nullptr;
         RULE(world_now, search_is_confirmed(view, model->number, row.user.id) == is_written,
              "user %" PRIu64 " has the wrong `confirmed`", row.user.id);
         wanted += (row.user.flags & PERSON_INACTIVE) == 0 && !is_written;
     }
     for (bool is_last = false; !is_last;)
-        listed += search_next(view, &search, 0, NULL, &is_last);
+        listed += search_next(view, &search, 0, nullptr, &is_last);
     RULE(world_now, listed == wanted, "%" PRIu64 " users are unconfirmed instead of %" PRIu64,
          listed, wanted);
 }
@@ -95,7 +95,7 @@ static void check_unconfirmed(const struct state_view *view, const struct attent
 static void check_roles(struct attention_model *model, const struct users_command *command,
                         uint64_t held, uint64_t lost)
 {
-    bool may_lose = !model->is_known || (command != NULL && command->kind != USERS_ADMIN);
+    bool may_lose = !model->is_known || (command != nullptr && command->kind != USERS_ADMIN);
     RULE(world_now, (lost & held) == 0 && (may_lose || (lost & ~model->lost) == 0),
          "a role is wrongly called lost");
     model->lost = lost;
@@ -227,7 +227,8 @@ static void check_events(const struct state_view *view, struct attention_model *
     struct profile_row profile = directory_profile(view, model->number);
     struct row row = {TABLE_EVENTS, .event = {model->number, .sequence = model->last_event}};
     struct map_cursor cursor;
-    bool announces = command != NULL && command->kind == USERS_ANNOUNCE && directory->frozen == 0;
+    bool announces =
+        command != nullptr && command->kind == USERS_ANNOUNCE && directory->frozen == 0;
     uint64_t now_ms = announces ? command->announce.now_ms : 0;
     model->last_event = directory->last_event;
     model->is_told_large &= profile.lost_peak != 0;
@@ -256,7 +257,7 @@ static void check_events(const struct state_view *view, struct attention_model *
         check_announced(model, &profile, now_ms);
 }
 
-/* `command` is NULL unless it is for this directory. Returns true if it has ended a warning. */
+/* `command` is nullptr unless it is for this directory. Returns true if it has ended a warning. */
 static bool check_directory(const struct state_view *view, const struct row *row, uint32_t name,
                             const struct users_command *command, const struct users_answer *answer)
 {
@@ -264,9 +265,9 @@ static bool check_directory(const struct state_view *view, const struct row *row
     struct admin_directory shown = directory_describe(view, row).directory;
     bool has_dismissed = false, stands[WARNING_KINDS];
     model->is_restored |= view->counters.undated != 0;
-    if (command != NULL)
+    if (command != nullptr)
         follow_restore(model, command, answer);
-    if (model->is_restored && (command != NULL || !model->is_known))
+    if (model->is_restored && (command != nullptr || !model->is_known))
         check_unconfirmed(view, model);
     if (dismisses(command, answer, WARNING_ROLES_LOST))
         model->lost = 0;
@@ -304,7 +305,7 @@ bool attention_record(const struct state_view *view, const struct users_command 
     struct users_command upgraded = {0};
     struct bytes target = {0};
     bool has_dismissed = false;
-    if (command != NULL && !answer->replayed && answer->index == view->index) {
+    if (command != nullptr && !answer->replayed && answer->index == view->index) {
         upgraded = *command;
         released_upgrade(&upgraded);
         target = users_directory_of(&upgraded);
@@ -320,13 +321,13 @@ bool attention_record(const struct state_view *view, const struct users_command 
         }
         bool is_target = bytes_equal(target, row.directory.name), has_any = false;
         follow_standing(model, upgraded.kind == USERS_EVIDENCE);
-        check_events(view, model, &row.directory, is_target ? &upgraded : NULL);
+        check_events(view, model, &row.directory, is_target ? &upgraded : nullptr);
         if (is_target || !model->is_known ||
             (target.len > 0 && users_traits_of(&upgraded).global) ||
 
             world_now->service->before.counters.undated != 0)
             has_dismissed |=
-                check_directory(view, &row, name, is_target ? &upgraded : NULL, answer);
+                check_directory(view, &row, name, is_target ? &upgraded : nullptr, answer);
         for (unsigned kind = 0; kind < WARNING_KINDS; kind++) {
             bool stands = model->from_ms[kind] <= now_ms && now_ms < model->until_ms[kind];
             counts[kind] += stands;
@@ -338,7 +339,7 @@ bool attention_record(const struct state_view *view, const struct users_command 
         RULE(world_now, warnings_count(view, (enum warning_kind)kind, now_ms) == counts[kind],
              "the count of %s is wrong", warning_traits(kind)->name);
     struct admin_walk walk = {.like = {ADMIN_DIRECTORY, .directory.warnings = now_ms}};
-    while (warnings_next(view, &walk, NULL))
+    while (warnings_next(view, &walk, nullptr))
         warned--;
     RULE(world_now, warned == 0, "the list of directories with warnings is wrong");
     return has_dismissed;

@@ -21,8 +21,8 @@
 
 struct attention *attention_new(void);
 void attention_free(struct attention *all);
-/* Checks the rules, after people_record. `command` is NULL if the entry has none. Returns true if
- * the entry has dismissed a warning. */
+/* Checks the rules, after people_record. `command` is nullptr if the entry has none. Returns true
+ * if the entry has dismissed a warning. */
 bool attention_record(const struct state_view *view, const struct users_command *command,
                       const struct users_answer *answer);
 

@@ -91,7 +91,8 @@ static uint64_t check_mappings(const struct state_view *view, uint64_t directory
     return used;
 }
 
-/* `asked` is NULL unless the entry has a permitted command for the directory's roles or rules. */
+/* `asked` is nullptr unless the entry has a permitted command for the directory's roles or rules.
+ */
 static unsigned check_directory(const struct state_view *view, uint64_t directory,
                                 const struct users_admin *asked, bool is_done)
 {
@@ -100,11 +101,11 @@ static unsigned check_directory(const struct state_view *view, uint64_t director
     uint64_t known = people_known(BEFORE, directory), deleted = 0, used = all_of(&old);
     unsigned records = 0;
     bool may = is_done;
-    if (asked != NULL && asked->wanted.type == ADMIN_RULE) {
+    if (asked != nullptr && asked->wanted.type == ADMIN_RULE) {
         struct rule_sets sent = sets_of(asked->wanted.rule.list);
         may = (all_of(&sent) & ~known) == 0;
         wanted = may ? sent : old;
-    } else if (asked != NULL) {
+    } else if (asked != nullptr) {
         uint64_t role = people_set_of(asked->wanted.own_role.name);
         may = ((known & role) == 0) == (asked->verb == ADMIN_CREATE);
         known |= asked->verb == ADMIN_CREATE ? role : 0;
@@ -131,22 +132,22 @@ static unsigned check_directory(const struct state_view *view, uint64_t director
 unsigned choices_record(const struct state_view *view, const struct users_command *command,
                         const struct users_answer *answer)
 {
-    if (command == NULL || BEFORE->index == 0)
+    if (command == nullptr || BEFORE->index == 0)
         return 0;
-    const struct users_admin *admin = command->kind == USERS_ADMIN ? &command->admin : NULL;
+    const struct users_admin *admin = command->kind == USERS_ADMIN ? &command->admin : nullptr;
     bool is_done = answer->kind == USERS_DONE || answer->kind == USERS_OBJECT;
-    bool chooses = admin != NULL && !answer->replayed && answer->index == view->index &&
+    bool chooses = admin != nullptr && !answer->replayed && answer->index == view->index &&
                    (admin->wanted.type == ADMIN_RULE || admin->wanted.type == ADMIN_OWN_ROLE) &&
                    (is_done || answer->kind == USERS_ROLE_FAULT || answer->kind == USERS_NOT_FOUND);
     unsigned records = 0;
     for (uint32_t name = 0; name < world_now->service->names; name++) {
         struct directory_row old, now;
         bool is_target = bytes_equal(service_name(name), users_directory_of(command));
-        if ((is_target || admin != NULL) && directory_find(BEFORE, service_name(name), &old) &&
+        if ((is_target || admin != nullptr) && directory_find(BEFORE, service_name(name), &old) &&
             directory_find(view, service_name(name), &now)) {
             bool is_asked = is_target && chooses;
             RULE(world_now, !is_asked || old.frozen == 0, "a frozen directory takes a write");
-            records += check_directory(view, now.number, is_asked ? admin : NULL, is_done);
+            records += check_directory(view, now.number, is_asked ? admin : nullptr, is_done);
         }
     }
     return records;

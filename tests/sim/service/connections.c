@@ -35,7 +35,7 @@ struct node_client {
 static void stream_put(struct stream *stream, const struct call *call, size_t bytes_max)
 {
     uint8_t *sent = realloc(stream->sent, stream->len + bytes_max);
-    assert(sent != NULL);
+    assert(sent != nullptr);
     struct writer out = writer_of(sent + stream->len, bytes_max);
     call_put(&out, call);
     assert(!out.bad);
@@ -91,7 +91,7 @@ static void arrive_at_node(void *context)
 
 static void send_call(struct node_client *client, struct call call)
 {
-    if (client->connection == NULL)
+    if (client->connection == nullptr)
         return;
     stream_put(&client->up, &call, CALL_FRAME_BYTES_MAX(USERS_ENTRY_BYTES_MAX));
     stream_wake(&client->up, arrive_at_node, client);
@@ -142,9 +142,9 @@ static void take_answer(struct node_client *client, const struct call *told)
 {
     struct node_call *call = TAILQ_FIRST(&client->calls);
     /* Every call and every answer begins with the number. */
-    while (call != NULL && call->number != told->more.call)
+    while (call != nullptr && call->number != told->more.call)
         call = TAILQ_NEXT(call, due);
-    if (call == NULL || told->kind == CALL_WELCOME ||
+    if (call == nullptr || told->kind == CALL_WELCOME ||
         (told->kind == CALL_GRANTED && call->ask.kind != CALL_AUTHORIZE))
         return;
     static const enum node_answer_kind kinds[] = {
@@ -204,7 +204,7 @@ int node_client_ask(struct node_client *client, struct node_call *call)
     if (!node_client_connected(client))
         return -ENOTCONN;
     world_now->running = client->machine;
-    if (client->connection == NULL) {
+    if (client->connection == nullptr) {
         client->connection = workers_connect(client->machine->workers, gather, client);
         send_call(client, (struct call){CALL_HELLO, .hello = {CALL_VERSION_WORKER}});
     }
@@ -235,9 +235,9 @@ void node_client_distrust(struct node_client *client, const char *what)
 
 void connections_break(struct node_client *client)
 {
-    if (client->connection != NULL)
+    if (client->connection != nullptr)
         workers_disconnect(client->connection);
-    client->connection = NULL;
+    client->connection = nullptr;
     client->connects_us = world_now->now_us + 1 + service_below(RECONNECT_US);
     stream_reset(&client->up);
     stream_reset(&client->down);
@@ -248,7 +248,7 @@ void connections_break(struct node_client *client)
 struct node_client *connections_new(struct service_host *host)
 {
     struct node_client *client = calloc(1, sizeof(*client) + 2 * BUFFER_BYTES);
-    assert(client != NULL);
+    assert(client != nullptr);
     client->host = host;
     client->machine = host->machine;
     client->up.in.memory = (uint8_t *)(client + 1);

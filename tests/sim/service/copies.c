@@ -44,7 +44,7 @@ struct copies {
 struct copies *copies_new(void)
 {
     struct copies *all = calloc(1, sizeof(*all));
-    assert(all != NULL);
+    assert(all != nullptr);
     return all;
 }
 
@@ -84,7 +84,7 @@ void copies_record(const struct state_view *view)
     for (uint32_t name = 0; name < world_now->service->names; name++) {
         struct directory_row directory;
         bool exists = directory_find(view, service_name(name), &directory);
-        truth_record(&ALL->truth[name], name, view, exists ? &directory : NULL);
+        truth_record(&ALL->truth[name], name, view, exists ? &directory : nullptr);
         if (copies_have_moved(name) && exists && directory.frozen == 0)
             give_up_move(directory.last_event);
         if (name != SERVICE_MOVER || !exists || directory.frozen == 0)
@@ -183,7 +183,7 @@ static void read_message(struct copies_request *request, struct bytes json)
         facts_put(&m.facts, read_roles(data));
     if (m.type == SYNC_PAGE || m.type == SYNC_FINISHED) {
         const struct facts *truth = truth_at(&ALL->truth[m.name], m.sequence);
-        RULE(world_now, truth != NULL && facts_beyond(&m.facts, truth) == NULL,
+        RULE(world_now, truth != nullptr && facts_beyond(&m.facts, truth) == nullptr,
              "a page is not the truth: %.*s", (int)json.len, (const char *)json.at);
         RULE(world_now, json.len <= PAGE_BYTES || request->items == 1, "a page has %zu bytes",
              json.len);
@@ -200,7 +200,7 @@ static void read_message(struct copies_request *request, struct bytes json)
 struct copies_request *copies_read(uint64_t endpoint, struct bytes body)
 {
     struct copies_request *request = calloc(1, sizeof(*request));
-    assert(request != NULL);
+    assert(request != nullptr);
     request->endpoint = endpoint;
     ALL->request = service_grow((void *)ALL->request, &ALL->requests, sizeof(void *));
     ALL->request[ALL->requests - 1] = request;
@@ -219,7 +219,7 @@ size_t copies_count_items(const struct copies_request *request)
 
 static bool are_equal(const struct facts *a, const struct facts *b)
 {
-    return a->count == b->count && facts_beyond(a, b) == NULL;
+    return a->count == b->count && facts_beyond(a, b) == nullptr;
 }
 
 static void drop_directories(uint64_t endpoint, const struct copies_message *m)
@@ -247,7 +247,7 @@ static void drop_rows(uint64_t endpoint, const struct copies_message *m)
         struct fact row = copy->facts.at[i];
         if (row.stamp >= m->from)
             continue;
-        RULE(world_now, facts_find(truth, row) == NULL,
+        RULE(world_now, facts_find(truth, row) == nullptr,
              "sync.finished makes endpoint %" PRIu64 " delete a row that directory %u has",
              endpoint, m->name);
         facts_remove(&copy->facts, row);

@@ -62,7 +62,7 @@ struct deliveries {
 struct deliveries *deliveries_new(void)
 {
     struct deliveries *deliveries = calloc(1, sizeof(*deliveries));
-    assert(deliveries != NULL);
+    assert(deliveries != nullptr);
     return deliveries;
 }
 
@@ -79,7 +79,7 @@ void deliveries_inherit(struct deliveries *deliveries, const struct deliveries *
     *deliveries = *old;
     for (uint32_t name = 0; name < SERVICE_NAMES; name++) {
         struct history *history = &deliveries->history[name];
-        history->at = NULL;
+        history->at = nullptr;
         history->count = 0;
         for (size_t i = 0; i < old->history[name].count; i++) {
             history->at = service_grow(history->at, &history->count, sizeof(*history->at));
@@ -228,10 +228,10 @@ static const char *add_sync(const struct deliveries *all, struct delivery *deliv
         return "precedes its event";
     if (delivery->end < track->known && track->session == delivery->session)
         return "follows a later event";
-    return NULL;
+    return nullptr;
 }
 
-/* Adds a message to the request. Returns the rule that it breaks, or NULL. */
+/* Adds a message to the request. Returns the rule that it breaks, or nullptr. */
 static const char *add_event(const struct deliveries *all, struct delivery *delivery,
                              struct bytes json)
 {
@@ -243,7 +243,7 @@ static const char *add_event(const struct deliveries *all, struct delivery *deli
     if (type >= SYNC_PAGE && (!endpoint->had_sync || !is_first))
         return "was not asked for, or is part of a batch";
     if (type == EVENT_WEBHOOK_TEST || type == SYNC_DIRECTORIES)
-        return NULL;
+        return nullptr;
     if (name == SERVICE_NAMES || service_is_foreign(json, name) ||
         (!is_first && name != delivery->name) ||
         (endpoint->bound != SERVICE_NAMES && endpoint->bound != name))
@@ -274,7 +274,7 @@ static const char *add_event(const struct deliveries *all, struct delivery *deli
     delivery->name = name;
     delivery->first = is_first ? first : delivery->first;
     delivery->end = end;
-    return NULL;
+    return nullptr;
 }
 
 static void add_load(struct delivery *delivery)
@@ -317,7 +317,7 @@ struct delivery deliveries_begin(const char *url, struct bytes body)
     struct reader in = reader_of(body);
     for (struct bytes json; document_next_element(&in, body, &json);) {
         const char *why = add_event(all, &delivery, json);
-        RULE(world_now, why == NULL, "a message for endpoint %" PRIu64 " %s: %.*s",
+        RULE(world_now, why == nullptr, "a message for endpoint %" PRIu64 " %s: %.*s",
              delivery.endpoint, why, (int)json.len, (const char *)json.at);
     }
     TELL(world_now, world_now->running->id, "posts to endpoint %: directory %, places % to %",

@@ -87,7 +87,7 @@ static bool names_directory(const struct users_command *command, struct bytes na
 void evidence_check(const struct state_view *view, const struct users_command *command,
                     const struct users_answer *answer)
 {
-    if (command == NULL || answer->replayed || answer->index != view->index)
+    if (command == nullptr || answer->replayed || answer->index != view->index)
         return;
     for (uint32_t name = 0; name < world_now->service->names; name++) {
         struct directory_row home;

@@ -12,7 +12,7 @@
 
 #include "tests/sim/service/people.h"
 
-/* `command` is NULL for an entry without a request. */
+/* `command` is nullptr for an entry without a request. */
 void evidence_check(const struct state_view *view, const struct users_command *command,
                     const struct users_answer *answer);
 

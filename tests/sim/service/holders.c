@@ -29,7 +29,7 @@ struct holders {
 struct holders *holders_new(void)
 {
     struct holders *all = calloc(1, sizeof(*all));
-    assert(all != NULL);
+    assert(all != nullptr);
     return all;
 }
 
@@ -257,7 +257,7 @@ bool holders_record(const struct state_view *view, const struct users_command *c
                     const struct users_answer *answer)
 {
     /* Skip the many SCIM writes for speed. The next other entry would show their damage. */
-    if (command == NULL || command->kind == USERS_SCIM || answer->index != view->index)
+    if (command == nullptr || command->kind == USERS_SCIM || answer->index != view->index)
         return false;
     bool has_changed = false;
     follow_directories(view);

@@ -25,7 +25,8 @@ void holders_free(struct holders *all);
 void holders_inherit(struct holders *all, const struct holders *old);
 
 struct bytes holders_domain(uint64_t number);
-/* Checks the rules. `command` is NULL if the entry has none. Returns true if it needs a record. */
+/* Checks the rules. `command` is nullptr if the entry has none. Returns true if it needs a record.
+ */
 bool holders_record(const struct state_view *view, const struct users_command *command,
                     const struct users_answer *answer);
 

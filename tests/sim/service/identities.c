@@ -46,7 +46,7 @@ struct identities {
 struct identities *identities_new(void)
 {
     struct identities *all = calloc(1, sizeof(*all));
-    assert(all != NULL);
+    assert(all != nullptr);
     return all;
 }
 
@@ -121,7 +121,7 @@ static struct matches find(const struct roster *roster, enum trait trait, uint64
         found.marked += roster->at[i].is_marked;
         found.any = &roster->at[i];
         if (is_unclaimed(found.any))
-            found.only_unclaimed = ++found.unclaimed == 1 ? found.any : NULL;
+            found.only_unclaimed = ++found.unclaimed == 1 ? found.any : nullptr;
     }
     return found;
 }
@@ -137,7 +137,7 @@ static void read_rosters(const struct state_view *view, const struct roster *kno
         struct writer scratch = writer_of(plain, sizeof(plain));
         uint64_t ref = ref_of(ITEM_USER, row.user.id);
         const struct identity *old = find(known, REF, ref).any;
-        struct identity user = old != NULL && old->version == row.user.version
+        struct identity user = old != nullptr && old->version == row.user.version
                                    ? *old
                                    : read_identity(ref, values_document(view, &row.user, &scratch));
         user.version = row.user.version;
@@ -152,7 +152,7 @@ static void read_rosters(const struct state_view *view, const struct roster *kno
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
         struct identity *user = find(&now->users, REF, row.member.member).any;
         struct identity *group = find(&now->groups, REF, ref_of(ITEM_GROUP, row.member.group)).any;
-        if (user == NULL || group == NULL)
+        if (user == nullptr || group == nullptr)
             continue;
         user->is[GROUPS] = 1000003 * user->is[GROUPS] + row.member.group;
         if (group->is[KEY] != 0 || group->is_marked)
@@ -176,14 +176,14 @@ static void set_active(const struct customer_model *model, struct identity *user
     user->is[ACTIVE] = is_active;
 }
 
-/* Returns the user whom a creation with a key brings back or claims, or NULL. */
+/* Returns the user whom a creation with a key brings back or claims, or nullptr. */
 static struct identity *match_user(const struct roster *users, const struct identity *wanted)
 {
     struct identity *user = find(users, KEY, wanted->is[KEY]).any;
-    if (user != NULL)
-        return user->is[ACTIVE] == 0 ? user : NULL;
+    if (user != nullptr)
+        return user->is[ACTIVE] == 0 ? user : nullptr;
     user = find(users, NAME, wanted->is[NAME]).only_unclaimed;
-    return user != NULL ? user : find(users, EMAIL, wanted->is[EMAIL]).only_unclaimed;
+    return user != nullptr ? user : find(users, EMAIL, wanted->is[EMAIL]).only_unclaimed;
 }
 
 /* Returns false if the write is refused. A new user gets the reference of `wanted`. */
@@ -195,9 +195,9 @@ static bool write_user(struct customer_model *model, const struct users_command 
     struct identity *user = find(&model->users, REF, ref_of(ITEM_USER, command->scim.id)).any;
     if (by_key && creates && wanted.is[KEY] != 0)
         user = match_user(&model->users, &wanted);
-    uint64_t key = user != NULL ? user->is[KEY] : 0;
-    bool must_pass = by_key && user != NULL && wanted.is[ACTIVE] == 0;
-    bool is_too_late = user != NULL && user->is[ACTIVE] == 0 && !model->settings.rehearses;
+    uint64_t key = user != nullptr ? user->is[KEY] : 0;
+    bool must_pass = by_key && user != nullptr && wanted.is[ACTIVE] == 0;
+    bool is_too_late = user != nullptr && user->is[ACTIVE] == 0 && !model->settings.rehearses;
     bool is_wrong = wanted.is[KEY] == 0 ? creates && is_provider
                                         : wanted.is[KEY] != key &&
                                               ((is_provider && (key != 0 || is_too_late)) ||
@@ -210,7 +210,7 @@ static bool write_user(struct customer_model *model, const struct users_command 
         wanted.is[KEY] = key;
 
     struct identity *rival = find(&model->users, NAME, wanted.is[NAME]).any;
-    if (rival != NULL && rival != user) {
+    if (rival != nullptr && rival != user) {
         bool is_announced =
             causes_is_announced(service_name_of(users_directory_of(command)), rival->is[REF]);
         if (by_key && wanted.is[KEY] != 0 && (rival->is[ACTIVE] == 0 || is_announced)) {
@@ -224,7 +224,7 @@ static bool write_user(struct customer_model *model, const struct users_command 
             return false;
         }
     }
-    if (user == NULL)
+    if (user == nullptr)
         user = add(&model->users, wanted);
     else if (creates)
         COUNT(key != 0 ? COUNT_RETURNS : COUNT_CLAIMED_USERS);
@@ -239,7 +239,7 @@ static bool write_user(struct customer_model *model, const struct users_command 
 /* Rule 2. The reference of `wanted` is the answer's. */
 static void check_new_group(const struct customer_model *model, struct identity wanted)
 {
-    const struct identity *claimed = NULL;
+    const struct identity *claimed = nullptr;
     struct matches named = find(&model->groups, NAME, wanted.is[NAME]);
     if (named.marked > 0 ||
         (model->settings.was_released && named.unclaimed > 0 && named.count > 1))
@@ -249,7 +249,7 @@ static void check_new_group(const struct customer_model *model, struct identity 
         claimed = named.only_unclaimed;
     RULE(world_now, claimed == find(&model->groups, REF, wanted.is[REF]).any,
          "a creation wrongly gives group %" PRIu64, ref_id(wanted.is[REF]));
-    if (claimed != NULL)
+    if (claimed != nullptr)
         COUNT(COUNT_CLAIMED_GROUPS);
 }
 
@@ -286,7 +286,7 @@ static bool predict(struct customer_model *model, const struct users_command *co
     if (answer->kind != USERS_PATCHED)
         return true;
     struct identity *user = find(&model->users, REF, ref_of(ITEM_USER, command->patch.id)).any;
-    if (user == NULL || (command->patch.sets & USERS_SETS_ALL) != 0)
+    if (user == nullptr || (command->patch.sets & USERS_SETS_ALL) != 0)
         return false;
     set_active(model, user, command->patch.sets == USERS_SETS_ACTIVE);
     return true;
@@ -376,7 +376,8 @@ static void check_settings(const struct state_view *view, const struct row *row,
          "unclaimed_users is %" PRIu64 " instead of %zu", shown.unclaimed_users, unclaimed);
 }
 
-/* `command` is NULL unless it is a SCIM write or a PATCH in this directory, or has its settings. */
+/* `command` is nullptr unless it is a SCIM write or a PATCH in this directory, or has its settings.
+ */
 static void check_directory(const struct state_view *view, const struct row *row,
                             struct customer_model *model, const struct users_command *command,
                             const struct users_answer *answer)
@@ -390,9 +391,9 @@ static void check_directory(const struct state_view *view, const struct row *row
     model->has_defaults = view->counters.format >= FORMAT_DEFAULTS;
     struct customer_model now = {.settings = model->settings};
     read_rosters(view, &model->users, &now);
-    if (command != NULL && answer->kind == USERS_OBJECT)
+    if (command != nullptr && answer->kind == USERS_OBJECT)
         configure(model, &command->admin, view->counters.format);
-    if (command != NULL && model->is_known && predict(model, command, answer))
+    if (command != nullptr && model->is_known && predict(model, command, answer))
         compare_users(&model->users, &now.users);
     free(model->users.at);
     free(model->groups.at);
@@ -417,7 +418,7 @@ static uint32_t target_of(const struct users_command *command)
 void identities_record(const struct state_view *view, const struct users_command *command,
                        const struct users_answer *answer)
 {
-    bool is_fresh = command != NULL && !answer->replayed && answer->index == view->index;
+    bool is_fresh = command != nullptr && !answer->replayed && answer->index == view->index;
     uint32_t target = is_fresh ? target_of(command) : SERVICE_NAMES;
     /* A staged write may take a group's mark without an event. */
     bool may_be_silent = is_fresh && command->kind == USERS_FINISH;
@@ -427,6 +428,6 @@ void identities_record(const struct state_view *view, const struct users_command
         if (directory_find(view, service_name(name), &row.directory) &&
             (name == target || !model->is_known || model->settings.number != row.directory.number ||
              model->last_event != row.directory.last_event || may_be_silent))
-            check_directory(view, &row, model, name == target ? command : NULL, answer);
+            check_directory(view, &row, model, name == target ? command : nullptr, answer);
     }
 }

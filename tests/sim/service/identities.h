@@ -27,7 +27,7 @@ struct identities *identities_new(void);
 void identities_free(struct identities *all);
 /* Takes over the settings, which a restore must keep. */
 void identities_inherit(struct identities *all, const struct identities *old);
-/* Checks the rules. `command` is NULL if the entry has none. */
+/* Checks the rules. `command` is nullptr if the entry has none. */
 void identities_record(const struct state_view *view, const struct users_command *command,
                        const struct users_answer *answer);
 

@@ -136,7 +136,7 @@ void last_days_check(const struct state_view *view, const struct users_command *
     struct day_step step = {&world_now->service->before, view, .command = command,
                             .answer = answer};
     struct directory_row now;
-    if (command == NULL || answer->replayed || answer->index != view->index ||
+    if (command == nullptr || answer->replayed || answer->index != view->index ||
         step.before->index == 0 || answer->kind == USERS_DENIED || answer->kind == USERS_REJECTED ||
         !directory_find(step.before, users_directory_of(command), &step.directory) ||
         !directory_find(view, step.directory.name, &now) || now.number != step.directory.number)

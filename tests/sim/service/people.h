@@ -26,7 +26,7 @@
 
 struct people *people_new(void);
 void people_free(struct people *all);
-/* Checks the rules. `command` is NULL if the entry has none. */
+/* Checks the rules. `command` is nullptr if the entry has none. */
 void people_record(const struct state_view *view, const struct users_command *command);
 
 /* Adds a fact for each user of the directory whose roles are not null, as of people_record. */

@@ -29,7 +29,7 @@ struct underway {
 struct receivers *receivers_new(void)
 {
     struct receivers *receivers = calloc(1, sizeof(*receivers));
-    assert(receivers != NULL);
+    assert(receivers != nullptr);
     for (unsigned id = 1; id <= SERVICE_ENDPOINTS; id++) {
         struct application *app = &receivers->at[id];
         bool is_harsh = service_below(4) == 0;
@@ -91,7 +91,7 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
 {
     struct service *service = world_now->service;
     struct underway *request = malloc(sizeof(*request));
-    assert(request != NULL && headers[0] != NULL);
+    assert(request != nullptr && headers[0] != nullptr);
     request->delivery = deliveries_begin(url, body);
     request->host = service->acting;
     struct copies_request *read = copies_read(request->delivery.endpoint, body);
@@ -131,10 +131,10 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
 void post_cancel(struct post *post)
 {
     struct underway *request = post->easy;
-    if (request == NULL)
+    if (request == nullptr)
         return;
     service_cancel(request->alarm);
     deliveries_close(&request->delivery);
     free(request);
-    post->easy = NULL;
+    post->easy = nullptr;
 }

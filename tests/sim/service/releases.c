@@ -132,8 +132,9 @@ unsigned releases_record(const struct state_view *view, const struct users_comma
                          const struct users_answer *answer)
 {
     struct directory_row home;
-    if (command == NULL || answer->replayed || answer->index != view->index || BEFORE->index == 0 ||
-        answer->kind == USERS_FROZEN || !directory_find(BEFORE, users_directory_of(command), &home))
+    if (command == nullptr || answer->replayed || answer->index != view->index ||
+        BEFORE->index == 0 || answer->kind == USERS_FROZEN ||
+        !directory_find(BEFORE, users_directory_of(command), &home))
         return 0;
     struct directory_row left;
     check_roles(view, directory_find(view, home.name, &left) ? left.number : UINT64_MAX);

@@ -123,8 +123,8 @@ bool runs_record(const struct state_view *view, const struct users_command *comm
 {
     struct runs_model m = {.view = &world_now->service->before};
     struct directory_row home;
-    if (command == NULL || answer->replayed || answer->index != view->index || m.view->index == 0 ||
-        answer->kind == USERS_DENIED || answer->kind == USERS_FROZEN ||
+    if (command == nullptr || answer->replayed || answer->index != view->index ||
+        m.view->index == 0 || answer->kind == USERS_DENIED || answer->kind == USERS_FROZEN ||
         answer->kind == USERS_REJECTED || !directory_find(m.view, command->scope.directory, &home))
         return false;
     m.source = sources_get(m.view, home.number);

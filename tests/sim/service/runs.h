@@ -14,7 +14,8 @@
 
 #include "tests/sim/service/service_state.h"
 
-/* Checks the rules. `command` is NULL if the entry has none. Returns true if it needs a record. */
+/* Checks the rules. `command` is nullptr if the entry has none. Returns true if it needs a record.
+ */
 bool runs_record(const struct state_view *view, const struct users_command *command,
                  const struct users_answer *answer);
 

@@ -36,7 +36,7 @@ void service_start(struct machine *machine);
 void service_turn(struct machine *machine);
 void service_end(struct machine *machine);
 
-/* An entry is applied for the first time. `request` is NULL if it has none. */
+/* An entry is applied for the first time. `request` is nullptr if it has none. */
 void service_applied(struct world *world, const struct state_view *view,
                      const struct users_request *request, const struct users_answer *answer);
 /* Runs the phases after the faults. */

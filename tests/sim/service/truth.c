@@ -21,13 +21,14 @@ static int compare(const void *first, const void *second)
 
 struct fact *facts_find(const struct facts *facts, struct fact key)
 {
-    return facts->count > 0 ? bsearch(&key, facts->at, facts->count, sizeof(key), compare) : NULL;
+    return facts->count > 0 ? bsearch(&key, facts->at, facts->count, sizeof(key), compare)
+                            : nullptr;
 }
 
 void facts_put(struct facts *facts, struct fact fact)
 {
     struct fact *at = facts_find(facts, fact);
-    if (at == NULL) {
+    if (at == nullptr) {
         facts->at = service_grow(facts->at, &facts->count, sizeof(fact));
         for (at = &facts->at[facts->count - 1]; at > facts->at && compare(at - 1, &fact) > 0; at--)
             *at = at[-1];
@@ -38,7 +39,7 @@ void facts_put(struct facts *facts, struct fact fact)
 void facts_remove(struct facts *facts, struct fact key)
 {
     struct fact *at = facts_find(facts, key);
-    if (at != NULL)
+    if (at != nullptr)
         memmove(at, at + 1, (--facts->count - (size_t)(at - facts->at)) * sizeof(key));
 }
 
@@ -46,17 +47,17 @@ const struct fact *facts_beyond(const struct facts *some, const struct facts *al
 {
     for (size_t i = 0; i < some->count; i++) {
         const struct fact *found = facts_find(all, some->at[i]);
-        if (found == NULL ? !fact_is_empty(some->at[i]) : found->value != some->at[i].value)
+        if (found == nullptr ? !fact_is_empty(some->at[i]) : found->value != some->at[i].value)
             return &some->at[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 uint64_t truth_value(struct bytes json)
 {
     uint64_t value = bytes_equal(document_member(json, "active"), bytes_of_text("false"));
     struct bytes name = document_member(json, "userName");
-    if (name.len == 0 || memmem(name.at, name.len, "mark-", 5) == NULL)
+    if (name.len == 0 || memmem(name.at, name.len, "mark-", 5) == nullptr)
         name = document_member(json, "displayName");
     return value + siphash((struct siphash_key){0}, name);
 }
@@ -71,7 +72,7 @@ static struct facts read_facts(const struct state_view *view, uint64_t number, s
         struct writer scratch = writer_of(plain, sizeof(plain));
         struct fact fact = {.ref = ref_of(ITEM_USER, row.user.id), .stamp = row.user.version};
         const struct fact *known = facts_find(&before, fact);
-        fact.value = known != NULL && known->stamp == fact.stamp
+        fact.value = known != nullptr && known->stamp == fact.stamp
                          ? known->value
                          : truth_value(values_document(view, &row.user, &scratch));
         facts_put(&facts, fact);
@@ -83,7 +84,7 @@ static struct facts read_facts(const struct state_view *view, uint64_t number, s
     row = (struct row){TABLE_MEMBERS, .member = {.directory = number}};
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
         uint64_t group = ref_of(ITEM_GROUP, row.member.group);
-        if (facts_find(&facts, (struct fact){.ref = group}) != NULL)
+        if (facts_find(&facts, (struct fact){.ref = group}) != nullptr)
             facts_put(&facts, (struct fact){group, .ref = row.member.member});
     }
     return facts;
@@ -93,8 +94,8 @@ void truth_record(struct truth *truth, uint32_t name, const struct state_view *v
                   const struct directory_row *directory)
 {
     struct facts before = truth_now(truth);
-    truth->exists = directory != NULL;
-    if (directory == NULL)
+    truth->exists = directory != nullptr;
+    if (directory == nullptr)
         return;
     uint64_t sequence = sequence_reached(view, directory->last_event);
     truth->is_restored = directory->created <= view->counters.id_base;
@@ -111,7 +112,7 @@ const struct facts *truth_at(const struct truth *truth, uint64_t sequence)
     for (size_t i = truth->count; i-- > 0;)
         if (truth->at[i].sequence == sequence)
             return &truth->at[i].facts;
-    return NULL;
+    return nullptr;
 }
 
 bool truth_is_live(const struct truth *truth, uint64_t sequence)

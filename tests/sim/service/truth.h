@@ -31,7 +31,7 @@ struct facts {
 struct fact *facts_find(const struct facts *facts, struct fact key);
 void facts_put(struct facts *facts, struct fact fact);
 void facts_remove(struct facts *facts, struct fact key);
-/* Returns the first fact of `some` that `all` lacks or has with another value, or NULL. */
+/* Returns the first fact of `some` that `all` lacks or has with another value, or nullptr. */
 const struct fact *facts_beyond(const struct facts *some, const struct facts *all);
 
 /* The past of one name. */
@@ -47,10 +47,10 @@ struct truth {
 };
 
 void truth_done(struct truth *truth);
-/* `directory` is NULL if none has the name. */
+/* `directory` is nullptr if none has the name. */
 void truth_record(struct truth *truth, uint32_t name, const struct state_view *view,
                   const struct directory_row *directory);
-/* Returns NULL if no entry left the directory with this sequence number. */
+/* Returns nullptr if no entry left the directory with this sequence number. */
 const struct facts *truth_at(const struct truth *truth, uint64_t sequence);
 /* Returns the setting after the entry that gave this sequence number. */
 bool truth_is_live(const struct truth *truth, uint64_t sequence);

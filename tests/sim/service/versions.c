@@ -74,7 +74,7 @@ void versions_check(const struct state_view *view, const struct users_command *c
                     const struct users_answer *answer)
 {
     struct directory_row directory;
-    if (command == NULL || command->kind != USERS_ADMIN ||
+    if (command == nullptr || command->kind != USERS_ADMIN ||
         command->admin.wanted.type != ADMIN_MAPPING || BEFORE->index == 0 ||
         answer->index != view->index || !directory_find(view, command->scope.directory, &directory))
         return;

@@ -46,11 +46,11 @@ void fake_node_init(struct fake_node *node, const char *path)
 {
     memset(node, 0, sizeof(*node));
     snprintf(node->path, sizeof(node->path), "%s", path);
-    pthread_mutex_init(&node->lock, NULL);
+    pthread_mutex_init(&node->lock, nullptr);
     node->ids = calloc(FAKE_WRITES_MAX, sizeof(*node->ids));
     node->names = calloc(FAKE_WRITES_MAX, sizeof(*node->names));
     node->table = calloc(FAKE_TABLE_SIZE, sizeof(*node->table));
-    assert(node->ids != NULL && node->names != NULL && node->table != NULL);
+    assert(node->ids != nullptr && node->names != nullptr && node->table != nullptr);
     static uint8_t members[256];
     struct writer out = writer_of(members, sizeof(members));
     call_member_encode(&out, &(struct call_member){.id = 7,
@@ -320,7 +320,7 @@ static struct list *list_of(struct link *link, uint64_t call)
     for (unsigned i = 0; i < LISTS_MAX; i++)
         if (link->lists[i].open && link->lists[i].call == call)
             return &link->lists[i];
-    return NULL;
+    return nullptr;
 }
 
 static void on_list(struct run *run, struct link *link, const struct call_list *ask)
@@ -338,11 +338,11 @@ static void on_list(struct run *run, struct link *link, const struct call_list *
         memcpy(record->text, ask->text.at, ask->text.len);
     if (ask->after_text.len > 0)
         memcpy(record->after_text, ask->after_text.at, ask->after_text.len);
-    struct list *list = NULL;
-    for (unsigned i = 0; i < LISTS_MAX && list == NULL; i++)
+    struct list *list = nullptr;
+    for (unsigned i = 0; i < LISTS_MAX && list == nullptr; i++)
         if (!link->lists[i].open)
             list = &link->lists[i];
-    assert(list != NULL);
+    assert(list != nullptr);
     uint64_t users = run->script->users_made_up;
     users = users > 0 ? users : run->node->record.created;
     users = ask->by <= CALL_BY_BEGINNING ? users : 0;
@@ -443,11 +443,11 @@ static void on_call(struct run *run, struct link *link, const struct call *call)
         on_authorize(run, link, &call->authorize);
     } else if (call->kind == CALL_MORE) {
         list = list_of(link, call->more.call);
-        if (list != NULL)
+        if (list != nullptr)
             send_chunk(run, link, list);
     } else if (call->kind == CALL_DROP) {
         list = list_of(link, call->drop.call);
-        if (list != NULL)
+        if (list != nullptr)
             list->open = false;
     } else if (call->kind == CALL_METRICS) {
         struct call metrics = {
@@ -512,7 +512,7 @@ static void link_close(struct run *run, unsigned at)
 
 static void link_open(struct run *run)
 {
-    int fd = accept4(run->node->listen_fd, NULL, NULL, SOCK_CLOEXEC);
+    int fd = accept4(run->node->listen_fd, nullptr, nullptr, SOCK_CLOEXEC);
     if (fd < 0)
         return;
     assert(run->count < LINKS_MAX);
@@ -559,7 +559,7 @@ static void *thread_main(void *argument)
     while (run.count > 0)
         link_close(&run, run.count - 1);
     pthread_mutex_unlock(&node->lock);
-    return NULL;
+    return nullptr;
 }
 
 void fake_node_start(struct fake_node *node)
@@ -570,7 +570,7 @@ void fake_node_start(struct fake_node *node)
     node->listen_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     int bad = bind(node->listen_fd, (const struct sockaddr *)&address, sizeof(address)) |
               listen(node->listen_fd, 64) | pipe2(node->stop_pipe, O_CLOEXEC) |
-              pthread_create(&node->thread, NULL, thread_main, node);
+              pthread_create(&node->thread, nullptr, thread_main, node);
     assert(bad == 0);
 }
 
@@ -578,7 +578,7 @@ void fake_node_stop(struct fake_node *node)
 {
     ssize_t wrote = write(node->stop_pipe[1], "x", 1);
     assert(wrote == 1);
-    pthread_join(node->thread, NULL);
+    pthread_join(node->thread, nullptr);
     close(node->stop_pipe[0]);
     close(node->stop_pipe[1]);
     close(node->listen_fd);

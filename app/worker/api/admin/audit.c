@@ -30,7 +30,7 @@ static void add_object(struct writer *out, const char *label, const struct excha
 
 static void add_record(struct writer *out, const struct exchange *x, struct audit_record record)
 {
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     json_add_u64(out, "sequence", record.sequence);
     timestamp_add(out, "timestamp", record.time_ms);
     json_add_string_or_null(out, "actor", record.actor);
@@ -63,7 +63,7 @@ static void answer(struct exchange *x, const struct call_users *chunk)
     size_t size =
         JSON_STRING_BYTES_MAX(chunk->users.len) + (size_t)ask->limit * RECORD_FRAME_BYTES_MAX;
     uint8_t *text = malloc(size);
-    if (text == NULL) {
+    if (text == nullptr) {
         respond_refused(x, "the worker has no memory");
         return;
     }
@@ -101,7 +101,7 @@ static bool read_cursor(const struct request *request, uint64_t *place)
     return reader_done(&in) && *place <= USER_ID_MAX;
 }
 
-/* Parses the query into the call to the node. Returns an error message, or NULL on success. */
+/* Parses the query into the call to the node. Returns an error message, or nullptr on success. */
 static const char *read_query(struct exchange *x)
 {
     struct call_list *ask = &x->call.ask.list;
@@ -119,11 +119,11 @@ static const char *read_query(struct exchange *x)
     ask->text = writer_bytes(&name);
     ask->limit = (uint32_t)limit;
     ask->after = descends > 0 ? END_OF_LOG : 0;
-    return read_cursor(&x->request, &ask->after) ? NULL : CURSOR_FAULT;
+    return read_cursor(&x->request, &ask->after) ? nullptr : CURSOR_FAULT;
 }
 
 void audit_get(struct exchange *x)
 {
     const char *fault = reading_begin(x);
-    reading_ask(x, fault != NULL ? fault : read_query(x), answer, respond_refusal);
+    reading_ask(x, fault != nullptr ? fault : read_query(x), answer, respond_refusal);
 }

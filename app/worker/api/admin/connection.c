@@ -23,7 +23,7 @@ static void add_people(struct writer *out, struct reader *in)
     json_begin(out, "people", '[');
     while (!in->bad && reader_left(in) > 0) {
         struct connection_person person = get_connection_person(in);
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         json_add_u64(out, "id", person.id);
         json_add_string(out, "name", person.name);
         json_add_string(out, "lost", bytes_of_text(connection_loss_text(person.lost)));
@@ -38,7 +38,7 @@ static void put_connection(struct writer *out, struct connection_info info, stru
     struct writer marks = writer_of(buffer, sizeof(buffer));
     const char *block = info.block != 0 ? refusal_cause_text(refusal_cause_known(info.block)) : "";
     overview_put_marks(&marks, info.marks);
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     json_add_string(out, "state", bytes_of_text(connection_state_text(info.state)));
     role_list_json(out, "causes", writer_bytes(&marks));
     json_add_string_or_null(out, "block", bytes_of_text(block));

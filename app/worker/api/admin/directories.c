@@ -122,7 +122,7 @@ static void read_seen(const struct exchange *x, struct fields_request *r, uint8_
         return;
     put_u64(&out, json_get_u64(&in));
     r->command.if_match = (struct condition){.kind = CONDITION_LIST, .tags = writer_bytes(&out)};
-    if (!reader_done(&in) && r->fault == NULL)
+    if (!reader_done(&in) && r->fault == nullptr)
         r->fault = "seen: it must be the `Raft-Index` of the list of unmatched users, as a number";
 }
 
@@ -143,7 +143,7 @@ void directories_patch(struct exchange *x)
         /* The worker denies the request itself, because the token may come from the token file,
          * which the node does not check. */
         respond_denial(x, 0, DENIAL_ROLE);
-    else if (r.fault != NULL ||
+    else if (r.fault != nullptr ||
              admin_tags(&r.command.admin.wanted) != ADMIN_BIT(ADMIN_DIRECTORY_name))
         objects_submit(x, &r, on_written);
     else /* An empty patch is answered like a GET, but must still be authorized as a write. */

@@ -58,7 +58,7 @@ bool fields_read_words(struct bytes value, struct writer *store, struct bytes *r
     for (struct bytes element; body_has(value) && json_next_element(&in, &element);) {
         put_text(store, store->at != start ? " " : "");
         struct bytes word = body_string(element, store);
-        if (word.len == 0 || memchr(word.at, ' ', word.len) != NULL)
+        if (word.len == 0 || memchr(word.at, ' ', word.len) != nullptr)
             return false;
     }
     *ret_list = writer_since(store, start);
@@ -96,7 +96,8 @@ static bool read_number(const struct admin_field *field, struct bytes value, str
     return reader_done(&in) && (*number > 0 || form == AS_COUNT);
 }
 
-/* Parses one field's JSON value into the command. Returns an error message, or NULL on success. */
+/* Parses one field's JSON value into the command. Returns an error message, or nullptr on success.
+ */
 static const char *read_field(struct fields_request *r, const struct admin_field *field,
                               struct bytes value, struct writer *store)
 {
@@ -108,13 +109,13 @@ static const char *read_field(struct fields_request *r, const struct admin_field
                  "%s: it must be the same as in the path; a %s cannot be renamed", field->label,
                  wanted->type == ADMIN_OWN_ROLE ? "role" : admin_resource(wanted->type)->noun);
         bool is_same = bytes_equal(body_string(value, &rest), ADMIN_BYTES(wanted, field));
-        return is_same ? NULL : r->detail.what;
+        return is_same ? nullptr : r->detail.what;
     }
     if (field->form == AS_HEADERS) {
         is_read = webhooks_read_headers(value, &rest, &r->detail);
         ADMIN_BYTES(wanted, field) = writer_bytes(&rest);
         store->at = rest.at;
-        return is_read ? NULL : r->detail.what;
+        return is_read ? nullptr : r->detail.what;
     }
     if (field->is_number) {
         ADMIN_NUMBER(wanted, field) = field->least;
@@ -133,7 +134,7 @@ static const char *read_field(struct fields_request *r, const struct admin_field
         return webhooks_url_fault(ADMIN_BYTES(wanted, field));
     snprintf(r->detail.what, sizeof(r->detail.what), "%s: it must be %s", field->label,
              field->demand);
-    return is_read && admin_field_valid(wanted, field) ? NULL : r->detail.what;
+    return is_read && admin_field_valid(wanted, field) ? nullptr : r->detail.what;
 }
 
 /* Returns true if the value is null, or a valid string for the field. `scratch` is not advanced. */
@@ -160,7 +161,7 @@ struct admin_object fields_of_path(const struct exchange *x, enum admin_type typ
 static bool is_label(const struct admin_field *fields, struct bytes name)
 {
     for (unsigned tag = 0; tag < ADMIN_TAGS; tag++)
-        if (fields[tag].label != NULL && bytes_equal(name, bytes_of_text(fields[tag].label)))
+        if (fields[tag].label != nullptr && bytes_equal(name, bytes_of_text(fields[tag].label)))
             return true;
     return false;
 }
@@ -229,7 +230,8 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
     r->command.kind = USERS_ADMIN;
     r->command.admin = (struct users_admin){(uint8_t)verb, fields_of_path(x, type)};
     for (unsigned tag = 0; tag < ADMIN_TAGS; tag++) {
-        if (fields[tag].label == NULL || verb == ADMIN_DELETE || (fields[tag].use >> verb & 1) == 0)
+        if (fields[tag].label == nullptr || verb == ADMIN_DELETE ||
+            (fields[tag].use >> verb & 1) == 0)
             continue;
         assert(form.count < ARRAY_LEN(form.names));
         tags[form.count] = tag;
@@ -243,7 +245,7 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
         refuse_misspelling(x, fields, &form, values))
         return false;
     struct writer store = writer_of(r->texts, sizeof(r->texts));
-    for (size_t i = 0; i < form.count && r->fault == NULL; i++) {
+    for (size_t i = 0; i < form.count && r->fault == nullptr; i++) {
         const struct admin_field *field = &fields[tags[i]];
         bool is_needed = (field->use & IS_REQUIRED) != 0 && verb != ADMIN_CHANGE;
         r->values[tags[i]] = values[i];
@@ -334,16 +336,16 @@ static void add_words(struct writer *out, const char *label, struct bytes list)
 {
     json_begin(out, label, '[');
     for (struct bytes word; source_next_word(&list, &word);)
-        json_add_string(out, NULL, word);
+        json_add_string(out, nullptr, word);
     json_end(out, ']');
 }
 
 static void add_types(struct writer *out, const char *label, uint64_t types)
 {
     json_begin(out, label, '[');
-    for (unsigned type = 1; event_type_name(type) != NULL; type++)
+    for (unsigned type = 1; event_type_name(type) != nullptr; type++)
         if ((types >> type & 1) != 0)
-            json_add_string(out, NULL, bytes_of_text(event_type_name(type)));
+            json_add_string(out, nullptr, bytes_of_text(event_type_name(type)));
     json_end(out, ']');
 }
 
@@ -364,7 +366,7 @@ static void add_header_names(struct writer *out, const char *label, struct bytes
 {
     json_begin(out, label, '[');
     for (struct webhook_header header; webhook_header_next(&headers, &header);)
-        json_add_string(out, NULL, header.name);
+        json_add_string(out, nullptr, header.name);
     json_end(out, ']');
 }
 
@@ -443,7 +445,7 @@ void fields_add(struct writer *out, const struct exchange *x, const struct admin
     const struct admin_resource *resource = admin_resource(object->type);
     for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++) {
         const struct admin_field *field = &resource->fields[*tag];
-        if (field->label == NULL || (tags & ADMIN_BIT(*tag)) == 0 ||
+        if (field->label == nullptr || (tags & ADMIN_BIT(*tag)) == 0 ||
             ((field->use & IF_KNOWN) != 0 && !admin_has(object, *tag)))
             continue;
         if (!admin_is_empty(object, field) || (field->use & (OR_NULL | OR_ABSENT)) == 0)
@@ -455,6 +457,6 @@ void fields_add(struct writer *out, const struct exchange *x, const struct admin
 
 void fields_put(struct writer *out, const struct exchange *x, const struct admin_object *object)
 {
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     fields_add(out, x, object, ~admin_tags_for(object->type, IS_HIDDEN));
 }

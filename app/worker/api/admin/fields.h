@@ -11,7 +11,7 @@ struct exchange;
 struct fields_request {
     struct users_command command;    /* Its strings point into `texts` and the request's path. */
     struct bytes values[ADMIN_TAGS]; /* the raw JSON of the body's fields, by tag */
-    const char *fault;               /* NULL, or the error message for the first invalid field */
+    const char *fault;               /* nullptr, or the error message for the first invalid field */
     struct body_fault detail;
     uint8_t texts[ADMIN_BYTES_MAX + SOURCE_FILE_MEMO_BYTES_MAX];
 };

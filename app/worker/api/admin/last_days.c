@@ -20,16 +20,16 @@ static void add_ids(struct writer *out, const char *label, struct bytes list)
 {
     json_begin(out, label, '[');
     for (struct reader in = reader_of(list); !in.bad && reader_left(&in) > 0;)
-        json_add_u64(out, NULL, get_u64(&in));
+        json_add_u64(out, nullptr, get_u64(&in));
     json_end(out, ']');
 }
 
 static void put_lists(struct writer *out, const struct admin_last_days *lists)
 {
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     json_begin(out, form.names[DAYS], '[');
     for (struct reader in = reader_of(lists->days); !in.bad && reader_left(&in) > 0;)
-        add_ids(out, NULL, get_raw(&in, LAST_DAYS_ENTRY_BYTES));
+        add_ids(out, nullptr, get_raw(&in, LAST_DAYS_ENTRY_BYTES));
     json_end(out, ']');
     if (lists->until_s != 0)
         json_add_u64(out, form.names[UNTIL], lists->until_s);
@@ -49,7 +49,7 @@ static void on_listed(struct exchange *x, const struct call_users *chunk)
         return;
     }
     uint8_t *text = malloc(JSON_BYTES_MAX);
-    if (text == NULL) {
+    if (text == nullptr) {
         respond_refused(x, "the worker has no memory");
         return;
     }
@@ -139,5 +139,5 @@ void last_days_put(struct exchange *x)
         respond_problem(x, PROBLEM_INVALID_BODY, detail);
         return;
     }
-    writes_submit(x, &command, NULL);
+    writes_submit(x, &command, nullptr);
 }

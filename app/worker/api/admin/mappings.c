@@ -39,7 +39,7 @@ static const struct listing_kind kind = {"/mappings", CALL_BY_FIELDS, put_item, 
 static void put_waiting(struct writer *out, const struct exchange *x, struct reader *in)
 {
     struct admin_object object = get_admin_object(in);
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     /* A "waiting" mapping is one whose group was deleted. It has no member counts, so only the
      * fields that the node has filled in (the bits of `object.sets`) are written. */
     fields_add(out, x, &object, object.sets);
@@ -130,7 +130,7 @@ static void answer_stored(struct exchange *x, const struct users_answer *answer)
     uint8_t body[LISTING_ITEM_BYTES_MAX];
     struct writer out = writer_of(body, sizeof(body));
     struct admin_mapping mapping = writes_command(x).admin.wanted.mapping;
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     fields_add_group(&out, "group", mapping.group);
     role_list_json(&out, "roles", mapping.roles);
     add_version(&out, mapping.roles);
@@ -210,7 +210,7 @@ static void on_refused(struct exchange *x, struct node_refusal refusal)
                                          .consistency = CALL_LINEARIZABLE,
                                          .by = CALL_BY_FIELDS,
                                          .text = writer_bytes(&like)}};
-    reading_ask(x, NULL, on_compared, respond_refusal);
+    reading_ask(x, nullptr, on_compared, respond_refusal);
 }
 
 void mappings_write(struct exchange *x)
@@ -222,7 +222,7 @@ void mappings_write(struct exchange *x)
     bool is_conditional =
         r.command.if_match.kind != CONDITION_NONE || r.command.if_none_match.kind != CONDITION_NONE;
     r.command.admin.wanted.mapping.is_conditional = is_conditional;
-    if (is_conditional && r.fault == NULL)
+    if (is_conditional && r.fault == nullptr)
         writes_submit_or(x, &r.command, on_written, on_refused);
     else
         objects_submit(x, &r, on_written);

@@ -24,8 +24,8 @@ static void refuse(struct exchange *x, unsigned status, const char *code, const 
     x->oauth = (struct oauth_request){.status = status, .code = code, .detail = detail};
     x->call.ask = (struct call){.kind = CALL_AUTHORIZE,
                                 .authorize = {.role = TOKEN_NONE, .global = 1, .scope = x->target}};
-    if (x->target.token.len == 0 || exchange_try_ask(x, on_identified).why != NULL)
-        on_identified(&x->call, NULL);
+    if (x->target.token.len == 0 || exchange_try_ask(x, on_identified).why != nullptr)
+        on_identified(&x->call, nullptr);
 }
 
 /* Returns false if the parameter is missing or empty, which RFC 6749 §3.2 treats alike. */
@@ -45,7 +45,7 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
         return false;
     uint64_t now_ms = clock_wall_ms(), end_ms = answer->object.now.token.expires_ms;
     bool ends_first = end_ms != 0 && end_ms < now_ms + TOKEN_ACCESS_MS;
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_string(&out, "access_token", bytes_of(x->text, TOKENS_SECRET_BYTES));
     json_add_string(&out, "token_type", bytes_of_text("Bearer"));
     json_add_u64(&out, "expires_in",
@@ -62,7 +62,7 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
 }
 
 /* Reads the client's id and secret from the body, or from Basic authentication, where both are
- * form-encoded too (§2.3.1). Returns NULL, or what is wrong with the request. */
+ * form-encoded too (§2.3.1). Returns nullptr, or what is wrong with the request. */
 static const char *read_client(const struct request *form, struct writer *id, struct writer *secret)
 {
     uint8_t halves[2][3 * VALUE_BYTES_MAX];
@@ -72,13 +72,13 @@ static const char *read_client(const struct request *form, struct writer *id, st
         return request_parameter(form, "client_secret", secret) < 0 ||
                        request_parameter(form, "client_id", id) < 0
                    ? "client_id and client_secret must each be given once, and be form-encoded"
-                   : NULL;
+                   : nullptr;
     if (request_decode(writer_bytes(&password), secret) != 0 ||
         request_decode(writer_bytes(&user), id) != 0)
         return "both halves of Basic must be form-encoded";
     return has_value(form, "client_secret")
                ? "send client_secret either by Basic or in the form, not in both"
-               : NULL;
+               : nullptr;
 }
 
 void oauth_post(struct exchange *x)
@@ -101,7 +101,7 @@ void oauth_post(struct exchange *x)
     struct reader in = reader_of(writer_bytes(&id));
     struct users_command command = {.kind = USERS_EXCHANGE,
                                     .exchange = {json_get_u64(&in), bytes_of(hash, sizeof(hash))}};
-    if (fault != NULL) {
+    if (fault != nullptr) {
         refuse(x, 400, "invalid_request", fault);
     } else if (!bytes_equal(writer_bytes(&grant), bytes_of_text("client_credentials"))) {
         refuse(x, 400, "unsupported_grant_type", "grant_type must be client_credentials");

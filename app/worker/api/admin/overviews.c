@@ -108,8 +108,8 @@ static const char *read_query(struct exchange *x, enum admin_type type)
     if (query.only_marked && reading_choice(request, "filter", "", "marked") <= 0)
         return "`filter` must be `marked`, given once; leave it out for all directories";
     query.search = writer_bytes(&search);
-    const char *fault = seeks_person(request, type) ? read_person(x, &query) : NULL;
-    if (fault != NULL)
+    const char *fault = seeks_person(request, type) ? read_person(x, &query) : nullptr;
+    if (fault != nullptr)
         return fault;
     overview_query_put(&packed, &query);
     x->call.ask.list.text = writer_bytes(&packed);
@@ -117,19 +117,19 @@ static const char *read_query(struct exchange *x, enum admin_type type)
         x->state->listing.limit = DEFAULT_LIMIT;
         x->call.ask.list.limit = DEFAULT_LIMIT + 1;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool overviews_get(struct exchange *x, enum admin_type type)
 {
     static const struct listing_kind kinds[] = {
-        [ADMIN_DIRECTORY] = {"/directories", CALL_BY_OVERVIEW, put_item, put_after, NULL},
-        [ADMIN_TOKEN] = {"/tokens", CALL_BY_OVERVIEW, put_item, put_after, NULL}};
+        [ADMIN_DIRECTORY] = {"/directories", CALL_BY_OVERVIEW, put_item, put_after, nullptr},
+        [ADMIN_TOKEN] = {"/tokens", CALL_BY_OVERVIEW, put_item, put_after, nullptr}};
     if (!request_has_parameter(&x->request, "offset") &&
         !request_has_parameter(&x->request, "search") &&
         !request_has_parameter(&x->request, "filter") && !seeks_person(&x->request, type))
         return false;
     const char *fault = listing_begin(x, &kinds[type]);
-    listing_ask(x, fault != NULL ? fault : read_query(x, type));
+    listing_ask(x, fault != nullptr ? fault : read_query(x, type));
     return true;
 }

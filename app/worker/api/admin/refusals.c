@@ -10,7 +10,7 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
 {
     struct refusal refusal = get_refusal(in);
     (void)x;
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     timestamp_add(out, "time", refusal.time_us / 1000);
     json_add_u64(out, "count", refusal.count);
     json_add_string(out, "method", refusal.method);
@@ -37,7 +37,7 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
 void refusals_get(struct exchange *x)
 {
     static const struct listing_kind kind = {"/refusals", CALL_BY_REFUSALS, put_item,
-                                             .put_after = NULL};
+                                             .put_after = nullptr};
     const char *fault = listing_begin(x, &kind);
     x->state->listing.limit = 0; /* no pagination */
     x->call.ask.list.limit = x->call.ask.list.count = 0;

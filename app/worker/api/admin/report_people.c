@@ -28,7 +28,7 @@ static bool read_whole(struct bytes json, uint64_t *ret_number)
     return true;
 }
 
-/* Returns NULL, or what is wrong with an element of `people`. An id is a string in SCIM and a
+/* Returns nullptr, or what is wrong with an element of `people`. An id is a string in SCIM and a
  * number at /users, so both are accepted. */
 static const char *read_person(struct bytes json, struct report_entry *ret_person)
 {
@@ -47,7 +47,7 @@ static const char *read_person(struct bytes json, struct report_entry *ret_perso
     if (!read_reason(values[1], &reason))
         return ".reason: it must be a string of 1 to 64 bytes, such as \"seat\"";
     *ret_person = (struct report_entry){(uint8_t)reason, id};
-    return NULL;
+    return nullptr;
 }
 
 static bool has_person(struct bytes people, uint64_t id)
@@ -78,7 +78,7 @@ bool report_people_read(struct bytes json, struct writer *people, struct body_fa
             return refuse(ret_fault, "people: it may have at most 100 entries; send the first 100, "
                                      "and count everybody in `totals`");
         const char *fault = read_person(element, &person);
-        if (fault != NULL) {
+        if (fault != nullptr) {
             snprintf(ret_fault->what, sizeof(ret_fault->what), "people[%u]%s", position, fault);
             return false;
         }
@@ -123,7 +123,7 @@ static void add_people(struct writer *out, struct bytes people, struct reader *n
         uint8_t text[WORD_BYTES_MAX];
         struct writer id = writer_of(text, sizeof(text));
         put_decimal(&id, person.number);
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         json_add_string(out, "user", writer_bytes(&id));
         json_add_string_or_null(out, "name", get_bytes(names));
         json_add_string(out, "reason", bytes_of_text(report_reason_text(person.reason)));

@@ -12,12 +12,12 @@ static void respond_rules(struct exchange *x, struct response *response, struct 
 {
     size_t size = JSON_STRING_BYTES_MAX(list.len) + 16;
     uint8_t *text = malloc(size);
-    if (text == NULL) {
+    if (text == nullptr) {
         exchange_abort(x);
         return;
     }
     struct writer out = writer_of(text, size);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     rule_list_json(&out, "rules", list);
     json_end(&out, '}');
     page_respond(x, response, writer_bytes(&out), text);
@@ -78,7 +78,7 @@ static bool pack_rule(struct bytes json, struct writer *list)
 }
 
 /* Encodes a JSON array of rules into `list`, and stops early if `list` exceeds RULES_BYTES_MAX.
- * Returns NULL, or an error message. */
+ * Returns nullptr, or an error message. */
 static const char *pack_rules(struct bytes json, struct writer *list, struct body_fault *detail)
 {
     struct reader in = reader_of(json);
@@ -90,10 +90,10 @@ static const char *pack_rules(struct bytes json, struct writer *list, struct bod
          is_read && writer_len(list) <= RULES_BYTES_MAX && json_next_element(&in, &element);)
         is_read = pack_rule(element, list);
     const char *fault = rule_list_fault(writer_bytes(list), &position);
-    if (fault == NULL && is_read)
-        return NULL;
+    if (fault == nullptr && is_read)
+        return nullptr;
     snprintf(detail->what, sizeof(detail->what), "rules[%u]: %s", position,
-             fault != NULL ? fault : "it must have exactly `attribute`, `value` and `roles`");
+             fault != nullptr ? fault : "it must have exactly `attribute`, `value` and `roles`");
     return detail->what;
 }
 
@@ -110,7 +110,7 @@ void rules_put(struct exchange *x)
         return;
     const char *fault = pack_rules(json, &list, &detail);
     command.admin.wanted.rule.list = writer_bytes(&list);
-    if (fault != NULL)
+    if (fault != nullptr)
         respond_problem(x, PROBLEM_INVALID_BODY, fault);
     else
         writes_submit(x, &command, on_written);

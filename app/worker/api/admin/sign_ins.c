@@ -11,7 +11,7 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
     struct sign_in miss = get_sign_in(in);
     enum miss_reason reason = sign_in_reason(&miss);
     (void)x;
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     timestamp_add(out, "time", miss.time_us / 1000);
     json_add_u64(out, "count", miss.count);
     json_add_string(out, "key", miss.key);
@@ -27,7 +27,7 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
 void sign_ins_get(struct exchange *x)
 {
     static const struct listing_kind kind = {"/sign-ins", CALL_BY_SIGN_INS, put_item,
-                                             .put_after = NULL};
+                                             .put_after = nullptr};
     const char *fault = listing_begin(x, &kind);
     x->state->listing.limit = 0; /* no pagination */
     x->call.ask.list.limit = x->call.ask.list.count = 0;

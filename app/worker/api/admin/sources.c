@@ -25,7 +25,7 @@ static void answer_missing(struct exchange *x, uint64_t index, const struct admi
     uint8_t store[256];
     struct writer out = writer_of(store, sizeof(store));
     struct response response = response_of_problem(PROBLEM_NOT_FOUND, NO_SUCH_SOURCE);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_bool(&out, "google", object->source.client_id.len > 0);
     fields_add(&out, x, object,
                TAG(memo) | TAG(match) | TAG(leavers_lose_groups) | TAG(frozen) | TAG(manager_by) |
@@ -63,7 +63,7 @@ static void answer_source(struct exchange *x, const struct call_users *chunk)
         return;
     }
     uint8_t *text = malloc(SOURCE_JSON_BYTES_MAX);
-    if (text == NULL) {
+    if (text == nullptr) {
         respond_refused(x, "the worker has no memory");
         return;
     }
@@ -106,7 +106,7 @@ static void add_named(struct writer *out, const char *label, uint64_t ref,
 {
     json_begin(out, label, '{');
     event_json_add_ref(out, "id", ref);
-    fields_add(out, NULL, item, tags);
+    fields_add(out, nullptr, item, tags);
     json_end(out, '}');
 }
 
@@ -130,10 +130,10 @@ static void add_held(struct writer *out, const char *label, struct reader in)
         if (strcmp(label, label_of(&item.held)) != 0)
             continue;
         if (group == 0) {
-            add_named(out, NULL, ref, &item, HELD(shown_name) | (is_user ? HELD(user_name) : 0));
+            add_named(out, nullptr, ref, &item, HELD(shown_name) | (is_user ? HELD(user_name) : 0));
             continue;
         }
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         add_named(out, "group", group, &item, HELD(group_name));
         add_named(out, "member", ref, &item, HELD(shown_name));
         json_end(out, '}');
@@ -149,13 +149,13 @@ static void answer_held(struct exchange *x, uint64_t index, struct reader in)
         return;
     }
     uint8_t *text = malloc(HELD_BYTES_MAX);
-    if (text == NULL) {
+    if (text == nullptr) {
         respond_refused(x, "the worker has no memory");
         return;
     }
     struct writer out = writer_of(text, HELD_BYTES_MAX);
     struct response response = response_at(x, index);
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_string_or_null(&out, "id", object.source.held);
     add_held(&out, "users", in);
     add_held(&out, "groups", in);
@@ -178,9 +178,9 @@ static void free_chunks(struct exchange *x)
 static void gather_held(struct exchange *x, const struct call_users *chunk)
 {
     static const struct body_sender gatherer = {.done = free_chunks};
-    if (x->sender == NULL) {
+    if (x->sender == nullptr) {
         uint8_t *store = malloc(HELD_BYTES_MAX);
-        if (store == NULL) {
+        if (store == nullptr) {
             respond_refused(x, "the worker has no memory");
             return;
         }
@@ -222,11 +222,11 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
                                                         .limit = 1,
                                                         .scope = x->target}};
         select_source(x);
-        reading_ask(x, NULL, answer_source, on_unread);
+        reading_ask(x, nullptr, answer_source, on_unread);
         return true;
     }
     if (answer->kind == USERS_OBJECT) {
-        json_begin(&out, NULL, '{');
+        json_begin(&out, nullptr, '{');
         add_run(&out, &answer->object.now.source);
         fields_add(&out, x, &answer->object.now, TAG(leavers_lose_groups));
         json_end(&out, '}');
@@ -321,12 +321,12 @@ static void submit(struct exchange *x, enum admin_verb verb)
         wanted->source.proof = writer_bytes(&store);
     }
     struct bytes hold = r.values[ADMIN_SOURCE_held];
-    if (r.fault == NULL && body_has(hold) && !read_hold(hold, &store, wanted))
+    if (r.fault == nullptr && body_has(hold) && !read_hold(hold, &store, wanted))
         r.fault = "held: it must be null, or an object with an `id`, the counts `users`, `groups` "
                   "and `memberships`, and at most 1000 `items` such as \"7\", \"g3\" and \"g3:7\"";
-    if (r.fault == NULL)
+    if (r.fault == nullptr)
         r.fault = source_command_fault(verb, &wanted->source);
-    if (r.fault == NULL && verb == ADMIN_END_RUN)
+    if (r.fault == nullptr && verb == ADMIN_END_RUN)
         writes_submit_or(x, &r.command, on_written, on_report_refused);
     else
         objects_submit(x, &r, on_written);

@@ -14,7 +14,7 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
 {
     struct group_summary group = get_group_summary(in);
     (void)x;
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     event_json_add_ref(out, "id", group.ref);
     json_add_string(out, "displayName", group.name);
     if (group.key.len > 0)
@@ -49,12 +49,13 @@ static const char *read_query(struct exchange *x)
     x->call.ask.list.after = ref_id(ref);
     x->call.ask.list.text = writer_bytes(&search);
     x->call.ask.list.count = 0;
-    return NULL;
+    return nullptr;
 }
 
 void summaries_get(struct exchange *x)
 {
-    static const struct listing_kind kind = {"/groups", CALL_BY_GROUPS, put_item, put_after, NULL};
+    static const struct listing_kind kind = {"/groups", CALL_BY_GROUPS, put_item, put_after,
+                                             nullptr};
     const char *fault = listing_begin(x, &kind);
-    listing_ask(x, fault != NULL ? fault : read_query(x));
+    listing_ask(x, fault != nullptr ? fault : read_query(x));
 }

@@ -99,15 +99,15 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-/* Returns the request's first error, or NULL. If the role does not fit the directory, that error is
- * reported before an error in `expires`. */
+/* Returns the request's first error, or nullptr. If the role does not fit the directory, that error
+ * is reported before an error in `expires`. */
 static const char *fault_of(const struct fields_request *r)
 {
     const struct admin_token *token = &r->command.admin.wanted.token;
     bool expires = body_has(r->values[ADMIN_TOKEN_expires_ms]);
-    if ((r->fault == NULL || expires) && admin_token_fault(token) != NULL)
+    if ((r->fault == nullptr || expires) && admin_token_fault(token) != nullptr)
         return admin_token_fault(token);
-    bool has_passed = r->fault == NULL && expires && token->expires_ms <= clock_wall_ms();
+    bool has_passed = r->fault == nullptr && expires && token->expires_ms <= clock_wall_ms();
     return has_passed ? "expires: this time has passed" : r->fault;
 }
 

@@ -9,7 +9,7 @@
  * spelling that this mapping leaves unchanged encodes to the name again. */
 static bool encodes_to(const char *unicode, const char *name)
 {
-    char *encoded = NULL;
+    char *encoded = nullptr;
     bool is_same = idn2_to_ascii_8z(unicode, &encoded, IDN2_NONTRANSITIONAL) == IDN2_OK &&
                    strcmp(encoded, name) == 0;
     idn2_free(encoded);
@@ -18,11 +18,11 @@ static bool encodes_to(const char *unicode, const char *name)
 
 bool unicode_name_put(struct writer *out, struct bytes name)
 {
-    char text[DOMAIN_NAME_BYTES_MAX + 1] = "", *unicode = NULL;
+    char text[DOMAIN_NAME_BYTES_MAX + 1] = "", *unicode = nullptr;
     if (name.len == 0 || name.len > DOMAIN_NAME_BYTES_MAX)
         return false;
     memcpy(text, name.at, name.len);
-    if (strstr(text, "xn--") == NULL)
+    if (strstr(text, "xn--") == nullptr)
         return false;
     /* Case folding keeps the capitals of Cherokee, but lower-casing changes them. */
     bool is_safe = idn2_to_unicode_8z8z(text, &unicode, 0) == IDN2_OK &&

@@ -53,7 +53,7 @@ void warnings_delete(struct exchange *x)
     x->request.route.links = admin_links_for(&command.admin.wanted) & OR_LINKS;
     if (kind == WARNING_KINDS)
         respond_no_kind(x);
-    else if (warning_traits(kind)->remedy != NULL)
+    else if (warning_traits(kind)->remedy != nullptr)
         respond_problem(x, PROBLEM_CONFLICT, warning_traits(kind)->remedy);
     else if (exchange_knows_query(x, "") && writes_read_fields(x, &command))
         writes_submit(x, &command, on_written);

@@ -135,7 +135,7 @@ static void submit(struct exchange *x, enum admin_verb verb)
         r->asked.command.admin.wanted.webhook.secret = bytes_of(r->secret, sizeof(r->secret));
     }
     struct bytes value = r->asked.values[ADMIN_WEBHOOK_since], since = body_string(value, &store);
-    if (r->asked.fault != NULL || !body_has(value) || bytes_equal(since, bytes_of_text("now")))
+    if (r->asked.fault != nullptr || !body_has(value) || bytes_equal(since, bytes_of_text("now")))
         objects_submit(x, &r->asked, on_written);
     else if (changes_cursor_read(since, &cursor) != 0)
         respond_problem(x, PROBLEM_INVALID_BODY, BAD_SINCE);

@@ -48,7 +48,7 @@ void webhooks_rotate(struct exchange *x);
 /* After a successful write, reads the endpoint back and sends it, with the new secret if any. */
 void webhooks_show_written(struct exchange *x, const struct users_answer *answer);
 
-/* Returns NULL, or why no request can be sent to this URL. */
+/* Returns nullptr, or why no request can be sent to this URL. */
 const char *webhooks_url_fault(struct bytes url);
 /* Converts the JSON value of `headers` to "Name: value" lines in `out`, which is empty and has room
  * for WEBHOOK_HEADERS_BYTES_MAX. Returns false if the value is invalid. The error never quotes the

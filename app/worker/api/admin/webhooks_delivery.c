@@ -52,7 +52,7 @@ static void finish(struct exchange *x, uint64_t index)
         delivery->is_served ? &delivery->of_running : &delivery->of_all;
     uint8_t body[128];
     struct writer out = writer_of(body, sizeof(body));
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     if (sum->is_waiting)
         timestamp_add(&out, "oldest_waiting", sum->oldest_ms);
     else

@@ -29,9 +29,9 @@ static bool make_room(struct writer *text)
     if (writer_room(text) >= ITEM_BYTES_MAX)
         return true;
     uint8_t *memory = realloc(text->start, capacity);
-    if (memory != NULL)
+    if (memory != nullptr)
         *text = (struct writer){memory + len, memory, memory + capacity, text->bad};
-    return memory != NULL;
+    return memory != nullptr;
 }
 
 static void open_endpoint(struct exchange *x, struct webhook_endpoint endpoint)
@@ -49,7 +49,8 @@ static void open_endpoint(struct exchange *x, struct webhook_endpoint endpoint)
         digest_put_base64(&secret, r->secret);
     }
     const uint8_t *query = memchr(endpoint.url.at, '?', endpoint.url.len);
-    if (query != NULL && x->scope.role == TOKEN_SUPPORT) /* Hide the query: it may hold a secret. */
+    if (query != nullptr &&
+        x->scope.role == TOKEN_SUPPORT) /* Hide the query: it may hold a secret. */
         endpoint.url.len = (size_t)(query - endpoint.url.at);
     endpoint.new_secret = writer_bytes(&secret);
     endpoint.paused_by = bytes_of_text(causes[endpoint.paused % ARRAY_LEN(causes)]);
@@ -71,7 +72,7 @@ static void add_details(struct writer *out, const struct webhook_failure *failur
         json_add_u64(out, "through", failure->through);
     const char *type =
         (failure->type < SYNC_PAGE ? event_type_name : sync_type_name)(failure->type);
-    if (type != NULL)
+    if (type != nullptr)
         json_add_string(out, "type", bytes_of_text(type));
     if (failure->subject != 0)
         event_json_add_ref(out, "subject", failure->subject);
@@ -105,7 +106,7 @@ static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane
         return;
     if (r->failing == 1)
         json_begin(out, "failing", '[');
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     json_add_string(out, "directory", lane->directory);
     json_add_u64(out, "sequence", failure->sequence - (failure->type >= SYNC_PAGE));
     add_details(out, failure);
@@ -171,7 +172,7 @@ static void on_items(struct exchange *x, const struct call_users *chunk)
     struct reader in = reader_of(chunk->users);
     bool is_list = x->call.ask.list.limit == 0, has_room = make_room(&r->text);
     if (has_room && is_list && writer_len(&r->text) == 0)
-        json_begin(&r->text, NULL, '[');
+        json_begin(&r->text, nullptr, '[');
     for (struct webhook_item item; has_room && reader_left(&in) > 0;
          has_room = make_room(&r->text)) {
         webhook_item_get(&in, &item);
@@ -241,6 +242,6 @@ void webhooks_show_written(struct exchange *x, const struct users_answer *answer
     x->call.ask = (struct call){.kind = CALL_LIST,
                                 .list = {.consistency = CALL_STALE, .min_index = answer->index}};
     begin(x, answer->webhook_done.id);
-    if (exchange_try_ask(x, on_written_items).why != NULL)
+    if (exchange_try_ask(x, on_written_items).why != nullptr)
         on_refused(x, (struct node_refusal){0});
 }

@@ -16,7 +16,7 @@ static size_t host_length(char *text)
     struct in6_addr address;
     if (text[0] != '[') {
         for (size_t i = 0; i < len; i++)
-            if (!isalnum((uint8_t)text[i]) && strchr("-_", text[i]) == NULL &&
+            if (!isalnum((uint8_t)text[i]) && strchr("-_", text[i]) == nullptr &&
                 (text[i] != '.' || i == 0 || text[i - 1] == '.'))
                 return 0;
         return len <= 253 ? len : 0;
@@ -43,19 +43,19 @@ const char *webhooks_url_fault(struct bytes url)
                                                                 : 0);
     if (host == text)
         return "url: it must begin with https:// or http://";
-    if (strchr(host, '#') != NULL)
+    if (strchr(host, '#') != nullptr)
         return "url: a fragment is never sent; leave out the # and what follows";
-    if (memchr(host, '@', strcspn(host, "/?")) != NULL)
+    if (memchr(host, '@', strcspn(host, "/?")) != nullptr)
         return "url: it must have no user name or password; the receiver verifies the signature "
                "instead";
     size_t len = host_length(host);
-    if (len == 0 || strchr(":/?", host[len]) == NULL)
+    if (len == 0 || strchr(":/?", host[len]) == nullptr)
         return "url: it has no valid host name or address";
     struct reader in =
         reader_of(bytes_of(host + len + 1, host[len] == ':' ? strcspn(host + len + 1, "/?") : 0));
     uint64_t port = json_get_u64(&in);
     return host[len] != ':' || (reader_done(&in) && port >= 1 && port <= UINT16_MAX)
-               ? NULL
+               ? nullptr
                : "url: its port must be a number from 1 to 65535";
 }
 
@@ -79,7 +79,7 @@ bool webhooks_read_headers(struct bytes value, struct writer *out, struct body_f
         struct webhook_header header = {.name = body_string(member.key, &store)};
         header.value = body_string(member.value, &store);
         const char *why = webhook_header_fault(writer_bytes(out), header);
-        if (why != NULL) {
+        if (why != nullptr) {
             *ret_fault = (struct body_fault){.malformed = false};
             snprintf(ret_fault->what, sizeof(ret_fault->what), "headers: header %u: %s", number,
                      why);

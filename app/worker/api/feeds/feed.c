@@ -52,7 +52,7 @@ static const char *read_cursor(struct exchange *x)
     if (found < 0)
         return "`since` must be a cursor as in `next`, given once";
     struct bytes cursor = writer_bytes(&out);
-    if (x->state->feed.is_stream && x->request.last_event_id != NULL &&
+    if (x->state->feed.is_stream && x->request.last_event_id != nullptr &&
         x->request.last_event_id[0] != '\0') { /* newer than the URL */
         cursor = bytes_of_text(x->request.last_event_id);
         found = cursor.len > 0;
@@ -66,7 +66,7 @@ static const char *read_cursor(struct exchange *x)
         (kind == FEED_EVENT) != (x->state->feed.view == VIEW_EVENTS))
         return "`since` must be a cursor of this resource; /events also takes the `next` of an "
                "answer of /changes?view=scim in which `more` is false";
-    return NULL;
+    return nullptr;
 }
 
 static const char *read_view(struct exchange *x)
@@ -77,7 +77,7 @@ static const char *read_view(struct exchange *x)
     x->state->feed.view = scim > 0 ? VIEW_SCIM : VIEW_SIMPLE;
     if (scim == 0 && scope_is_all(x->target))
         return "the feed over all directories has only one view: add `view=scim`";
-    return NULL;
+    return nullptr;
 }
 
 /* Returns false unless the parameter is missing, or is the id of a resource of this type. */
@@ -129,7 +129,8 @@ static const char *read_filter(const struct request *request, struct event_filte
         return "`actor` must be the name of a token, as in an event's `actor`, given once";
     if (!read_time(request, "from", &filter->from_ms))
         return "`from` must be " TIME_DEMAND;
-    return read_time(request, "until", &filter->until_ms) ? NULL : "`until` must be " TIME_DEMAND;
+    return read_time(request, "until", &filter->until_ms) ? nullptr
+                                                          : "`until` must be " TIME_DEMAND;
 }
 
 static const char *read_choice(struct exchange *x)
@@ -167,14 +168,14 @@ static const char *read_query(struct exchange *x, const char *(*read_own)(struct
         .limit = FEED_LIMIT_MAX,
         .is_stream = request_prefers(&x->request, "text/event-stream", "application/json"),
     };
-    if (fault != NULL)
+    if (fault != nullptr)
         return fault;
     if (reading_number(&x->request, "limit", 1, FEED_LIMIT_MAX, &x->state->feed.limit) < 0)
         return "`limit` must be a number from 1 to 1000, given once";
     if (reading_number(&x->request, "wait", 0, FEED_WAIT_S_MAX, &x->state->feed.wait_s) < 0)
         return "`wait` must be a number of seconds from 0 to 60, given once";
     fault = read_own(x);
-    return fault != NULL ? fault : read_cursor(x);
+    return fault != nullptr ? fault : read_cursor(x);
 }
 
 /* --- pages ------------------------------------------------------------------------------------ */
@@ -209,8 +210,8 @@ static void answer_page(struct exchange *x, const struct call_changes *changes)
         (void)change_put(&out, &in, x->state->feed.view);
     }
     changes_page_end(&out, &x->state->feed.cursor, changes->last == 0);
-    uint8_t *owned = in.bad || out.bad ? NULL : malloc(writer_len(&out));
-    if (owned == NULL) {
+    uint8_t *owned = in.bad || out.bad ? nullptr : malloc(writer_len(&out));
+    if (owned == nullptr) {
         fail(x, "the page could not be written");
         return;
     }
@@ -266,7 +267,7 @@ static void go_on(struct exchange *x)
     if (!exchange_send(x, &feed->left))
         return;
     free(feed->text);
-    feed->text = NULL;
+    feed->text = nullptr;
     if (feed->last && !is_behind(x))
         watch(x, node_client_index(x->service->node));
     else
@@ -292,8 +293,8 @@ static void send_events(struct exchange *x, const struct call_changes *changes,
         changes_cursor_put(&out, &x->state->feed.cursor);
         put_text(&out, "\n\n");
     }
-    uint8_t *text = in.bad || out.bad ? NULL : malloc(writer_len(&out) + 1);
-    if (text == NULL) {
+    uint8_t *text = in.bad || out.bad ? nullptr : malloc(writer_len(&out) + 1);
+    if (text == nullptr) {
         fail(x, "the page could not be written");
         return;
     }
@@ -317,7 +318,7 @@ static void answer_head(struct exchange *x, const struct call_changes *changes)
 static struct call_changes without_past(const struct call_changes *changes)
 {
     struct call_changes end = *changes;
-    end.changes = bytes_of(NULL, 0);
+    end.changes = bytes_of(nullptr, 0);
     end.next = end.index;
     end.step = (struct feed_step){0};
     end.last = 1;
@@ -422,7 +423,7 @@ static void ask(struct exchange *x)
 
 static void get(struct exchange *x, const char *fault)
 {
-    if (fault != NULL) {
+    if (fault != nullptr) {
         respond_problem(x, PROBLEM_INVALID_PARAMETER, fault);
         return;
     }

@@ -232,8 +232,8 @@ static void end(struct watcher *w, const struct response *problem)
     uint8_t text[RESPONSE_HEAD_BYTES_MAX + PROBLEM_BODY_BYTES_MAX];
     struct writer out = writer_of(text, sizeof(text));
     struct cursor next = cursor_of_watcher(w);
-    if (!w->watch.is_stream && problem == NULL) {
-        answer(w, bytes_of(NULL, 0), &next, false);
+    if (!w->watch.is_stream && problem == nullptr) {
+        answer(w, bytes_of(nullptr, 0), &next, false);
         return;
     }
     if (!w->watch.is_stream)
@@ -251,9 +251,9 @@ static void end_audience(struct audience *a, const struct response *problem)
 
 void watchers_end_all(struct watchers *all)
 {
-    for (struct audience *a = TAILQ_FIRST(&all->audiences), *next; a != NULL; a = next) {
+    for (struct audience *a = TAILQ_FIRST(&all->audiences), *next; a != nullptr; a = next) {
         next = TAILQ_NEXT(a, link);
-        end_audience(a, NULL);
+        end_audience(a, nullptr);
     }
 }
 
@@ -270,23 +270,23 @@ static void tick(struct audience *a, uint64_t now)
     if (now > a->told_ms + SILENT_MS) {
         struct response problem =
             response_of_problem(PROBLEM_UNAVAILABLE, "the token cannot be checked now; try again");
-        end_audience(a, a->scope.token.len > 0 ? &problem : NULL);
+        end_audience(a, a->scope.token.len > 0 ? &problem : nullptr);
     }
-    for (struct watcher *w = LIST_FIRST(&a->watchers), *next; w != NULL; w = next) {
+    for (struct watcher *w = LIST_FIRST(&a->watchers), *next; w != nullptr; w = next) {
         next = LIST_NEXT(w, link);
         if (now < w->due_ms)
             continue;
         if (w->watch.is_stream)
             send_events(w, bytes_of_text(":\n\n"));
         else
-            end(w, NULL);
+            end(w, nullptr);
     }
 }
 
 static void on_tick(uv_timer_t *timer)
 {
     struct watchers *all = CONTAINER_OF(timer, struct watchers, tick);
-    for (struct audience *a = TAILQ_FIRST(&all->audiences), *next; a != NULL; a = next) {
+    for (struct audience *a = TAILQ_FIRST(&all->audiences), *next; a != nullptr; a = next) {
         next = TAILQ_NEXT(a, link);
         tick(a, uv_now(all->loop));
     }
@@ -365,7 +365,7 @@ static bool hand_out(struct audience *a, const struct call_changes *changes)
         all->batch.seen = changes->index;
         all->batch.next = whole ? next_of(changes) : all->batch.position[all->batch.rows - 1];
         all->batch.last = whole && changes->last != 0;
-        for (struct watcher *w = LIST_FIRST(&a->watchers), *next; w != NULL; w = next) {
+        for (struct watcher *w = LIST_FIRST(&a->watchers), *next; w != nullptr; w = next) {
             next = LIST_NEXT(w, link);
             hand_out_to(w, &all->batch);
         }
@@ -402,7 +402,7 @@ static void on_again(uv_timer_t *timer)
 static void take(struct audience *a, const struct call_changes *changes)
 {
     if (changes->result != CALL_FEED_GOOD || changes->cluster != a->cluster) {
-        end_audience(a, NULL); /* they come back with their cursors, and are told */
+        end_audience(a, nullptr); /* they come back with their cursors, and are told */
         return;
     }
     if (a->index < changes->index)
@@ -467,7 +467,7 @@ static void ask(struct audience *a)
                    .seat = a->seat},
     };
     a->call.on_answer = on_answer;
-    a->call.on_items = a->seat != 0 && !scope_is_all(a->scope) ? on_items : NULL;
+    a->call.on_items = a->seat != 0 && !scope_is_all(a->scope) ? on_items : nullptr;
     if (node_client_ask(a->all->node, &a->call) != 0)
         uv_timer_start(&a->again, on_again, AGAIN_MS, 0);
 }
@@ -477,7 +477,7 @@ static void ask(struct audience *a)
 static void go_back_to(struct audience *a, const struct cursor *cursor)
 {
     if (cursor->cluster != a->cluster)
-        end_audience(a, NULL);
+        end_audience(a, nullptr);
     if (a->count > 0 && !feed_cursor_precedes(changes_feed_cursor(cursor), a->at))
         return;
     a->cluster = cursor->cluster;
@@ -485,20 +485,20 @@ static void go_back_to(struct audience *a, const struct cursor *cursor)
     node_client_cancel(a->all->node, &a->call);
 }
 
-/* Finds or makes the audience of a new watcher. Returns NULL if there is no memory. */
+/* Finds or makes the audience of a new watcher. Returns nullptr if there is no memory. */
 static struct audience *audience_for(struct watchers *all, struct bytes packed, uint64_t seat,
                                      const struct watch *watch)
 {
     struct reader in = reader_of(packed);
     struct scope scope = get_scope(&in);
     struct audience *a = TAILQ_FIRST(&all->audiences);
-    for (; seat == 0 && a != NULL && a->seat == 0; a = TAILQ_NEXT(a, link))
+    for (; seat == 0 && a != nullptr && a->seat == 0; a = TAILQ_NEXT(a, link))
         if (a->view == watch->view && memcmp(&a->choice, &watch->choice, sizeof(a->choice)) == 0 &&
             bytes_equal(a->scope.token, scope.token))
             return a;
     assert(seat != 0 || scope.directory.len == 0);
-    if ((a = calloc(1, sizeof(*a))) == NULL)
-        return NULL;
+    if ((a = calloc(1, sizeof(*a))) == nullptr)
+        return nullptr;
     a->all = all;
     a->seat = seat;
     a->view = watch->view;
@@ -520,7 +520,7 @@ int watchers_open(uv_loop_t *loop, struct node_client *node, struct counts_slot 
                   struct pacing *pacing, struct watchers **ret_watchers)
 {
     struct watchers *all = calloc(1, sizeof(*all));
-    if (all == NULL)
+    if (all == nullptr)
         return -ENOMEM;
     all->loop = loop;
     all->node = node;
@@ -542,10 +542,10 @@ bool watchers_add(struct watchers *all, int fd, const struct watch *watch, struc
                   uint64_t seat)
 {
     struct watcher *w = calloc(1, sizeof(*w));
-    struct audience *a = w != NULL ? audience_for(all, scope, seat, watch) : NULL;
-    if (a == NULL || uv_poll_init(all->loop, &w->poll, fd) != 0) {
+    struct audience *a = w != nullptr ? audience_for(all, scope, seat, watch) : nullptr;
+    if (a == nullptr || uv_poll_init(all->loop, &w->poll, fd) != 0) {
         log_event("watcher-refused", "text=\"no memory\"");
-        if (a != NULL && a->count == 0)
+        if (a != nullptr && a->count == 0)
             dissolve(a);
         free(w);
         close(fd);

@@ -25,7 +25,7 @@ static void add_words(struct writer *out, const char *name, const char *words)
     json_begin(out, name, '[');
     while (*words != '\0') {
         size_t len = strcspn(words, " ");
-        json_add_string(out, NULL, bytes_of(words, len));
+        json_add_string(out, nullptr, bytes_of(words, len));
         words += len + (words[len] == ' ');
     }
     json_end(out, ']');
@@ -94,7 +94,7 @@ static void add_extensions(struct writer *out, const struct served *served)
 {
     json_begin(out, "schemaExtensions", '[');
     for (size_t i = ITEM_GROUP + 1; i < served->count; i++) {
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         add_text(out, "schema", served->schemas[i].urn);
         json_add_bool(out, "required", false);
         json_end(out, '}');
@@ -106,7 +106,7 @@ static void add_resource_type(struct writer *out, const struct served *served, s
                               struct bytes base)
 {
     const struct scim_schema *schema = &served->schemas[i];
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     add_words(out, "schemas", URN_CORE "ResourceType");
     add_text(out, "id", schema->name);
     add_text(out, "name", schema->name);
@@ -136,10 +136,10 @@ static void add_attributes(struct writer *out, const char *name, const struct at
     };
     static_assert(ARRAY_LEN(types) == ATTRIBUTE_COMPLEX + 1, "every type has a name");
     json_begin(out, name, '[');
-    for (const struct attribute *row = list; row->name != NULL; row++) {
+    for (const struct attribute *row = list; row->name != nullptr; row++) {
         if (row->flags & ATTRIBUTE_COMMON)
             continue;
-        json_begin(out, NULL, '{');
+        json_begin(out, nullptr, '{');
         add_text(out, "name", row->name);
         add_text(out, "type", types[row->type]);
         add_text(out, "description", row->description);
@@ -149,10 +149,10 @@ static void add_attributes(struct writer *out, const char *name, const struct at
         add_text(out, "mutability", mutability_of(row));
         add_text(out, "returned", row->flags & ATTRIBUTE_WRITE_ONLY ? "never" : "default");
         add_text(out, "uniqueness", row->flags & ATTRIBUTE_UNIQUE ? "server" : "none");
-        if (row->canonical != NULL)
+        if (row->canonical != nullptr)
             add_words(out, row->type == ATTRIBUTE_REFERENCE ? "referenceTypes" : "canonicalValues",
                       row->canonical);
-        if (row->sub != NULL)
+        if (row->sub != nullptr)
             add_attributes(out, "subAttributes", row->sub);
         json_end(out, '}');
     }
@@ -162,7 +162,7 @@ static void add_attributes(struct writer *out, const char *name, const struct at
 static void add_schema(struct writer *out, const struct served *served, size_t i, struct bytes base)
 {
     const struct scim_schema *schema = &served->schemas[i];
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     add_words(out, "schemas", URN_CORE "Schema");
     add_text(out, "id", schema->urn);
     add_text(out, "name", schema->name);
@@ -193,7 +193,7 @@ bool scim_discover(struct writer *out, enum discovery_kind kind, struct bytes na
     }
     if (name.len > 0)
         return false;
-    json_begin(out, NULL, '{');
+    json_begin(out, nullptr, '{');
     add_words(out, "schemas", "urn:ietf:params:scim:api:messages:2.0:ListResponse");
     json_add_u64(out, "totalResults", count);
     json_add_u64(out, "startIndex", 1);

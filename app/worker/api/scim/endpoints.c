@@ -75,15 +75,15 @@ static bool begin_query(struct exchange *x, struct scim_fault *ret_fault)
     if (bytes_begin(x->request.user_agent, "rollcall-connector/"))
         query->links = CALL_SEES_ALL;
     const char *fault = reading_freshness(&x->request, &query->consistency, &query->min_index);
-    if (fault == NULL)
+    if (fault == nullptr)
         fault = preconditions_read(&x->request, x->tags, &x->conditions);
-    return fault == NULL || scim_refuse(ret_fault, "invalidValue", "%s", fault);
+    return fault == nullptr || scim_refuse(ret_fault, "invalidValue", "%s", fault);
 }
 
 void endpoints_get(struct exchange *x)
 {
     struct scim_fault fault;
-    uint64_t ref = reply_open(x) != NULL ? ref_of_path(x) : 0;
+    uint64_t ref = reply_open(x) != nullptr ? ref_of_path(x) : 0;
     if (ref == 0)
         return;
     if (!begin_query(x, &fault) || !parameters_read_projection(x, bytes_of_text(""), &fault)) {
@@ -110,7 +110,7 @@ void endpoints_list(struct exchange *x)
     struct scim_fault fault;
     struct bytes search = bytes_of_text("");
     bool posted = x->request.method == METHOD_POST;
-    if ((posted && !takes_body(x)) || reply_open(x) == NULL)
+    if ((posted && !takes_body(x)) || reply_open(x) == nullptr)
         return;
     if ((!posted || read_search(x->request.body, &search, &fault)) && begin_query(x, &fault) &&
         parameters_read_projection(x, search, &fault) && parameters_read_list(x, search, &fault))
@@ -219,7 +219,7 @@ static void explain(const struct exchange *x, const struct users_scim_refused *r
                     refused->position);
         return;
     case SCIM_TOO_LARGE:
-        scim_refuse(ret_fault, NULL, "the resource would exceed %u bytes without its members",
+        scim_refuse(ret_fault, nullptr, "the resource would exceed %u bytes without its members",
                     RESOURCE_DOCUMENT_BYTES_MAX);
         ret_fault->status = 413;
         return;
@@ -229,7 +229,7 @@ static void explain(const struct exchange *x, const struct users_scim_refused *r
                     refused->position);
         return;
     default:
-        scim_refuse(ret_fault, NULL,
+        scim_refuse(ret_fault, nullptr,
                     "a part of the write was lost; nothing was changed, try again");
         ret_fault->status = 503;
     }
@@ -243,7 +243,7 @@ static void note_skipped(struct exchange *x, uint32_t count)
              " skipped, because the directory has no user or group with their ids",
              count);
     unsigned status = x->request.method == METHOD_POST ? 201 : x->call.ask.write.shows ? 200 : 204;
-    notes_explain(&x->noted, status, NULL, detail);
+    notes_explain(&x->noted, status, nullptr, detail);
     x->noted.cause = REFUSED_SKIPPED_MEMBERS;
 }
 
@@ -422,19 +422,19 @@ static bool drops_key(struct bytes body)
 }
 
 /* Sends the compiled command to the node, or the compilation error to the client. If the request
- * ended during the compilation, `x` is NULL, and the command is only freed. */
+ * ended during the compilation, `x` is nullptr, and the command is only freed. */
 static void submit(struct exchange *x, struct compiling *c)
 {
     struct json_error error;
-    bool is_whole =
-        x != NULL && (c->command.scim.verb == SCIM_CREATE || c->command.scim.verb == SCIM_REPLACE);
+    bool is_whole = x != nullptr &&
+                    (c->command.scim.verb == SCIM_CREATE || c->command.scim.verb == SCIM_REPLACE);
     if (is_whole && c->is_valid)
         note_subject(x, c->command.scim.change);
     else if (is_whole && c->body.len <= REQUEST_BODY_BYTES_MAX && json_check(c->body, &error) == 0)
         note_subject(x, c->body);
-    if (x != NULL && !c->is_valid) {
+    if (x != nullptr && !c->is_valid) {
         reply_fault(x, &c->fault);
-    } else if (x != NULL) {
+    } else if (x != nullptr) {
         if (c->command.scim.verb == SCIM_CREATE)
             x->noted.key_hash = note_key_hash(c->command.scim.change);
         keep_ignored(x->scim, type_of(x), &c->compiled);
@@ -451,7 +451,7 @@ static void on_compiled(uv_work_t *work, int status)
     assert(status == 0); /* Nothing cancels this work, so libuv reports no error. */
     pacing_charge_body(&c->service->pacing, writer_bytes(&c->name), c->spent_ns);
     submit(c->service->compiling, c);
-    c->service->compiling = NULL;
+    c->service->compiling = nullptr;
     fastcgi_return_body(c->lender);
 }
 
@@ -482,7 +482,7 @@ void endpoints_write(struct exchange *x)
         api_users_delete(x);
         return;
     }
-    if (reply_open(x) == NULL)
+    if (reply_open(x) == nullptr)
         return;
     uint8_t verb = verbs[x->request.method];
     uint64_t ref = verb == SCIM_CREATE ? ref_of(type_of(x), 0) : ref_of_path(x);
@@ -522,7 +522,7 @@ void endpoints_discover(struct exchange *x)
         return;
     }
     uint8_t *store = malloc(DISCOVERY_BYTES_MAX);
-    if (store == NULL) {
+    if (store == nullptr) {
         respond_refused(x, "the worker has no memory");
         return;
     }

@@ -52,9 +52,9 @@ struct scim_reply *reply_open(struct exchange *x)
 {
     static const struct body_sender sender = {.on_room = go_on, .done = free_reply};
     struct scim_reply *r = spare_count > 0 ? spares[--spare_count] : malloc(sizeof(*r));
-    if (r == NULL) {
+    if (r == nullptr) {
         respond_refused(x, "the worker has no memory");
-        return NULL;
+        return nullptr;
     }
     /* The large buffers at the end are not zeroed, because most replies use little of them. */
     memset(r, 0, offsetof(struct scim_reply, store_bytes));
@@ -92,7 +92,7 @@ void reply_fault(struct exchange *x, const struct scim_fault *fault)
 void reply_not_found(struct exchange *x)
 {
     static const struct scim_fault fault = {
-        404, NULL,
+        404, nullptr,
         "there is no resource with this id here; a user's id looks like \"7\", a group's "
         "like \"g7\"",
         false};
@@ -188,11 +188,11 @@ static void note_ignored(struct exchange *x)
     if (r->unjoined > 0 || r->keeps_key)
         x->noted.cause = r->keeps_key ? REFUSED_KEPT_KEY : REFUSED_IGNORED_GROUPS;
     if (r->unjoined > 0)
-        notes_explain(&x->noted, r->status, NULL,
+        notes_explain(&x->noted, r->status, nullptr,
                       "groups: ignored, and the user is not in all of them; have the provider send "
                       "memberships as `members` of /Groups");
     if (r->keeps_key)
-        notes_explain(&x->noted, r->status, NULL,
+        notes_explain(&x->noted, r->status, nullptr,
                       "externalId: its removal was ignored, and ends no access; have the provider "
                       "deactivate or delete the user (in Rauthy, set `sync_delete_users`)");
 }

@@ -61,7 +61,7 @@ struct scim_reply {
 /* Writes the URL that ends in /scim/v2, for the request's directory. */
 void reply_put_base(struct writer *out, const struct exchange *x);
 
-/* Creates x->scim and returns it. If memory runs out, sends an error and returns NULL. */
+/* Creates x->scim and returns it. If memory runs out, sends an error and returns nullptr. */
 struct scim_reply *reply_open(struct exchange *x);
 
 /* Sends x->call.ask, a QUERY, and answers with what it finds. */

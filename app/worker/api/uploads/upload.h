@@ -25,8 +25,8 @@ struct exchange;
 
 struct upload_refusal {
     enum problem problem;
-    const char *reason;          /* or NULL */
-    const char *accept_encoding; /* or NULL */
+    const char *reason;          /* or nullptr */
+    const char *accept_encoding; /* or nullptr */
     char detail[256];
 };
 

@@ -29,7 +29,7 @@ struct upload_child {
     char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* empty for `default` */
     struct upload_slot slot;
     bool is_unattended;
-    struct exchange *exchange; /* NULL if nobody waits for the answer any more */
+    struct exchange *exchange; /* nullptr if nobody waits for the answer any more */
     void (*on_answer)(struct exchange *x, unsigned status, struct bytes object);
 
     uv_process_t process;
@@ -50,7 +50,7 @@ struct upload_child {
 static struct {
     const char *connector, *edge_socket;
     LIST_HEAD(, upload_child) living;
-    void (*on_stopped)(struct service *service); /* not NULL once the worker is stopping */
+    void (*on_stopped)(struct service *service); /* not nullptr once the worker is stopping */
 } children;
 
 void upload_child_configure(const char *connector, const char *edge_socket)
@@ -61,12 +61,12 @@ void upload_child_configure(const char *connector, const char *edge_socket)
 
 bool upload_child_is_configured(void)
 {
-    return children.connector != NULL && children.edge_socket != NULL;
+    return children.connector != nullptr && children.edge_socket != nullptr;
 }
 
 bool upload_child_is_stopping(void)
 {
-    return children.on_stopped != NULL;
+    return children.on_stopped != nullptr;
 }
 
 /* --- the end of a child ----------------------------------------------------------------------- */
@@ -92,8 +92,8 @@ static void close_handles(struct upload_child *child)
 static void pass_answer_on(struct upload_child *child)
 {
     struct exchange *x = child->exchange;
-    child->exchange = NULL;
-    if (x != NULL)
+    child->exchange = nullptr;
+    if (x != nullptr)
         child->on_answer(x, child->status, child->object);
 }
 
@@ -107,7 +107,7 @@ static void finish(void *context, bool is_reported)
     pass_answer_on(child);
     LIST_REMOVE(child, link);
     close_handles(child);
-    if (children.on_stopped != NULL && LIST_EMPTY(&children.living))
+    if (children.on_stopped != nullptr && LIST_EMPTY(&children.living))
         children.on_stopped(child->service);
 }
 
@@ -120,10 +120,10 @@ static void finish_if_ended(struct upload_child *child)
     struct bytes directory = bytes_of_text(child->directory);
     struct upload_listener listener = {finish, child};
     if (child->run != 0) {
-        if (upload_report_failure(child->service, directory, child->run, listener) == NULL)
+        if (upload_report_failure(child->service, directory, child->run, listener) == nullptr)
             finish(child, false);
     } else if (child->is_unattended && child->status != 429 && child->status != 503) {
-        if (upload_report_refusal(child->service, directory, child->status, listener) == NULL)
+        if (upload_report_refusal(child->service, directory, child->status, listener) == nullptr)
             finish(child, false);
     } else {
         finish(child, true);
@@ -162,7 +162,7 @@ static void parse_output(struct upload_child *child)
 {
     struct bytes rest = bytes_of(child->output, child->output_len);
     const uint8_t *line_end = memchr(rest.at, '\n', rest.len);
-    if (bytes_begin(rest, "run ") && line_end != NULL) {
+    if (bytes_begin(rest, "run ") && line_end != nullptr) {
         struct bytes line = bytes_of(rest.at, (size_t)(line_end - rest.at));
         struct reader number = reader_of(bytes_from(line, strlen("run ")));
         child->run = json_get_u64(&number);
@@ -208,7 +208,7 @@ static void on_room_wanted(uv_handle_t *pipe, size_t wanted, uv_buf_t *ret_buffe
         size_t capacity = 2 * child->output_capacity;
         capacity = capacity < OUTPUT_BYTES_MAX ? capacity : OUTPUT_BYTES_MAX;
         uint8_t *grown = realloc(child->output, capacity);
-        if (grown != NULL) {
+        if (grown != nullptr) {
             child->output = grown;
             child->output_capacity = capacity;
         }
@@ -261,7 +261,7 @@ static int spawn(struct upload_child *child, const struct upload_order *order, i
     for (unsigned i = 0; i < order->query->count; i++)
         arguments[count++] = order->query->options[i];
 
-    char *environment[] = {NULL};
+    char *environment[] = {nullptr};
     uv_stdio_container_t streams[] = {
         {UV_INHERIT_FD, .data.fd = order->file},
         {UV_CREATE_PIPE | UV_WRITABLE_PIPE, .data.stream = (uv_stream_t *)&child->pipe},
@@ -277,15 +277,15 @@ static int spawn(struct upload_child *child, const struct upload_order *order, i
     return uv_spawn(child->service->loop, &child->process, &options);
 }
 
-/* Returns NULL if there is no memory. */
+/* Returns nullptr if there is no memory. */
 static struct upload_child *child_new(struct service *service, const struct upload_order *order)
 {
     struct upload_child *child = malloc(sizeof(*child));
     uint8_t *output = malloc(OUTPUT_BYTES_FIRST);
-    if (child == NULL || output == NULL) {
+    if (child == nullptr || output == nullptr) {
         free(child);
         free(output);
-        return NULL;
+        return nullptr;
     }
     *child = (struct upload_child){.service = service,
                                    .slot = order->slot,
@@ -310,12 +310,12 @@ int upload_child_start(struct service *service, const struct upload_order *order
     if (token_pipe < 0)
         return token_pipe;
     struct upload_child *child = child_new(service, order);
-    int error = child != NULL ? spawn(child, order, token_pipe) : -ENOMEM;
+    int error = child != nullptr ? spawn(child, order, token_pipe) : -ENOMEM;
     close(token_pipe);
     if (error != 0) {
         log_event("upload-not-started", "program=%s text=\"%s\"", children.connector,
                   uv_strerror(error));
-        if (child != NULL)
+        if (child != nullptr)
             close_handles(child);
         return error;
     }
@@ -330,7 +330,7 @@ int upload_child_start(struct service *service, const struct upload_order *order
 
 void upload_child_abandon(struct upload_child *child)
 {
-    child->exchange = NULL;
+    child->exchange = nullptr;
 }
 
 void upload_child_stop_all(struct service *service, void (*on_stopped)(struct service *service))
@@ -338,7 +338,7 @@ void upload_child_stop_all(struct service *service, void (*on_stopped)(struct se
     children.on_stopped = on_stopped;
     if (LIST_EMPTY(&children.living))
         on_stopped(service);
-    for (struct upload_child *child = LIST_FIRST(&children.living); child != NULL;
+    for (struct upload_child *child = LIST_FIRST(&children.living); child != nullptr;
          child = LIST_NEXT(child, link))
         kill_child(child, "the worker is stopping");
 }

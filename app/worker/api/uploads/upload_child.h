@@ -41,7 +41,7 @@ struct upload_order {
     void (*on_answer)(struct exchange *x, unsigned status, struct bytes object);
 };
 
-/* Borrows the paths of the program and of nginx' socket. Either may be NULL. */
+/* Borrows the paths of the program and of nginx' socket. Either may be nullptr. */
 void upload_child_configure(const char *connector, const char *edge_socket);
 bool upload_child_is_configured(void);
 bool upload_child_is_stopping(void);

@@ -17,7 +17,7 @@ static bool is_known(const struct route *route, struct bytes name)
 static const char *refuse(struct upload_query *query, struct bytes name, const char *why)
 {
     name = json_utf8_cut(name, REQUEST_NAME_BYTES_MAX);
-    if (!json_utf8_valid(name) || memchr(name.at, '\0', name.len) != NULL)
+    if (!json_utf8_valid(name) || memchr(name.at, '\0', name.len) != nullptr)
         name = bytes_of_text("?");
     snprintf(query->fault, sizeof(query->fault), "%.*s: %s", (int)name.len, (const char *)name.at,
              why);
@@ -34,7 +34,7 @@ static bool add_option(const struct request *request, struct bytes name, struct 
     if (request_parameter(request, text, &out) != 1)
         return false;
     struct bytes value = writer_bytes(&out);
-    if (!json_utf8_valid(value) || memchr(value.at, '\0', value.len) != NULL)
+    if (!json_utf8_valid(value) || memchr(value.at, '\0', value.len) != nullptr)
         return false;
     assert(query->count < UPLOAD_QUERY_PARAMETERS_MAX); /* No known name is added twice. */
     snprintf(query->options[query->count++], sizeof(query->options[0]), "--%s=%.*s", text,
@@ -61,5 +61,5 @@ const char *upload_query_read(const struct request *request, struct upload_query
         !request_has_parameter(request, "confirm"))
         return "confirm: settings take effect only with the `plan` of their preview; send the "
                "file to …/source/preview first, or leave all parameters out";
-    return NULL;
+    return nullptr;
 }

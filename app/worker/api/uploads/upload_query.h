@@ -16,8 +16,8 @@ struct upload_query {
 };
 
 /*
- * Returns NULL, or the detail of a 400, which borrows from `query`. Other routes ignore an unknown
- * parameter. These refuse it, because a misspelt setting would change who loses access.
+ * Returns nullptr, or the detail of a 400, which borrows from `query`. Other routes ignore an
+ * unknown parameter. These refuse it, because a misspelt setting would change who loses access.
  */
 const char *upload_query_read(const struct request *request, struct upload_query *query);
 

@@ -35,11 +35,11 @@ void upload_queue_leave(struct upload_waiter *waiter)
     line->bytes -= waiter->bytes;
 }
 
-/* Returns false if the waiter is NULL, or must go on waiting. */
+/* Returns false if the waiter is nullptr, or must go on waiting. */
 static bool end_wait(struct upload_waiter *waiter)
 {
     int error;
-    if (waiter == NULL)
+    if (waiter == nullptr)
         return false;
     if (upload_child_is_stopping())
         error = -ECANCELED;
@@ -58,7 +58,7 @@ static bool end_wait(struct upload_waiter *waiter)
 static bool end_one_wait(void)
 {
     struct upload_waiter *one = TAILQ_FIRST(&small.waiters), *other = TAILQ_FIRST(&large.waiters);
-    if (one != NULL && other != NULL && other->until_ms < one->until_ms)
+    if (one != nullptr && other != nullptr && other->until_ms < one->until_ms)
         return end_wait(other) || end_wait(one);
     return end_wait(one) || end_wait(other);
 }
@@ -78,7 +78,7 @@ void upload_queue_join(uv_loop_t *loop, struct upload_waiter *waiter)
     TAILQ_INSERT_TAIL(&line->waiters, waiter, link);
     line->count++;
     line->bytes += waiter->bytes;
-    if (poll_timer.loop == NULL)
+    if (poll_timer.loop == nullptr)
         (void)uv_timer_init(loop, &poll_timer);
     serve(&poll_timer);
 }

@@ -36,7 +36,7 @@ static void end_attempt(struct upload_report *report, bool is_delivered)
 {
     struct upload_listener listener = report->listener;
     upload_report_abandon(report);
-    if (listener.on_tried != NULL)
+    if (listener.on_tried != nullptr)
         listener.on_tried(listener.context, is_delivered);
     if (!is_delivered && uv_now(report->timer.loop) < report->give_up_ms) {
         (void)uv_timer_start(&report->timer, on_timer, PAUSE_MS, 0);
@@ -70,8 +70,8 @@ static struct upload_report *start(struct service *service, struct bytes directo
                                    struct admin_source source, struct upload_listener listener)
 {
     struct upload_report *report = malloc(sizeof(*report));
-    if (report == NULL)
-        return NULL;
+    if (report == nullptr)
+        return nullptr;
     *report = (struct upload_report){
         .node = service->node,
         .run = source.run,
@@ -109,5 +109,5 @@ struct upload_report *upload_report_refusal(struct service *service, struct byte
 
 void upload_report_abandon(struct upload_report *report)
 {
-    report->listener.on_tried = NULL;
+    report->listener.on_tried = nullptr;
 }

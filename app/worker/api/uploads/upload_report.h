@@ -16,7 +16,8 @@ struct upload_listener {
     void *context;
 };
 
-/* These two return NULL if there is no memory. The report is valid until `on_tried` is called. */
+/* These two return nullptr if there is no memory. The report is valid until `on_tried` is called.
+ */
 
 /*
  * Reports the run of a child that has ended as failed. The worker cannot know whether the child has

@@ -161,12 +161,12 @@ static void compare_people(const struct step *step, const struct report_row *mod
 
 void causes_check_application(const struct step *step, struct cause_model *model)
 {
-    if (step->command != NULL && step->is_admin)
+    if (step->command != nullptr && step->is_admin)
         follow_admin(step, &model->report);
-    if (step->command != NULL)
+    if (step->command != nullptr)
         follow_leavers(step, &model->report);
     compare(step, &model->report);
-    if (step->command != NULL && step->before->index != 0)
+    if (step->command != nullptr && step->before->index != 0)
         compare_people(step, &model->report);
     struct warning_times shown = WARNING_TIMES(step->profile, WARNING_APPLICATION);
     uint64_t from_ms = model->report.unconfirmed_ms + WAIT_MS;
@@ -174,6 +174,6 @@ void causes_check_application(const struct step *step, struct cause_model *model
                         ? shown.until_ms == 0
                         : warning_stands(shown, from_ms) && !warning_stands(shown, from_ms - 1);
     RULE(world_now, is_right, "`application` of directory %u is wrong", step->name);
-    if (step->command != NULL && step->command->kind == USERS_ANNOUNCE)
+    if (step->command != nullptr && step->command->kind == USERS_ANNOUNCE)
         COUNT(COUNT_LATE_REPORTS) += warning_stands(shown, step->clock_ms);
 }

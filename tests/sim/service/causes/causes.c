@@ -15,7 +15,7 @@ struct causes {
 struct causes *causes_new(void)
 {
     struct causes *all = calloc(1, sizeof(*all));
-    assert(all != NULL);
+    assert(all != nullptr);
     return all;
 }
 
@@ -52,7 +52,7 @@ void causes_inherit(struct causes *all, const struct causes *old)
         model->worked = copy_facts(&from->worked);
         model->revoked = copy_facts(&from->revoked);
         model->places = (struct facts){0};
-        model->item = NULL;
+        model->item = nullptr;
         model->items = 0;
         for (size_t i = 0; i < from->places.count; i++)
             *causes_item(model, from->places.at[i].ref) = from->item[from->places.at[i].value];
@@ -63,7 +63,7 @@ struct item *causes_item(struct cause_model *model, uint64_t ref)
 {
     struct fact place = {.ref = ref, .value = model->items};
     const struct fact *known = facts_find(&model->places, place);
-    if (known != NULL)
+    if (known != nullptr)
         return &model->item[known->value];
     facts_put(&model->places, place);
     model->item = service_grow(model->item, &model->items, sizeof(*model->item));
@@ -220,7 +220,7 @@ void causes_record(const struct state_view *view, const struct users_command *co
     struct users_answer result = {.kind = USERS_DONE};
     if (view->counters.undated != 0)
         return; /* The first request completes a restore. */
-    if (command != NULL && !answer->replayed && answer->index == view->index) {
+    if (command != nullptr && !answer->replayed && answer->index == view->index) {
         upgraded = *command;
         result = *answer;
         released_upgrade(&upgraded);

@@ -16,7 +16,7 @@ enum announcer { ANNOUNCER_NONE, ANNOUNCER_APP, ANNOUNCER_STAGING };
 struct causes *causes_new(void);
 void causes_free(struct causes *all);
 void causes_inherit(struct causes *all, const struct causes *old);
-/* Checks the rules, after people_record. `command` is NULL if the entry has none. */
+/* Checks the rules, after people_record. `command` is nullptr if the entry has none. */
 void causes_record(const struct state_view *view, const struct users_command *command,
                    const struct users_answer *answer);
 

@@ -67,7 +67,7 @@ static void check_state(const struct step *step, const struct cause_model *model
 static void check_seen(const struct step *step)
 {
     const struct users_command *command = step->command;
-    if (command == NULL || !step->is_admin || command->admin.wanted.type != ADMIN_DIRECTORY ||
+    if (command == nullptr || !step->is_admin || command->admin.wanted.type != ADMIN_DIRECTORY ||
         command->if_match.kind != CONDITION_LIST)
         return;
     COUNT(COUNT_UNSEEN_USERS) += step->answer->kind == USERS_CONDITION_FAILED;

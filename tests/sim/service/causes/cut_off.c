@@ -39,7 +39,7 @@ static bool is_provider(const struct step *step, const struct token_row *token)
 static uint64_t value_of(const struct facts *facts, uint64_t key)
 {
     const struct fact *fact = facts_find(facts, (struct fact){.ref = key});
-    return fact != NULL ? fact->value : 0;
+    return fact != nullptr ? fact->value : 0;
 }
 
 static uint64_t key_of(struct bytes secret)

@@ -19,7 +19,7 @@ struct step {
     struct profile_row profile;
     uint64_t clock_ms, now_ms; /* the leader's clock, and the later of that and the log's time */
 
-    const struct users_command *command; /* NULL unless it is for this directory */
+    const struct users_command *command; /* nullptr unless it is for this directory */
     const struct users_answer *answer;
 
     bool is_admin, releases, closes, is_of_google;

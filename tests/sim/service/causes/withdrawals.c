@@ -52,7 +52,8 @@ static void check_event(const struct step *step, uint64_t ref)
          "the withdrawal of user %" PRIu64 " has wrong events", ref_id(ref));
     struct bytes document = event.subject.document;
     RULE(world_now,
-         event.email.len == 0 && document.len > 0 && memchr(document.at, '@', document.len) == NULL,
+         event.email.len == 0 && document.len > 0 &&
+             memchr(document.at, '@', document.len) == nullptr,
          "the withdrawal of user %" PRIu64 " shows an email", ref_id(ref));
 }
 
@@ -108,7 +109,7 @@ static uint64_t count_listed(const struct step *step, enum announcer announcer)
                             .announcer = causes_announcer_name(announcer)};
     uint64_t count = 0;
     for (bool is_last = false; !is_last;)
-        count += search_next(step->view, &search, 0, NULL, &is_last);
+        count += search_next(step->view, &search, 0, nullptr, &is_last);
     return count;
 }
 

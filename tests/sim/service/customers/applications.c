@@ -62,7 +62,7 @@ void customer_report(struct customer *c)
         c->mapping = (struct users_admin){ADMIN_CHANGE, {ADMIN_DIRECTORY, .directory = dismissal}};
     if (!CHANCE(8))
         c->scope.token.len = 0;
-    send_report(c, NULL);
+    send_report(c, nullptr);
 }
 
 /* --- announcements ---------------------------------------------------------------------------- */
@@ -133,7 +133,7 @@ void customer_announce_or_withdraw(struct customer *c)
 {
     if (CHANCE(3)) {
         c->announced = customer_any_id(c, ITEM_USER);
-        withdraw(c, NULL);
+        withdraw(c, nullptr);
         return;
     }
     char email[64];

@@ -38,15 +38,16 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
     if (answer->kind == NODE_USERS && answer->users->last == 0)
         (CHANCE(8) ? node_client_cancel : node_client_more)(c->node, call);
     void (*then)(struct customer *, const struct users_answer *) = c->then;
-    c->then = NULL;
+    c->then = nullptr;
     /* A provider goes on with a group's members although its key was refused. */
     bool goes_on =
         result.kind == USERS_SCIM_REFUSED && result.scim_refused.refusal == SCIM_GROUP_REPLACED;
     goes_on |= c->goes_on_when_done && result.kind == USERS_DONE;
     c->goes_on_when_done = false;
-    if (then != NULL && (goes_on || result.kind == USERS_SCIM_DONE || result.kind == USERS_OBJECT ||
-                         result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND ||
-                         result.kind == USERS_CREATED || result.kind == USERS_PATCHED))
+    if (then != nullptr &&
+        (goes_on || result.kind == USERS_SCIM_DONE || result.kind == USERS_OBJECT ||
+         result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND ||
+         result.kind == USERS_CREATED || result.kind == USERS_PATCHED))
         then(c, &result);
     think(c);
 }
@@ -87,7 +88,7 @@ struct bytes customer_encode(struct customer *c, struct users_command command)
 /* Half of all administration is sent as a released program does. */
 void customer_submit(struct customer *c, struct users_command command)
 {
-    bool shows = command.kind == USERS_SCIM && c->then == NULL && CHANCE(2);
+    bool shows = command.kind == USERS_SCIM && c->then == nullptr && CHANCE(2);
     if (CHANCE(2))
         released_upgrade(&command);
     customer_ask(c, (struct call){CALL_WRITE, .write = {.request = customer_new_id(),
@@ -153,7 +154,7 @@ static void begin(void *context)
     c->name = CHANCE(4) ? 1 : (uint32_t)service_below(service->names);
     uint32_t owner = CHANCE(20) ? (uint32_t)service_below(service->names) : c->name;
     c->node = host->worker;
-    c->then = NULL;
+    c->then = nullptr;
     c->scope = (struct scope){.directory = c->name > 0 ? service_name(c->name) : bytes_of_text("")};
     if (ALL->token[owner] != 0 && CHANCE(2))
         c->scope.token =
@@ -164,7 +165,7 @@ static void begin(void *context)
         c->view = replica_view(host->machine->replica);
         operate(c);
     } else if (service->is_ending && c == ALL->at) {
-        customer_resume_endpoints(c, NULL);
+        customer_resume_endpoints(c, nullptr);
     } else if (service->is_ending && machine_up(host->machine)) {
         c->view = replica_view(host->machine->replica);
         customer_thaw_directory(c);
@@ -181,7 +182,7 @@ void customers_inherit(struct customers *all, const struct customers *old)
 struct customers *customers_new(void)
 {
     struct customers *all = calloc(1, sizeof(*all));
-    assert(all != NULL);
+    assert(all != nullptr);
     all->has_large = CHANCE(6);
     all->think_us = all->has_large || CHANCE(2) ? 40000 : 200000;
     for (unsigned i = 0; i < CUSTOMERS; i++)

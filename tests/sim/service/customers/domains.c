@@ -50,7 +50,7 @@ static void send_lookup(struct customer *c, const struct users_answer *answer)
 static void send_command(struct customer *c, const struct users_answer *answer)
 {
     (void)answer;
-    c->then = CHANCE(3) ? NULL : send_lookup;
+    c->then = CHANCE(3) ? nullptr : send_lookup;
     customer_submit(c, COMMAND(USERS_ADMIN, .admin = c->domain));
 }
 
@@ -88,7 +88,7 @@ void customer_change_domain(struct customer *c)
     if (!CHANCE(6))
         c->scope.token.len = 0;
     c->is_intruder = c->scope.token.len > 0; /* A provider's token may only read. */
-    send_command(c, NULL);
+    send_command(c, nullptr);
 }
 
 void customer_list_domains(struct customer *c)

@@ -97,7 +97,7 @@ void customer_thaw_directory(struct customer *c)
 /* At the end each endpoint is resumed once, which also ends its pauses. */
 void customer_resume_endpoints(struct customer *c, const struct users_answer *answer)
 {
-    ALL->resumed += answer != NULL;
+    ALL->resumed += answer != nullptr;
     c->then = customer_resume_endpoints;
     if (ALL->resumed < ALL->endpoints)
         customer_submit(c, COMMAND(USERS_WEBHOOK, .webhook = {.verb = WEBHOOK_CHANGE,

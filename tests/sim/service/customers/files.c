@@ -16,7 +16,7 @@ static void approve(struct customer *c, const struct users_answer *answer)
 {
     (void)answer;
     c->scope.token.len = 0;
-    ask(c, ADMIN_SYNC, (struct admin_object){ADMIN_SOURCE, .source.approved = HOLD}, NULL);
+    ask(c, ADMIN_SYNC, (struct admin_object){ADMIN_SOURCE, .source.approved = HOLD}, nullptr);
 }
 
 static void end_run(struct customer *c, const struct users_answer *answer)
@@ -36,7 +36,7 @@ static void end_run(struct customer *c, const struct users_answer *answer)
         report.items = bytes_from(writer_bytes(&out), report.returns.len);
     }
     ask(c, ADMIN_END_RUN, (struct admin_object){ADMIN_SOURCE, .source = report},
-        report.held.len > 0 ? approve : NULL);
+        report.held.len > 0 ? approve : nullptr);
 }
 
 /* The first day has ended already, and the second ends soon. Some runs are never reported. */
@@ -55,7 +55,7 @@ static void send_last_days(struct customer *c, const struct users_answer *answer
         put_u64(&out, c->file.users[2]);
     wanted.lapsed = bytes_from(writer_bytes(&out), wanted.days.len);
     ask(c, ADMIN_PUT, (struct admin_object){ADMIN_LAST_DAYS, .last_days = wanted},
-        CHANCE(8) ? NULL : end_run);
+        CHANCE(8) ? nullptr : end_run);
 }
 
 void customer_run_file(struct customer *c)
@@ -72,7 +72,7 @@ void customer_run_file(struct customer *c)
     for (size_t i = 0; i < ARRAY_LEN(c->file.users); i++)
         c->file.users[i] = larger(customer_any_id(c, ITEM_USER), 1);
     if (CHANCE(8))
-        ask(c, ADMIN_ADMIT_FILE, (struct admin_object){ADMIN_SOURCE, .source = refusal}, NULL);
+        ask(c, ADMIN_ADMIT_FILE, (struct admin_object){ADMIN_SOURCE, .source = refusal}, nullptr);
     else
         ask(c, ADMIN_BEGIN_RUN, (struct admin_object){ADMIN_SOURCE, .source = run}, send_last_days);
 }

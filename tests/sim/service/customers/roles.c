@@ -98,7 +98,7 @@ static void submit_mapping(struct customer *c)
 {
     c->is_intruder = c->scope.token.len > 0;
     if (!c->is_intruder || CHANCE(4)) {
-        put_mapping(c, NULL);
+        put_mapping(c, nullptr);
         return;
     }
     c->then = put_mapping;
@@ -159,7 +159,7 @@ static void create_team(struct customer *c, const struct users_answer *answer)
 static void delete_team(struct customer *c, const struct users_answer *answer)
 {
     (void)answer;
-    c->then = CHANCE(3) ? NULL : create_team;
+    c->then = CHANCE(3) ? nullptr : create_team;
     customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_DELETE, ITEM_GROUP, .id = c->leaver}));
 }
 
@@ -191,7 +191,7 @@ static void write_other_members(struct customer *c, const struct users_answer *a
 static void write_new_key(struct customer *c, const struct users_answer *answer)
 {
     char document[128];
-    c->then = answer == NULL ? write_new_key : write_other_members;
+    c->then = answer == nullptr ? write_new_key : write_other_members;
     snprintf(document, sizeof(document), "{\"displayName\":\"%s\",\"externalId\":\"k%u\"}", c->mark,
              (unsigned)++ALL->serial);
     customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_REPLACE, ITEM_GROUP, c->leaver,
@@ -209,7 +209,7 @@ void customer_replace_group(struct customer *c)
     }
     uint64_t inner = links_subgroups_next(c->view, c->directory.number, row.mapping.group, 0);
     c->leaver = inner != 0 && CHANCE(3) ? inner : row.mapping.group;
-    write_new_key(c, NULL);
+    write_new_key(c, nullptr);
 }
 
 void customer_set_default_role(struct customer *c)

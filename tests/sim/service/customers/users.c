@@ -44,7 +44,7 @@ static void send_part(struct customer *c, const struct users_answer *answer)
     bool is_last = c->part == cut_parts(&c->cut);
     (void)answer;
     cut_put(&out, &c->cut, c->part++);
-    c->then = is_last ? NULL : send_part;
+    c->then = is_last ? nullptr : send_part;
     customer_ask(
         c, (struct call){CALL_WRITE, .write = {.request = is_last ? c->cut.id : customer_new_id(),
                                                .command = writer_bytes(&out)}});
@@ -67,7 +67,7 @@ static void write_scim(struct customer *c, enum item_type type, const char *docu
     struct bytes whole = customer_encode(c, COMMAND(USERS_SCIM, .scim = scim));
     c->cut = (struct cut){whole, customer_new_id(), whole.len / 2};
     c->part = 0;
-    send_part(c, NULL);
+    send_part(c, nullptr);
 }
 
 /* Returns members of a document that rules and profiles read, each with its comma. They last until
@@ -145,7 +145,7 @@ void customer_write_group(struct customer *c)
 static void create_namesake(struct customer *c, const struct users_answer *answer)
 {
     char document[160], key[80] = "";
-    if (answer != NULL)
+    if (answer != nullptr)
         snprintf(key, sizeof(key), ",\"externalId\":\"%s-k\"", c->mark);
     snprintf(document, sizeof(document), "{\"displayName\":\"%s\"%s}", c->mark, key);
     customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_CREATE, ITEM_GROUP,
@@ -155,7 +155,7 @@ static void create_namesake(struct customer *c, const struct users_answer *answe
 void customer_claim_group(struct customer *c)
 {
     c->then = create_namesake;
-    create_namesake(c, NULL);
+    create_namesake(c, nullptr);
 }
 
 /* Groups come to contain each other, and themselves. */
@@ -181,7 +181,7 @@ void customer_change_member(struct customer *c)
 static void remove_next(struct customer *c, const struct users_answer *answer)
 {
     (void)answer;
-    c->then = --c->leavers > 0 ? remove_next : NULL;
+    c->then = --c->leavers > 0 ? remove_next : nullptr;
     customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_DELETE, ITEM_USER, .id = c->leaver++}));
 }
 
@@ -197,7 +197,7 @@ void customer_remove_many(struct customer *c)
                view_find_from(c->view, &first, 1)) {
         c->leaver = first.user.id;
         c->leavers = 9 + service_below(20);
-        remove_next(c, NULL);
+        remove_next(c, nullptr);
     }
 }
 

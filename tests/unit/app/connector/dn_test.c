@@ -32,7 +32,7 @@ Test(dn_index, a_listing_folds_invalid_names_only_once)
     struct records records = {.count = ENTRIES};
     listing.records = &records;
     listing.entries = calloc(ENTRIES, sizeof *listing.entries);
-    must(listing.entries != NULL);
+    must(listing.entries != nullptr);
     for (uint32_t i = 0; i < ENTRIES; i++)
         listing.entries[i].dn = "invalid";
     for (uint32_t i = 0; i < ENTRIES; i++)

@@ -25,18 +25,19 @@ static void open_file(void)
 
 TestSuite(environment, .init = open_file, .timeout = 300);
 
-/* Replaces the whole environment. Returns NULL, or the error. */
+/* Replaces the whole environment. Returns nullptr, or the error. */
 static const char *load(const char *text, struct error_text *ret_error)
 {
     cr_assert(ftruncate(file, 0) == 0 && pwrite(file, text, strlen(text), 0) >= 0);
     clearenv();
-    return environment_load(&(struct settings){0}, path, ret_error) == 0 ? NULL : ret_error->text;
+    return environment_load(&(struct settings){0}, path, ret_error) == 0 ? nullptr
+                                                                         : ret_error->text;
 }
 
 static const char *value_of(const char *name)
 {
     const char *value = getenv(name);
-    return value != NULL ? value : "(unset)";
+    return value != nullptr ? value : "(unset)";
 }
 
 Test(environment, has_the_syntax_of_systemd)
@@ -71,16 +72,16 @@ struct systemd {
 static struct systemd find_systemd(void)
 {
     glob_t found;
-    void *library = NULL;
-    if (glob("/usr/lib/*/systemd/libsystemd-shared-*.so", 0, NULL, &found) == 0)
+    void *library = nullptr;
+    if (glob("/usr/lib/*/systemd/libsystemd-shared-*.so", 0, nullptr, &found) == 0)
         library = dlopen(found.gl_pathv[0], RTLD_NOW);
     globfree(&found);
     struct systemd systemd = {0};
-    if (library != NULL) {
+    if (library != nullptr) {
         *(void **)&systemd.load_env_file = dlsym(library, "load_env_file");
         *(void **)&systemd.env_assignment_is_valid = dlsym(library, "env_assignment_is_valid");
     }
-    if (systemd.load_env_file == NULL || systemd.env_assignment_is_valid == NULL)
+    if (systemd.load_env_file == nullptr || systemd.env_assignment_is_valid == nullptr)
         cr_skip_test("systemd is not installed");
     return systemd;
 }
@@ -89,12 +90,12 @@ static void compare(const struct systemd *systemd, const char *text)
 {
     struct error_text error;
     const char *fault = load(text, &error);
-    if (fault != NULL && strstr(fault, "before version 254") != NULL)
+    if (fault != nullptr && strstr(fault, "before version 254") != nullptr)
         return;
-    char **variables = NULL;
-    bool is_read = systemd->load_env_file(NULL, path, &variables) >= 0;
-    cr_assert(is_read == (fault == NULL), "<%s>", text);
-    for (char **at = variables; at != NULL && *at != NULL; free(*at++)) {
+    char **variables = nullptr;
+    bool is_read = systemd->load_env_file(nullptr, path, &variables) >= 0;
+    cr_assert(is_read == (fault == nullptr), "<%s>", text);
+    for (char **at = variables; at != nullptr && *at != nullptr; free(*at++)) {
         if (!systemd->env_assignment_is_valid(*at))
             continue;
         char *value = *at, *name = strsep(&value, "=");
@@ -102,7 +103,7 @@ static void compare(const struct systemd *systemd, const char *text)
         unsetenv(name);
     }
     free(variables);
-    cr_assert(!is_read || environ == NULL || *environ == NULL, "<%s>", text);
+    cr_assert(!is_read || environ == nullptr || *environ == nullptr, "<%s>", text);
 }
 
 Test(environment, reads_random_files_as_the_installed_systemd_does)

@@ -52,7 +52,7 @@ static void copy(void)
     records_sort(&w.source);
     world_read(&w.directory);
     struct source_plan plan = {&w.source, &w.directory,
-                               .sink = {NULL, on_write, world_refuse, on_start, on_finish}};
+                               .sink = {nullptr, on_write, world_refuse, on_start, on_finish}};
     must(plan_init(&plan));
     plan_suspend(&plan, true);
     plan_write(&plan);

@@ -83,7 +83,7 @@ static void import(uint64_t ref, const char *json)
 static bool mentions(uint64_t ref, const char *text)
 {
     struct bytes document = world_document(ref);
-    return memmem(document.at, document.len, text, strlen(text)) != NULL;
+    return memmem(document.at, document.len, text, strlen(text)) != nullptr;
 }
 
 static int answer_by_key(const struct absence *absence)
@@ -198,7 +198,7 @@ Test(plan, memberships_are_held_too_and_go_in_patches_of_500)
 {
     must(copy_crowd("", "u", 0, 1001) == 1002 + 3);
     source("All");
-    crowd("u", 0, 1001, NULL);
+    crowd("u", 0, 1001, nullptr);
     must(world_run() == 0 && w.doubt.held);
     w.approves = true;
     must(world_run() == 3 && w.directory.edges == 0);
@@ -229,7 +229,7 @@ Test(plan, the_new_members_of_a_failed_run_do_not_prevent_a_hold)
     source("All");
     crowd("u", 0, 50, "Other");
     must(world_run() == 0 && !w.doubt.held);
-    w.answer = NULL;
+    w.answer = nullptr;
     must(world_run() == 0 && w.doubt.held);
 }
 
@@ -302,7 +302,7 @@ Test(plan, a_good_run_reopens_only_the_accounts_that_a_scope_hold_closed_by_mist
     copy("ann");
     w.scope = "wrong";
     must(copy("-a=own -b=shared -left -open o=o@x.example") == 3 && w.doubt.held);
-    w.scope = NULL;
+    w.scope = nullptr;
     copy("ann own -b=shared shared -left barred");
     must(w.count.rejected == 0 && world_run() == 0);
     must(stored("own")->id == 1 && !stored("own")->disabled && mentions(USER(1), "parking"));
@@ -348,7 +348,7 @@ Test(plan, all_groups_are_held_and_so_is_one_with_many_members)
     must(copy("ann") == 0 && w.doubt.held);
     copy_crowd("A:ann", "u", 0, 10);
     source("A:ann");
-    crowd("u", 0, 10, NULL);
+    crowd("u", 0, 10, nullptr);
     must(world_run() == 0 && w.doubt.missing[DOUBT_MEMBERSHIPS] == 10);
     w.approves = true;
     must(world_run() == 1 && w.count.rejected == 0);
@@ -359,7 +359,7 @@ Test(plan, a_held_membership_outlasts_an_unreadable_or_missing_group)
     copy("A:ann B");
     w.answer = answer_doubtful;
     copy("A ann B");
-    w.answer = NULL;
+    w.answer = nullptr;
     doubt("A");
     must(world_run() == 0 && copy("ann B") == 0 && copy("A ann B") == 0 && w.doubt.held);
     must(copy("A:ann B") == 0 && !w.doubt.held);
@@ -437,7 +437,7 @@ Test(plan, an_approval_remembers_a_hidden_container_until_it_is_visible)
     struct source_memo memo;
     memo_init(&memo, T(w.memo));
     must(memo_note_hidden(&memo, w.hidden) && !memo_note_hidden(&memo, "ou=staff"));
-    w.hidden = NULL;
+    w.hidden = nullptr;
     must(world_run() == 0 && strlen(w.memo) == 16);
 }
 
@@ -446,7 +446,8 @@ Test(plan, an_approval_remembers_a_hidden_container_until_it_is_visible)
 #define MANAGERS (1u << RECORD_MANAGER)
 #define NUMBERS  (1u << RECORD_EMPLOYEE_NUMBER)
 
-/* Copies these people and Ann, whose entry has this number and names this manager, unless NULL. */
+/* Copies these people and Ann, whose entry has this number and names this manager, unless nullptr.
+ */
 static unsigned copy_ann(const char *number, const char *manager, const char *others)
 {
     source(others);
@@ -469,7 +470,7 @@ Test(plan, a_declared_manager_and_number_follow_the_source)
     must(copy_ann("E1", "bob", "bob cy") == 3 && has_manager("bob") && world_run() == 0);
     must(copy_ann("E2", "cy", "bob cy") == 1 && has_manager("cy") && world_run() == 0);
     must(mentions(USER(3), "\"employeeNumber\":\"E2\""));
-    must(copy_ann(" ", NULL, "bob cy") == 1 && world_run() == 0);
+    must(copy_ann(" ", nullptr, "bob cy") == 1 && world_run() == 0);
     must(!mentions(USER(3), "manager") && !mentions(USER(3), "employeeNumber"));
     must(copy_ann("", "bob", "bob cy") == 1 && has_manager("bob"));
 }
@@ -483,12 +484,14 @@ Test(plan, an_undeclared_field_is_neither_copied_nor_erased)
              "':{'employeeNumber':'mine','manager':{'value':'9'}}}",
              0);
     import(USER(0), json);
-    must(copy_ann("\xff", NULL, "") == 2 && w.count.refused == 0 && world_run() == 0);
+    must(copy_ann("\xff", nullptr, "") == 2 && w.count.refused == 0 && world_run() == 0);
     must(mentions(USER(1), "mine") && mentions(USER(1), "manager"));
     w.declared = NUMBERS;
-    must(copy_ann("E1", NULL, "") == 1 && mentions(USER(1), "E1") && mentions(USER(1), "manager"));
+    must(copy_ann("E1", nullptr, "") == 1 && mentions(USER(1), "E1") &&
+         mentions(USER(1), "manager"));
     w.declared = MANAGERS;
-    must(copy_ann("E2", NULL, "") == 1 && mentions(USER(1), "E1") && !mentions(USER(1), "manager"));
+    must(copy_ann("E2", nullptr, "") == 1 && mentions(USER(1), "E1") &&
+         !mentions(USER(1), "manager"));
 }
 
 Test(plan, a_listed_manager_is_written_even_if_disabled_or_unreadable)
@@ -518,6 +521,6 @@ Test(plan, an_unlisted_manager_stays_while_active_and_named)
         copy_ann("", managers[i], "error hidden");
         const char *other = managers[1 - i];
         must(copy_ann("", managers[i], other) == 0 && has_manager(managers[i]));
-        must(copy_ann("", NULL, other) == 1 && has_manager(""));
+        must(copy_ann("", nullptr, other) == 1 && has_manager(""));
     }
 }

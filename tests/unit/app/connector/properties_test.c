@@ -207,7 +207,7 @@ static void play_round(bool with_faults)
 static unsigned count_seeds(void)
 {
     const char *wanted = getenv("PLAN_SEEDS");
-    return wanted ? strtoul(wanted, NULL, 10) : 60;
+    return wanted ? strtoul(wanted, nullptr, 10) : 60;
 }
 
 static void begin_history(bool with_accounts)
@@ -254,7 +254,7 @@ static bool read_as_disabled[USERS];
 
 static unsigned number_of(enum record_class kind, const char *key)
 {
-    return strtoul(key + 1, NULL, 10) + (kind == RECORD_GROUP ? USERS : 0);
+    return strtoul(key + 1, nullptr, 10) + (kind == RECORD_GROUP ? USERS : 0);
 }
 
 static bool tell_disabled([[maybe_unused]] void *context, const char *key)

@@ -17,7 +17,7 @@ TestSuite(connector_run, .timeout = 120);
 #define SETTINGS   "200 {'leavers_lose_groups':false}"
 #define BEGUN      "201 {'run':7}", SETTINGS, "200 []"
 #define EMPTY      "200 {'Resources':[]}"
-#define SERVE(...) serve((const char *const[]){__VA_ARGS__, NULL})
+#define SERVE(...) serve((const char *const[]){__VA_ARGS__, nullptr})
 
 static const char *const *answers; /* "STATUS BODY", or "" to close the connection */
 static char requests[16][4096], url[64];
@@ -33,12 +33,12 @@ static bool receive(int peer, char *request)
             return false;
     const char *length = strstr(request, "Content-Length:");
     return !length ||
-           recv(peer, strchr(request, 0), strtoul(length + 15, NULL, 10), MSG_WAITALL) > 0;
+           recv(peer, strchr(request, 0), strtoul(length + 15, nullptr, 10), MSG_WAITALL) > 0;
 }
 
 static void *answer_all([[maybe_unused]] void *context)
 {
-    for (int peer; (peer = accept(listener, NULL, NULL)) >= 0; close(peer)) {
+    for (int peer; (peer = accept(listener, nullptr, nullptr)) >= 0; close(peer)) {
         connections++;
         while (served < ARRAY_LEN(requests) && receive(peer, requests[served])) {
             const char *answer = *answers ? *answers++ : "500 ";
@@ -50,7 +50,7 @@ static void *answer_all([[maybe_unused]] void *context)
                     answer, body.len, (int)body.len, body.at);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void serve(const char *const *script)
@@ -62,15 +62,15 @@ static void serve(const char *const *script)
     must(bind(listener, (struct sockaddr *)&address, len) == 0 && listen(listener, 4) == 0);
     must(getsockname(listener, (struct sockaddr *)&address, &len) == 0);
     snprintf(url, sizeof url, "http://127.0.0.1:%u/d/scim/v2/", ntohs(address.sin_port));
-    must(pthread_create(&thread, NULL, answer_all, NULL) == 0);
+    must(pthread_create(&thread, nullptr, answer_all, nullptr) == 0);
 }
 
 static void stop(void)
 {
     http_close(&target.http);
     shutdown(listener, SHUT_RDWR);
-    pthread_join(thread, NULL);
-    must(*answers == NULL);
+    pthread_join(thread, nullptr);
+    must(*answers == nullptr);
 }
 
 static int read_two([[maybe_unused]] void *context, struct records *records,
@@ -148,7 +148,7 @@ static void run_with_attributes(const char *answer, bool writes)
     served = 0;
     memset(requests, 0, sizeof requests);
     SERVE("201 {'run':7}", SETTINGS, answer, users, EMPTY, EMPTY, "204 ", "204 ",
-          writes ? "204 " : NULL);
+          writes ? "204 " : nullptr);
     must(run(false) == RUN_OK && strstr(requests[2], "GET /d/attributes "));
     must(bytes_begin(bytes_of_text(requests[6]), writes ? "PATCH " : "GET "));
     close(listener);
@@ -199,8 +199,8 @@ Test(connector_run, plain_http_is_only_for_loopback_or_a_socket)
         "http://x.example", "http://127.0.0.1.example", "http://localhost@x.example",
         "http://192.0.2.1", "ftp://localhost",          "x.example"};
     for (size_t i = 0; i < ARRAY_LEN(good); i++)
-        cr_expect(http_url_fault(good[i], false) == NULL, "%s", good[i]);
+        cr_expect(http_url_fault(good[i], false) == nullptr, "%s", good[i]);
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
-        cr_expect(http_url_fault(bad[i], false) != NULL, "%s", bad[i]);
-    must(http_url_fault("http://x.example", true) == NULL);
+        cr_expect(http_url_fault(bad[i], false) != nullptr, "%s", bad[i]);
+    must(http_url_fault("http://x.example", true) == nullptr);
 }

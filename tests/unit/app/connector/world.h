@@ -21,7 +21,8 @@ static struct {
     uint32_t declared;
     uint64_t last_id;
     struct records source, directory;
-    /* Each may be NULL. `before` can refuse a step or stop the run; `answer` may give an error. */
+    /* Each may be nullptr. `before` can refuse a step or stop the run; `answer` may give an error.
+     */
     enum plan_outcome (*before)(const struct plan_step *step);
     int (*answer)(const struct absence *absence);
     bool (*is_disabled)(void *context, const char *key);
@@ -167,7 +168,7 @@ static inline void world_store_hold(const struct source_plan *plan)
     uint32_t records = w.directory.count;
     w.listed = 0;
     for (uint32_t i = 0; i < records + w.directory.edges && w.listed < DOUBT_LISTED_MAX; i++) {
-        const struct record_edge *edge = i < records ? NULL : &w.directory.edge[i - records];
+        const struct record_edge *edge = i < records ? nullptr : &w.directory.edge[i - records];
         if (plan->state[i] == PLAN_ITEM_MISSING)
             w.held[w.listed++] = (struct world_item){edge ? world_ref(edge->group) : 0,
                                                      world_ref(edge ? edge->member : i)};
@@ -199,7 +200,7 @@ static inline unsigned world_run(void)
     records_sort(&w.source);
     world_read(&w.directory);
     struct source_plan plan = {&w.source, &w.directory, w.leavers_lose_groups,
-                               .sink = {NULL, world_write, .refuse = world_refuse}};
+                               .sink = {nullptr, world_write, .refuse = world_refuse}};
     for (unsigned i = 0; last.held && i < w.listed; i++)
         world_list(w.held[i]);
     struct source_memo memo;

@@ -15,7 +15,7 @@ static char directory[] = "/tmp/rollcall-target-XXXXXX";
 
 static void enter(void)
 {
-    must(mkdtemp(directory) != NULL && chdir(directory) == 0);
+    must(mkdtemp(directory) != nullptr && chdir(directory) == 0);
 }
 
 static void leave(void)
@@ -23,15 +23,15 @@ static void leave(void)
     for (;;) {
         struct dirent *entry;
         DIR *folder = opendir(directory);
-        must(folder != NULL);
+        must(folder != nullptr);
         do
             entry = readdir(folder);
-        while (entry != NULL &&
+        while (entry != nullptr &&
                (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0));
-        if (entry != NULL)
+        if (entry != nullptr)
             must(remove(entry->d_name) == 0);
         closedir(folder);
-        if (entry == NULL)
+        if (entry == nullptr)
             break;
     }
     must(rmdir(directory) == 0);

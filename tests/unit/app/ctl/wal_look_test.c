@@ -71,7 +71,7 @@ static void make_log(char path[64])
     struct wal *wal;
     struct wal_recovered recovered;
     snprintf(path, 64, "/tmp/rollcall-ctl-XXXXXX");
-    must(mkdtemp(path) != NULL && disk_posix_open(&disk, path) == 0);
+    must(mkdtemp(path) != nullptr && disk_posix_open(&disk, path) == 0);
     disk.disk.tears_pages = false; /* a tail copy would repair the damage that these tests do */
     struct wal_options options = options_on(&disk);
     must(wal_open(&options, &wal, &recovered) == 0);
@@ -94,9 +94,9 @@ static void remove_log(const char *path)
 {
     DIR *directory = opendir(path);
     struct dirent *entry;
-    while (directory != NULL && (entry = readdir(directory)) != NULL)
+    while (directory != nullptr && (entry = readdir(directory)) != nullptr)
         (void)unlinkat(dirfd(directory), entry->d_name, 0);
-    if (directory != NULL)
+    if (directory != nullptr)
         closedir(directory);
     (void)rmdir(path);
 }
@@ -107,7 +107,7 @@ static uint64_t sum_of(const char *path)
     static uint8_t bytes[1u << 24];
     DIR *directory = opendir(path);
     uint64_t sum = 0;
-    for (struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+    for (struct dirent *entry; (entry = readdir(directory)) != nullptr;) {
         struct stat about;
         int file = openat(dirfd(directory), entry->d_name, O_RDONLY);
         if (entry->d_name[0] == '.')
@@ -147,7 +147,7 @@ static enum ctl_exit run(enum ctl_exit (*command)(const struct ctl_arguments *ar
     if (file < 0) {
         file = mkstemp(name);
         must(file >= 0 && unlink(name) == 0);
-        must(freopen("/dev/null", "w", stderr) != NULL);
+        must(freopen("/dev/null", "w", stderr) != nullptr);
         must(dup2(file, STDOUT_FILENO) == STDOUT_FILENO);
     }
     must(ftruncate(file, 0) == 0 && lseek(file, 0, SEEK_SET) == 0);
@@ -164,13 +164,13 @@ static enum ctl_exit run(enum ctl_exit (*command)(const struct ctl_arguments *ar
 
 static bool says(const char *text)
 {
-    return strstr(said, text) != NULL;
+    return strstr(said, text) != nullptr;
 }
 
 static size_t lines_with(const char *text)
 {
     size_t count = 0;
-    for (const char *at = said; (at = strstr(at, text)) != NULL; at++)
+    for (const char *at = said; (at = strstr(at, text)) != nullptr; at++)
         count++;
     return count;
 }
@@ -196,7 +196,7 @@ static const char *find_in_dump(const char *index, unsigned long *ret_offset)
     static char name[32];
     unsigned long segment = 0;
     const char *at = strstr(said, index);
-    must(at != NULL);
+    must(at != nullptr);
     while (*at != '\n')
         at--;
     must(sscanf(at, "\n%lx.wal offset=%lu", &segment, ret_offset) == 2);
@@ -261,7 +261,7 @@ Test(wal_look, what_is_missing_is_said)
 Test(wal_look, a_directory_without_a_log_is_empty_and_none_is_a_failure)
 {
     char path[] = "/tmp/rollcall-ctl-XXXXXX";
-    must(mkdtemp(path) != NULL);
+    must(mkdtemp(path) != nullptr);
     must(run(ctl_wal_verify, path) == CTL_DONE && says("verdict=empty"));
     must(run(ctl_wal_dump, path) == CTL_DAMAGED && says("hardstate unreadable"));
     must(rmdir(path) == 0);
@@ -289,7 +289,7 @@ Test(wal_look, beside_a_node_says_who_runs)
 static int opened(const char *path, struct wal_recovered *ret_recovered)
 {
     struct disk_posix disk;
-    struct wal *wal = NULL;
+    struct wal *wal = nullptr;
     must(disk_posix_open(&disk, path) == 0);
     struct wal_options options = options_on(&disk);
     int result = wal_open(&options, &wal, ret_recovered);

@@ -38,8 +38,8 @@ bool fake_post_begin(struct post *post, const char *url, const char *const *head
                      struct bytes body)
 {
     (void)url, (void)body;
-    for (signatures_posted = 0; *headers != NULL; headers++)
-        for (const char *at = *headers; (at = strstr(at, " v1,")) != NULL; at++)
+    for (signatures_posted = 0; *headers != nullptr; headers++)
+        for (const char *at = *headers; (at = strstr(at, " v1,")) != nullptr; at++)
             signatures_posted++;
     posted = post;
     return true;
@@ -91,8 +91,8 @@ static struct lane *begin(const char *name)
     static uint64_t hours;
     schedule_wake(&endpoint.schedule, bytes_of_text(name));
     struct lane *lane = schedule_next(&endpoint.schedule, clock_ms() + ++hours * 3600000);
-    must(lane != NULL && attempt_begin(&shared, &endpoint, lane));
-    posted = NULL;
+    must(lane != nullptr && attempt_begin(&shared, &endpoint, lane));
+    posted = nullptr;
     return lane;
 }
 
@@ -116,7 +116,7 @@ static void give(const char *directory, uint64_t sequence, bool is_last)
 
 static void reply(uint32_t status)
 {
-    must(posted != NULL);
+    must(posted != nullptr);
     posted->status = status;
     posted->on_done(posted);
 }
@@ -126,14 +126,14 @@ Test(attempt, a_foreign_event_is_neither_posted_nor_saved)
     (void)begin("north");
     give("north", 1, false);
     give("south", 2, true);
-    must(posted == NULL && distrusts == 1);
+    must(posted == nullptr && distrusts == 1);
     (void)begin("north");
     give("", 1, true);
-    must(posted == NULL && distrusts == 2);
+    must(posted == nullptr && distrusts == 2);
     endpoint.settings.directory = bytes_of_text("south");
     struct lane *lane = begin("north");
     give("north", 1, true);
-    must(posted == NULL && distrusts == 3 && logged == 3);
+    must(posted == nullptr && distrusts == 3 && logged == 3);
     cr_assert(lane->position == 0 && lane->save == SAVE_DONE && shared.bytes == 0);
 }
 
@@ -218,7 +218,7 @@ Test(attempt, beyond_64_mib_of_bodies_a_batch_is_one_page)
         char name[16];
         snprintf(name, sizeof(name), "d%u", i);
         (void)begin(name);
-        for (uint64_t sequence = 1; posted == NULL; sequence++)
+        for (uint64_t sequence = 1; posted == nullptr; sequence++)
             give(name, sequence, false);
     }
     cr_assert(eq(sz, shared.bytes >> 20, 64));

@@ -11,12 +11,12 @@ static enum settings_result read_from(char *const *arguments, struct options *re
 {
     char *argv[16] = {"rollcall-app"};
     int argc = 1;
-    for (; arguments[argc - 1] != NULL; argc++)
+    for (; arguments[argc - 1] != nullptr; argc++)
         argv[argc] = arguments[argc - 1];
     return options_read(argc, argv, ret_options);
 }
 
-#define ARGUMENTS(...) ((char *[]){__VA_ARGS__, NULL})
+#define ARGUMENTS(...) ((char *[]){__VA_ARGS__, nullptr})
 
 static void clear_environment(void)
 {
@@ -35,12 +35,12 @@ TestSuite(options, .init = clear_environment);
 Test(options, have_the_defaults_that_help_tells)
 {
     struct options options;
-    cr_assert(eq(int, read_from(ARGUMENTS(NULL), &options), SETTINGS_RUN));
+    cr_assert(eq(int, read_from(ARGUMENTS(nullptr), &options), SETTINGS_RUN));
     cr_assert(eq(str, (char *)options.node, "/run/rollcall/raft.sock"));
     cr_assert(eq(uint, options.deadline_ms, 5000));
     cr_assert(eq(uint, options.workers, 0));
-    cr_assert(options.pid_file == NULL);
-    cr_assert(options.tokens == NULL);
+    cr_assert(options.pid_file == nullptr);
+    cr_assert(options.tokens == nullptr);
     cr_assert(not(options.open_access));
 }
 
@@ -75,10 +75,10 @@ Test(options, that_are_bad_are_refused)
         {"--pid-file", ""},
         {"--tokens", ""},
         {"--tokens=/tokens", "--open-access"},
-        {"--open-access=no", NULL},
+        {"--open-access=no", nullptr},
         {"--nonsense", "1"},
-        {"extra", NULL},
-        {"--node", NULL},
+        {"extra", nullptr},
+        {"--node", nullptr},
         {"-w", "1"},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -101,10 +101,10 @@ Test(options, are_not_judged_where_they_do_not_count)
     struct options options;
     setenv("ROLLCALL_WORKERS", "65", 1);
     setenv("ROLLCALL_TOKENS", "", 1);
-    cr_assert(eq(int, read_from(ARGUMENTS(NULL), &options), SETTINGS_REFUSED));
+    cr_assert(eq(int, read_from(ARGUMENTS(nullptr), &options), SETTINGS_REFUSED));
     cr_assert(eq(int, read_from(ARGUMENTS("--version"), &options), SETTINGS_SHOWN));
     cr_assert(eq(int, read_from(ARGUMENTS("--workers=2"), &options), SETTINGS_RUN));
-    cr_assert(options.tokens == NULL, "empty: none");
+    cr_assert(options.tokens == nullptr, "empty: none");
 }
 
 Test(options, say_who_may_ask)
@@ -112,18 +112,18 @@ Test(options, say_who_may_ask)
     struct options options;
     setenv("ROLLCALL_TOKENS", "/tokens", 1);
     setenv("ROLLCALL_OPEN_ACCESS", "no", 1);
-    cr_assert(eq(int, read_from(ARGUMENTS(NULL), &options), SETTINGS_RUN));
+    cr_assert(eq(int, read_from(ARGUMENTS(nullptr), &options), SETTINGS_RUN));
     cr_assert(eq(str, (char *)options.tokens, "/tokens"));
     cr_assert(not(options.open_access));
     unsetenv("ROLLCALL_TOKENS");
     cr_assert(eq(int, read_from(ARGUMENTS("--open-access"), &options), SETTINGS_RUN));
     cr_assert(options.open_access);
     setenv("ROLLCALL_OPEN_ACCESS", "yes", 1);
-    cr_assert(eq(int, read_from(ARGUMENTS(NULL), &options), SETTINGS_RUN));
+    cr_assert(eq(int, read_from(ARGUMENTS(nullptr), &options), SETTINGS_RUN));
     cr_assert(options.open_access);
     static const char *const words[] = {"", "1", "true", "YES"};
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
         setenv("ROLLCALL_OPEN_ACCESS", words[i], 1);
-        cr_expect(eq(int, read_from(ARGUMENTS(NULL), &options), SETTINGS_REFUSED));
+        cr_expect(eq(int, read_from(ARGUMENTS(nullptr), &options), SETTINGS_REFUSED));
     }
 }

@@ -12,7 +12,7 @@ Test(resolvers, have_addresses_of_both_families_and_optional_ports)
     cr_assert(r.at[2].family == AF_INET6 && r.at[2].address[15] == 1 && r.at[2].port == 65535);
     cr_assert(resolvers_read("127.0.0.1,[::1]", &r) && r.at[0].port == 53 && r.at[1].port == 53);
     cr_assert(resolvers_read("", &r) && r.count == 0);
-    cr_assert(resolvers_read(NULL, &r) && r.count == 0);
+    cr_assert(resolvers_read(nullptr, &r) && r.count == 0);
 }
 
 Test(resolvers, are_refused_if_malformed_or_too_many)

@@ -20,7 +20,7 @@ Test(sender_options, take_each_form_of_a_proxy_that_libcurl_takes)
                                        "socks5h://localhost/run/a@b.sock",
                                        "http://büro"};
     for (size_t i = 0; i < ARRAY_LEN(good); i++)
-        cr_expect(sender_options_proxy_fault(good[i]) == NULL, "%s", good[i]);
+        cr_expect(sender_options_proxy_fault(good[i]) == nullptr, "%s", good[i]);
 }
 
 Test(sender_options, refuse_a_proxy_whose_url_would_be_misread)
@@ -36,5 +36,5 @@ Test(sender_options, refuse_a_proxy_whose_url_would_be_misread)
                                       "http://::1",          "http://$HOST:1",
                                       "http:////proxy"};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
-        cr_expect(sender_options_proxy_fault(bad[i]) != NULL, "%s", bad[i]);
+        cr_expect(sender_options_proxy_fault(bad[i]) != nullptr, "%s", bad[i]);
 }

@@ -17,7 +17,7 @@ Test(timestamp, is_read_with_any_offset_and_fraction_and_written_in_utc)
         struct writer out = writer_of(text, sizeof(text));
         uint64_t ms = 0;
         cr_expect(timestamp_read(bytes_of_text(rows[i][0]), &ms), "%s", rows[i][0]);
-        timestamp_add(&out, NULL, ms);
+        timestamp_add(&out, nullptr, ms);
         cr_expect_str_eq(text, rows[i][1]);
     }
 }

@@ -284,7 +284,7 @@ static char letter_of(enum access_verdict verdict)
 
 Test(access_table, has_every_resource)
 {
-    for (unsigned index = ROUTE_ELSEWHERE; route_template(&routes, index) != NULL; index++) {
+    for (unsigned index = ROUTE_ELSEWHERE; route_template(&routes, index) != nullptr; index++) {
         bool found = false;
         for (size_t i = 0; i < ARRAY_LEN(rows); i++)
             found |= route_find(&routes, METHOD_GET, bytes_of_text(rows[i].path)).index == index;
@@ -297,7 +297,7 @@ Test(access_table, is_what_the_functions_say)
     for (size_t g = 0; g < ARRAY_LEN(guests); g++) {
         const struct guest *guest = &guests[g];
         struct access access;
-        access_init(&access, NULL, guest->open);
+        access_init(&access, nullptr, guest->open);
         access.trial = true;
         if (guest->tokens)
             load(&access);
@@ -323,7 +323,7 @@ Test(access_table, is_what_the_functions_say)
 static bool is_handled(const struct reply *reply)
 {
     return reply->status >= 200 && reply->status != 401 && reply->status != 403 &&
-           reply->status != 405 && strstr(reply->body, "there is nothing at this path") == NULL;
+           reply->status != 405 && strstr(reply->body, "there is nothing at this path") == nullptr;
 }
 
 static bool is_granted(const struct reply *reply, bool head, char answer)
@@ -337,7 +337,7 @@ static bool is_granted(const struct reply *reply, bool head, char answer)
         return reply->status == 405 && reply_header(reply, "Allow")[0] != '\0';
     case '4':
         return reply->status == 404 &&
-               (head || strstr(reply->body, "there is nothing at this path") != NULL);
+               (head || strstr(reply->body, "there is nothing at this path") != nullptr);
     }
     UNREACHABLE();
 }
@@ -359,13 +359,13 @@ static bool is_denied(const struct reply *reply, bool head, char verdict, char r
     case 'N':
         return reply->status == 401 && strcmp(challenge, "Bearer realm=\"rollcall\"") == 0;
     case 'U':
-        return reply->status == 401 && strstr(challenge, "invalid_token") != NULL;
+        return reply->status == 401 && strstr(challenge, "invalid_token") != nullptr;
     case 'S':
         return reply->status == 403 &&
-               strstr(challenge, scopes[strchr(role_letters, needed) - role_letters]) != NULL;
+               strstr(challenge, scopes[strchr(role_letters, needed) - role_letters]) != nullptr;
     case 'X':
         return reply->status == 403 && challenge[0] == '\0' &&
-               (head || strstr(reply->body, "--open-access") != NULL);
+               (head || strstr(reply->body, "--open-access") != nullptr);
     }
     UNREACHABLE();
 }
@@ -378,7 +378,7 @@ static void ask_all(const struct stage *stage, const struct guest *guest)
                 .method = method_text[m],
                 .uri = rows[i].path,
                 .address = guest->address,
-                .authorization = guest->authorization[0] != '\0' ? guest->authorization : NULL,
+                .authorization = guest->authorization[0] != '\0' ? guest->authorization : nullptr,
             };
             if (m >= 2 && m <= 4)
                 ask.body = bytes_of_text("{\"name\":\"Bob\"}");
@@ -398,7 +398,7 @@ static void ask_all(const struct stage *stage, const struct guest *guest)
 Test(access_table, is_what_the_worker_answers)
 {
     for (size_t g = 0; g < ARRAY_LEN(guests); g++) {
-        struct stage_options options = {.tokens = guests[g].tokens ? tokens : NULL,
+        struct stage_options options = {.tokens = guests[g].tokens ? tokens : nullptr,
                                         .open_access = guests[g].open};
         struct stage *stage = stage_start(options);
         ask_all(stage, &guests[g]);

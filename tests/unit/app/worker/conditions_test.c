@@ -53,7 +53,7 @@ Test(conditions, that_say_not_modified_leave_all_headers_but_no_body)
     struct stage *stage = stage_of_ten();
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct reply *reply = get_if(stage, rows[i].method, rows[i].uri, rows[i].header);
-        struct reply *whole = get_if(stage, rows[i].method, rows[i].uri, NULL);
+        struct reply *whole = get_if(stage, rows[i].method, rows[i].uri, nullptr);
         cr_expect(eq(int, reply->status, 304), "%s %s %s", rows[i].method, rows[i].uri,
                   rows[i].header);
         cr_expect(eq(int, whole->status, 200));
@@ -101,17 +101,17 @@ Test(conditions, of_reads_are_judged_in_the_order_of_the_standard)
         const char *uri, *match, *none_match;
         int status;
     } rows[] = {
-        {"/users/3", "HTTP_IF_MATCH=\"4\"", NULL, 200},
-        {"/users/3", "HTTP_IF_MATCH=W/\"4\"", NULL, 412},
-        {"/users/3", "HTTP_IF_MATCH=*", NULL, 200},
+        {"/users/3", "HTTP_IF_MATCH=\"4\"", nullptr, 200},
+        {"/users/3", "HTTP_IF_MATCH=W/\"4\"", nullptr, 412},
+        {"/users/3", "HTTP_IF_MATCH=*", nullptr, 200},
         {"/users/3", "HTTP_IF_MATCH=\"5\"", "HTTP_IF_NONE_MATCH=\"4\"", 412},
         {"/users/3", "HTTP_IF_MATCH=\"4\"", "HTTP_IF_NONE_MATCH=\"4\"", 304},
         {"/users/3", "HTTP_IF_MATCH=\"4\"", "HTTP_IF_NONE_MATCH=\"5\"", 200},
-        {"/users/3", "HTTP_IF_MATCH=\"4", NULL, 400},
-        {"/users/30", "HTTP_IF_MATCH=\"4\"", NULL, 404},
-        {"/users/30", "HTTP_IF_NONE_MATCH=*", NULL, 404},
-        {"/users", "HTTP_IF_MATCH=\"8\"", NULL, 412},
-        {"/users", "HTTP_IF_MATCH=\"9\"", NULL, 200},
+        {"/users/3", "HTTP_IF_MATCH=\"4", nullptr, 400},
+        {"/users/30", "HTTP_IF_MATCH=\"4\"", nullptr, 404},
+        {"/users/30", "HTTP_IF_NONE_MATCH=*", nullptr, 404},
+        {"/users", "HTTP_IF_MATCH=\"8\"", nullptr, 412},
+        {"/users", "HTTP_IF_MATCH=\"9\"", nullptr, 200},
     };
     struct stage *stage = stage_of_ten();
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -120,9 +120,9 @@ Test(conditions, of_reads_are_judged_in_the_order_of_the_standard)
                                                .headers = {rows[i].match, rows[i].none_match}});
         cr_expect(eq(int, reply->status, rows[i].status), "row %zu", i);
         if (rows[i].status == 412) {
-            const char *etag = strstr(rows[i].uri, "/3") != NULL ? "\"4\"" : "\"9\"";
+            const char *etag = strstr(rows[i].uri, "/3") != nullptr ? "\"4\"" : "\"9\"";
             cr_expect(eq(str, (char *)reply_header(reply, "ETag"), (char *)etag));
-            cr_expect(strstr(reply->body, "precondition") != NULL);
+            cr_expect(strstr(reply->body, "precondition") != nullptr);
         }
         free(reply);
     }
@@ -204,10 +204,10 @@ Test(conditions, lookups_and_min_index_reach_the_node_and_go_on_in_the_link)
         cr_expect(eq(u8, record.last_list.by, rows[i].by), "%s", rows[i].uri);
         cr_expect(bytes_equal(text, bytes_of_text(rows[i].text)), "%s", rows[i].uri);
         cr_expect(eq(u64, record.last_list.min_index, rows[i].min_index));
-        bool stale = strstr(rows[i].uri, "stale") != NULL;
+        bool stale = strstr(rows[i].uri, "stale") != nullptr;
         cr_expect(eq(u8, record.last_list.consistency, stale ? CALL_STALE : CALL_LINEARIZABLE));
-        cr_expect(strstr(reply_header(reply, "Link"), rows[i].link) != NULL, "%s: %s", rows[i].uri,
-                  reply_header(reply, "Link"));
+        cr_expect(strstr(reply_header(reply, "Link"), rows[i].link) != nullptr, "%s: %s",
+                  rows[i].uri, reply_header(reply, "Link"));
         free(reply);
     }
     static const char *const bad[] = {"/users?name=a&email=b",
@@ -255,7 +255,7 @@ Test(conditions, that_are_none_are_a_bad_request)
         struct reply *reply = get_if(stage, rows[i].method, rows[i].uri, "HTTP_IF_MATCH=4");
         cr_expect(eq(int, reply->status, 400), "%s %s", rows[i].method, rows[i].uri);
         cr_expect(strcmp(rows[i].method, "HEAD") == 0 ||
-                      strstr(reply->body, "/problems/bad-request") != NULL,
+                      strstr(reply->body, "/problems/bad-request") != nullptr,
                   "%s", reply->body);
         free(reply);
     }

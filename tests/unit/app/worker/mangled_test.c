@@ -43,7 +43,7 @@ static const char *const bodies[] = {"{\"name\":\"Ann\"}",
                                      "{\"name\":{\"a\":[1e9,-0.0,true,null]}}",
                                      "",
                                      "\"\\u0000\""};
-static const char *const headers[] = {NULL,
+static const char *const headers[] = {nullptr,
                                       "HTTP_IF_MATCH=\"1\", W/\"2\",,*",
                                       "HTTP_IF_MATCH=*",
                                       "HTTP_IF_NONE_MATCH=\"3\"",
@@ -104,7 +104,7 @@ static struct bytes any_request(struct chance *chance, uint8_t *at, size_t room,
     };
     for (size_t i = 0, n = 0; i < 3; i++) {
         const char *text = ANY_OF(chance, headers);
-        if (text == NULL)
+        if (text == nullptr)
             continue;
         size_t name = (size_t)(strchr(text, '=') - text) + 1;
         memcpy(header[n], text, name);
@@ -152,7 +152,7 @@ static bool expect_sense(int fd, bool whole, unsigned long long play)
     if (answered) {
         cr_assert(is_known(reply->status), "play %llu: status %d: %s", play, reply->status,
                   reply->head);
-        cr_assert(strstr(reply->head, "\r\n\r\n") != NULL);
+        cr_assert(strstr(reply->head, "\r\n\r\n") != nullptr);
         if (reply->status >= 400 && reply->body_len > 0)
             cr_assert(reply->body[0] == '{' || reply_header(reply, "Content-Type")[0] == 't',
                       "play %llu: %s%s", play, reply->head, reply->body);

@@ -36,15 +36,15 @@ static void expect_unavailable(struct reply *reply, const char *why)
 {
     cr_expect(eq(int, reply->status, 503), "%s", reply->body);
     cr_expect(eq(str, (char *)reply_header(reply, "Retry-After"), "1"));
-    cr_expect(strstr(reply->body, "/problems/unavailable") != NULL, "%s", reply->body);
-    cr_expect(strstr(reply->body, why) != NULL, "%s", reply->body);
+    cr_expect(strstr(reply->body, "/problems/unavailable") != nullptr, "%s", reply->body);
+    cr_expect(strstr(reply->body, why) != nullptr, "%s", reply->body);
     free(reply);
 }
 
 static void expect_unknown(struct reply *reply)
 {
     cr_expect(eq(int, reply->status, 504), "%s", reply->body);
-    cr_expect(strstr(reply->body, "/problems/outcome-unknown") != NULL, "%s", reply->body);
+    cr_expect(strstr(reply->body, "/problems/outcome-unknown") != nullptr, "%s", reply->body);
     cr_expect(eq(str, (char *)reply_header(reply, "Retry-After"), ""));
     free(reply);
 }
@@ -72,7 +72,8 @@ Test(outage, short_enough_costs_nothing_but_time)
     cr_assert(eq(int, status_of(fcgi_post(stage, ALICE)), 201));
     for (int round = 0; round < 3; round++) {
         stage_node_stop(stage);
-        int write = post_as(stage, NULL), list = fcgi_connect(stage), cluster = fcgi_connect(stage);
+        int write = post_as(stage, nullptr), list = fcgi_connect(stage),
+            cluster = fcgi_connect(stage);
         fcgi_send(list, &(struct fcgi_ask){.method = "GET"});
         fcgi_send(cluster, &(struct fcgi_ask){.uri = "/cluster"});
         ms_sleep(300);
@@ -112,7 +113,7 @@ Test(outage, before_a_write_was_read_sends_it_again_too)
     fake_node_play(&stage->node, (struct fake_script){.lose_writes = 2});
     int fds[40];
     for (size_t i = 0; i < ARRAY_LEN(fds); i++)
-        fds[i] = post_as(stage, NULL);
+        fds[i] = post_as(stage, nullptr);
     for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
         cr_expect(eq(int, status_of(fcgi_receive(fds[i], 5000)), 201));
         close(fds[i]);
@@ -159,12 +160,12 @@ Test(outage, that_lasts_tells_sent_writes_from_those_that_never_left)
 {
     struct stage *stage = stage_start((struct stage_options){.deadline_ms = 1500});
     fake_node_play(&stage->node, (struct fake_script){.hold_writes = true});
-    int sent = post_as(stage, NULL);
+    int sent = post_as(stage, nullptr);
     WAIT_UNTIL(fake_node_record(&stage->node).writes == 1, 2000);
     stage_node_stop(stage);
     WAIT_UNTIL(stage_said(stage, "event=node-away"), 2000);
     long before = ms_now();
-    int unsent = post_as(stage, NULL);
+    int unsent = post_as(stage, nullptr);
     expect_unknown(fcgi_receive(sent, 5000));
     expect_unavailable(fcgi_receive(unsent, 5000), "cannot be reached");
     cr_expect(ms_now() - before > 1400); /* each at its deadline */
@@ -237,7 +238,7 @@ Test(outage, by_a_stop_is_waited_out)
     struct stage *stage = stage_start((struct stage_options){.deadline_ms = 5000});
     fake_node_play(&stage->node, (struct fake_script){.refuse = CALL_STOPPING});
     int fds[6];
-    fds[0] = post_as(stage, NULL); /* is refused, and makes it known */
+    fds[0] = post_as(stage, nullptr); /* is refused, and makes it known */
     WAIT_UNTIL(fake_node_record(&stage->node).writes == 1, 2000);
     WAIT_UNTIL(status_of(fcgi_get(stage, "/readyz")) == 503, 2000);
     static const char *const uris[] = {"/users", "/users?limit=3", "/cluster"};
@@ -245,8 +246,8 @@ Test(outage, by_a_stop_is_waited_out)
         fds[1 + i] = fcgi_connect(stage);
         fcgi_send(fds[1 + i], &(struct fcgi_ask){.uri = uris[i]});
     }
-    fds[4] = post_as(stage, NULL);
-    fds[5] = post_as(stage, NULL);
+    fds[4] = post_as(stage, nullptr);
+    fds[5] = post_as(stage, nullptr);
     close(fds[5]); /* nobody waits for this one: it is not sent to anyone */
     ms_sleep(200);
     struct fake_record record = fake_node_record(&stage->node);
@@ -278,7 +279,7 @@ Test(outage, by_a_stop_leaves_what_was_taken_its_answers)
     struct fake_script script = fake_node_script(&stage->node);
     script.refuse = CALL_STOPPING;
     fake_node_play(&stage->node, script);
-    int write = post_as(stage, NULL);
+    int write = post_as(stage, nullptr);
     WAIT_UNTIL(fake_node_record(&stage->node).writes == 1, 2000);
     struct reply *reply = fcgi_receive(list, 5000);
     cr_expect(reply->ended && reply->body_len > 20000 * 100);
@@ -379,7 +380,7 @@ Test(outage, by_an_election_lets_the_queue_grow)
     struct fcgi_ask ask = {.method = "POST", .body = bytes_of_text(ALICE)};
     fake_node_play(&stage->node, (struct fake_script){.hold_writes = true});
     for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
-        ask.headers[0] = i % 2 == 0 ? "REQUEST_CROWDED=1" : NULL;
+        ask.headers[0] = i % 2 == 0 ? "REQUEST_CROWDED=1" : nullptr;
         fds[i] = fcgi_connect(stage);
         fcgi_send(fds[i], &ask);
     }

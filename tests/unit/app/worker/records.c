@@ -52,19 +52,19 @@ void put_request(struct writer *out, const struct fcgi_ask *ask)
     char length[24] = "";
     if (ask->body.len > 0)
         snprintf(length, sizeof(length), "%zu", ask->body.len);
-    const char *type = ask->content_type != NULL ? ask->content_type : "application/json";
-    put_pair(&pairs, "REQUEST_METHOD", bytes_of_text(ask->method != NULL ? ask->method : "GET"));
-    put_pair(&pairs, "REQUEST_URI", bytes_of_text(ask->uri != NULL ? ask->uri : "/users"));
+    const char *type = ask->content_type != nullptr ? ask->content_type : "application/json";
+    put_pair(&pairs, "REQUEST_METHOD", bytes_of_text(ask->method != nullptr ? ask->method : "GET"));
+    put_pair(&pairs, "REQUEST_URI", bytes_of_text(ask->uri != nullptr ? ask->uri : "/users"));
     put_pair(&pairs, "CONTENT_TYPE", bytes_of_text(type));
     put_pair(&pairs, "CONTENT_LENGTH", bytes_of_text(length));
-    const char *address = ask->address != NULL ? ask->address : "127.0.0.1";
+    const char *address = ask->address != nullptr ? ask->address : "127.0.0.1";
     if (*address != '\0')
         put_pair(&pairs, "SERVER_ADDR", bytes_of_text(address));
-    if (ask->authorization != NULL)
+    if (ask->authorization != nullptr)
         put_pair(&pairs, "HTTP_AUTHORIZATION", bytes_of_text(ask->authorization));
-    if (ask->id != NULL)
+    if (ask->id != nullptr)
         put_pair(&pairs, "REQUEST_ID", bytes_of_text(ask->id));
-    for (size_t i = 0; i < ARRAY_LEN(ask->headers) && ask->headers[i] != NULL; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(ask->headers) && ask->headers[i] != nullptr; i++) {
         char name[64];
         const char *equals = strchr(ask->headers[i], '=');
         snprintf(name, sizeof(name), "%.*s", (int)(equals - ask->headers[i]), ask->headers[i]);
@@ -72,11 +72,11 @@ void put_request(struct writer *out, const struct fcgi_ask *ask)
     }
     put_begin(out, 1, !ask->close);
     put_record(out, RECORD_PARAMS, 1, writer_bytes(&pairs), 3);
-    put_record(out, RECORD_PARAMS, 1, bytes_of(NULL, 0), 0);
+    put_record(out, RECORD_PARAMS, 1, bytes_of(nullptr, 0), 0);
     for (size_t at = 0; at < ask->body.len;) {
         size_t len = ask->body.len - at < 32768 ? ask->body.len - at : 32768;
         put_record(out, RECORD_STDIN, 1, bytes_of(ask->body.at + at, len), len % 8);
         at += len;
     }
-    put_record(out, RECORD_STDIN, 1, bytes_of(NULL, 0), 0);
+    put_record(out, RECORD_STDIN, 1, bytes_of(nullptr, 0), 0);
 }

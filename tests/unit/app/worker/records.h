@@ -24,14 +24,14 @@ void put_begin(struct writer *out, unsigned id, bool keep);
 void put_pair(struct writer *out, const char *name, struct bytes value);
 
 struct fcgi_ask {
-    const char *method;       /* NULL: GET */
-    const char *uri;          /* NULL: /users */
-    const char *content_type; /* NULL: application/json */
+    const char *method;       /* nullptr: GET */
+    const char *uri;          /* nullptr: /users */
+    const char *content_type; /* nullptr: application/json */
     struct bytes body;
-    const char *id;            /* REQUEST_ID; NULL: none */
-    const char *address;       /* SERVER_ADDR; NULL: 127.0.0.1; "": none */
-    const char *authorization; /* HTTP_AUTHORIZATION; NULL: none */
-    const char *headers[4];    /* "HTTP_IF_MATCH=…": further parameters, up to a NULL */
+    const char *id;            /* REQUEST_ID; nullptr: none */
+    const char *address;       /* SERVER_ADDR; nullptr: 127.0.0.1; "": none */
+    const char *authorization; /* HTTP_AUTHORIZATION; nullptr: none */
+    const char *headers[4];    /* "HTTP_IF_MATCH=…": further parameters, up to a nullptr */
     bool close;                /* do not keep the connection */
 };
 

@@ -32,7 +32,7 @@ long ms_now(void)
 void ms_sleep(long ms)
 {
     struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-    nanosleep(&pause, NULL);
+    nanosleep(&pause, nullptr);
 }
 
 /* --- processes -------------------------------------------------------------------------------- */
@@ -72,7 +72,7 @@ static void start_guardian(struct stage *stage)
         close(ends[1]);
         closefrom(ends[0] + 1);
         (void)!read(ends[0], &byte, 1);
-        execlp("rm", "rm", "-rf", stage->dir, (char *)NULL);
+        execlp("rm", "rm", "-rf", stage->dir, (char *)nullptr);
         _exit(127);
     }
     close(ends[0]);
@@ -89,7 +89,7 @@ void stage_program(char ret_path[512])
     char self[400] = "";
     cr_assert(readlink("/proc/self/exe", self, sizeof(self) - 1) > 0);
     const char *given = getenv("ROLLCALL_BIN");
-    snprintf(ret_path, 512, "%s/rollcall-app", given != NULL ? given : dirname(self));
+    snprintf(ret_path, 512, "%s/rollcall-app", given != nullptr ? given : dirname(self));
 }
 
 bool stage_said(const struct stage *stage, const char *text)
@@ -97,13 +97,13 @@ bool stage_said(const struct stage *stage, const char *text)
     char path[128];
     path_in(stage, "app.log", path);
     FILE *file = fopen(path, "r");
-    if (file == NULL)
+    if (file == nullptr)
         return false;
     static char said[1 << 20];
     size_t len = fread(said, 1, sizeof(said) - 1, file);
     fclose(file);
     said[len] = '\0';
-    return strstr(said, text) != NULL;
+    return strstr(said, text) != nullptr;
 }
 
 void stage_write_tokens(const struct stage *stage, const char *text)
@@ -111,7 +111,7 @@ void stage_write_tokens(const struct stage *stage, const char *text)
     char path[128];
     path_in(stage, "tokens", path);
     FILE *file = fopen(path, "w");
-    cr_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    cr_assert(file != nullptr && fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
 void stage_app_start(struct stage *stage, struct stage_options options)
@@ -128,8 +128,8 @@ void stage_app_start(struct stage *stage, struct stage_options options)
     char tokens[128], *access = options.open_access ? "--open-access" : "--trial";
     path_in(stage, "tokens", tokens);
     if (options.closed)
-        access = NULL;
-    if (options.tokens != NULL) {
+        access = nullptr;
+    if (options.tokens != nullptr) {
         stage_write_tokens(stage, options.tokens);
         access = "--tokens";
     }
@@ -137,7 +137,7 @@ void stage_app_start(struct stage *stage, struct stage_options options)
     /* clang-format off */
     char *argv[] = {"spawn-fcgi", "-n", "-s", stage->app_sock, "-b", "1024", "--", program,
                     "--node", node, "--pid-file", pids, "--deadline-ms", deadline,
-                    "--workers", workers, access, options.tokens != NULL ? tokens : NULL, NULL};
+                    "--workers", workers, access, options.tokens != nullptr ? tokens : nullptr, nullptr};
     /* clang-format on */
     stage->app = spawn(log, argv);
     WAIT_UNTIL(stage_said(stage, "event=worker-up"), 10000);
@@ -210,13 +210,13 @@ static void start_nginx(struct stage *stage)
              "s|^worker_processes.*|worker_processes 2;|\" $D/*.conf",
              stage->dir, stage->port);
     FILE *shell = popen(command, "r");
-    cr_assert(shell != NULL && pclose(shell) == 0, "run the tests from the top of the tree");
+    cr_assert(shell != nullptr && pclose(shell) == 0, "run the tests from the top of the tree");
     path_in(stage, "nginx.conf", config);
     path_in(stage, "log/nginx.log", log);
     char directives[64] = "daemon off;";
     if (getuid() == 0)
         snprintf(directives, sizeof(directives), "daemon off; user root root;");
-    char *argv[] = {"nginx", "-c", config, "-e", log, "-g", directives, NULL};
+    char *argv[] = {"nginx", "-c", config, "-e", log, "-g", directives, nullptr};
     stage->nginx = spawn(log, argv);
     WAIT_UNTIL(can_connect_tcp(stage->port), 10000);
 }
@@ -227,9 +227,9 @@ struct stage *stage_start(struct stage_options options)
 {
     signal(SIGPIPE, SIG_IGN);
     struct stage *stage = calloc(1, sizeof(*stage));
-    cr_assert(stage != NULL);
+    cr_assert(stage != nullptr);
     snprintf(stage->dir, sizeof(stage->dir), "/tmp/rollcall-app-XXXXXX");
-    cr_assert(mkdtemp(stage->dir) != NULL);
+    cr_assert(mkdtemp(stage->dir) != nullptr);
     start_guardian(stage);
     snprintf(stage->app_sock, sizeof(stage->app_sock), "%s/app.sock", stage->dir);
     char node[128];
@@ -259,7 +259,7 @@ void stage_stop(struct stage *stage)
         stage_node_stop(stage);
     fake_node_done(&stage->node);
     close(stage->guardian);
-    waitpid(stage->guardian_pid, NULL, 0);
+    waitpid(stage->guardian_pid, nullptr, 0);
     free(stage);
 }
 
@@ -270,7 +270,7 @@ unsigned stage_pids(const struct stage *stage, pid_t *ret_pids, unsigned max)
     char path[128];
     path_in(stage, "app.pid", path);
     FILE *file = fopen(path, "r");
-    cr_assert(file != NULL, "no pid file");
+    cr_assert(file != nullptr, "no pid file");
     unsigned count = 0;
     int pid;
     while (fscanf(file, "%d", &pid) == 1) {
@@ -294,8 +294,8 @@ long process_kib(pid_t pid, const char *what)
     long kib = -1;
     snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
     FILE *file = fopen(path, "r");
-    cr_assert(file != NULL);
-    while (fgets(line, sizeof(line), file) != NULL)
+    cr_assert(file != nullptr);
+    while (fgets(line, sizeof(line), file) != nullptr)
         if (strncmp(line, what, strlen(what)) == 0)
             kib = atol(line + strlen(what) + 1);
     fclose(file);
@@ -360,7 +360,7 @@ static bool read_exactly(int fd, void *at, size_t len, long until, bool *closed)
 static void take_output(struct reply *reply, const uint8_t *at, size_t len)
 {
     size_t head_len = strlen(reply->head);
-    bool in_head = strstr(reply->head, "\r\n\r\n") == NULL;
+    bool in_head = strstr(reply->head, "\r\n\r\n") == nullptr;
     for (size_t i = 0; i < len; i++) {
         if (in_head && head_len + 1 < sizeof(reply->head)) {
             reply->head[head_len++] = (char)at[i];
@@ -423,7 +423,7 @@ const char *reply_header(const struct reply *reply, const char *name)
     value[0] = '\0';
     snprintf(start, sizeof(start), "\n%s: ", name);
     const char *at = strstr(reply->head, start);
-    if (at != NULL)
+    if (at != nullptr)
         sscanf(at + strlen(start), "%511[^\r]", value);
     return value;
 }
@@ -435,12 +435,13 @@ struct reply *http_ask(const struct stage *stage, const char *method, const char
 {
     int fd = tcp_connect(stage->port);
     if (fd < 0)
-        return NULL;
+        return nullptr;
     char request[8192];
-    int len = snprintf(request, sizeof(request),
-                       "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
-                       "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
-                       method, uri, body != NULL ? strlen(body) : 0, body != NULL ? body : "");
+    int len =
+        snprintf(request, sizeof(request),
+                 "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+                 "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
+                 method, uri, body != nullptr ? strlen(body) : 0, body != nullptr ? body : "");
     fcgi_send_bytes(fd, bytes_of(request, (size_t)len));
     struct reply *reply = calloc(1, sizeof(*reply));
     static thread_local uint8_t chunk[65536];
@@ -451,11 +452,11 @@ struct reply *http_ask(const struct stage *stage, const char *method, const char
     reply->closed = got < 0;
     if (sscanf(reply->head, "HTTP/1.1 %d", &reply->status) != 1) {
         free(reply);
-        return NULL;
+        return nullptr;
     }
     size_t length = (size_t)-1;
     const char *at = strstr(reply->head, "\nContent-Length: ");
-    if (at != NULL)
+    if (at != nullptr)
         sscanf(at + 17, "%zu", &length);
     reply->ended = length == reply->body_len;
     return reply;

@@ -28,7 +28,7 @@ struct stage {
 struct stage_options {
     unsigned workers;     /* 0: one, without a supervisor */
     unsigned deadline_ms; /* 0: 2000 */
-    const char *tokens;   /* what the file of the tokens holds; NULL: there is none */
+    const char *tokens;   /* what the file of the tokens holds; nullptr: there is none */
     bool open_access;
     bool closed; /* Without this, tokens or open access, the worker serves a trial. */
     bool without_node;
@@ -85,7 +85,7 @@ struct reply *fcgi_ask(const struct stage *stage, const struct fcgi_ask *ask);
 struct reply *fcgi_post(const struct stage *stage, const char *body);
 struct reply *fcgi_get(const struct stage *stage, const char *uri);
 
-/* One HTTP request through nginx, on a connection of its own; NULL where there was no answer. */
+/* One HTTP request through nginx, on a connection of its own; nullptr where there was no answer. */
 struct reply *http_ask(const struct stage *stage, const char *method, const char *uri,
                        const char *body);
 

@@ -31,7 +31,7 @@ static void expect_problem(struct reply *reply, int status, const char *slug)
 {
     cr_expect(eq(int, reply->status, status), "%s", reply->body);
     cr_expect(eq(str, (char *)reply_header(reply, "Content-Type"), "application/problem+json"));
-    cr_expect(strstr(reply->body, slug) != NULL, "%s", reply->body);
+    cr_expect(strstr(reply->body, slug) != nullptr, "%s", reply->body);
     free(reply);
 }
 
@@ -234,7 +234,7 @@ Test(worker, tells_its_health_and_its_node)
     cr_assert(eq(str, reply->body, "ok\n"));
     free(reply);
     reply = fcgi_get(stage, "/readyz?verbose");
-    cr_assert(strstr(reply->body, "[+]leader ok\n") != NULL, "%s", reply->body);
+    cr_assert(strstr(reply->body, "[+]leader ok\n") != nullptr, "%s", reply->body);
     free(reply);
     reply = fcgi_get(stage, "/cluster");
     cr_assert(eq(str, reply->body,
@@ -258,12 +258,12 @@ Test(worker, tells_its_health_and_its_node)
     reply = fcgi_get(stage, "/readyz");
     cr_assert(eq(int, reply->status, 503));
     cr_assert(eq(str, (char *)reply_header(reply, "Retry-After"), "1"));
-    cr_assert(strstr(reply->body, "[+]node ok\n[-]leader failed: no leader is known\n") != NULL);
-    cr_assert(strstr(reply->body, "[-]disk failed: full") != NULL);
-    cr_assert(strstr(reply->body, "[-]snapshots failed: redis-down\n") != NULL);
+    cr_assert(strstr(reply->body, "[+]node ok\n[-]leader failed: no leader is known\n") != nullptr);
+    cr_assert(strstr(reply->body, "[-]disk failed: full") != nullptr);
+    cr_assert(strstr(reply->body, "[-]snapshots failed: redis-down\n") != nullptr);
     free(reply);
     reply = fcgi_get(stage, "/cluster");
-    cr_assert(strstr(reply->body, "\"role\":\"candidate\",\"term\":3,\"leader\":null") != NULL);
+    cr_assert(strstr(reply->body, "\"role\":\"candidate\",\"term\":3,\"leader\":null") != nullptr);
     free(reply);
     script.status.members.len--; /* the last is cut */
     fake_node_play(&stage->node, script);
@@ -272,7 +272,7 @@ Test(worker, tells_its_health_and_its_node)
     WAIT_UNTIL(stage_said(stage, "event=node-away"), 2000);
     reply = fcgi_get(stage, "/readyz");
     cr_assert(eq(int, reply->status, 503));
-    cr_assert(strstr(reply->body, "[-]node failed: it cannot be reached\n") != NULL);
+    cr_assert(strstr(reply->body, "[-]node failed: it cannot be reached\n") != nullptr);
     free(reply);
     cr_assert(eq(int, status_of(fcgi_get(stage, "/livez")), 200));
     stage_stop(stage);
@@ -441,7 +441,7 @@ static void stop_process(pid_t pid)
     kill(pid, SIGSTOP);
     for (unsigned i = 0; i < 5000 && state != 'T'; i++) {
         FILE *file = fopen(path, "re");
-        cr_assert(file != NULL && fscanf(file, "%*d (%*[^)]) %c", &state) == 1);
+        cr_assert(file != nullptr && fscanf(file, "%*d (%*[^)]) %c", &state) == 1);
         fclose(file);
         usleep(1000);
     }
@@ -508,8 +508,8 @@ Test(worker, without_a_listening_socket_says_so)
     stage_program(program);
     cr_assert(eq(int, setenv("PROGRAM", program, 1), 0));
     FILE *output = popen("\"$PROGRAM\" 2>&1 </dev/null", "r");
-    cr_assert(output != NULL && fgets(line, sizeof(line), output) != NULL);
-    cr_assert(strstr(line, "standard input is not a listening socket") != NULL, "%s", line);
+    cr_assert(output != nullptr && fgets(line, sizeof(line), output) != nullptr);
+    cr_assert(strstr(line, "standard input is not a listening socket") != nullptr, "%s", line);
     cr_assert(eq(int, WEXITSTATUS(pclose(output)), 2));
 }
 

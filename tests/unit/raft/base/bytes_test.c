@@ -10,7 +10,7 @@ Test(bytes, are_equal_when_length_and_content_are)
     cr_assert(bytes_equal(bytes_of_text("abc"), bytes_of("abcd", 3)));
     cr_assert(not(bytes_equal(bytes_of_text("abc"), bytes_of_text("abd"))));
     cr_assert(not(bytes_equal(bytes_of_text("abc"), bytes_of_text("ab"))));
-    cr_assert(bytes_equal(bytes_of(NULL, 0), bytes_of_text("")));
+    cr_assert(bytes_equal(bytes_of(nullptr, 0), bytes_of_text("")));
 }
 
 Test(bytes, request_ids_are_equal_when_all_their_bytes_are)
@@ -54,7 +54,7 @@ static void put_everything(struct writer *out)
     put_request_id(out, id);
     put_raw(out, bytes_of_text("raw"));
     put_bytes(out, bytes_of_text("bytes"));
-    put_bytes(out, bytes_of(NULL, 0));
+    put_bytes(out, bytes_of(nullptr, 0));
 }
 
 static void get_everything(struct reader *in)
@@ -126,7 +126,7 @@ Test(reader, compares_lengths_before_arithmetic)
 
 Test(reader, of_nothing_is_done)
 {
-    struct reader in = reader_of(bytes_of(NULL, 0));
+    struct reader in = reader_of(bytes_of(nullptr, 0));
     cr_assert(reader_done(&in));
     cr_assert(eq(sz, get_raw(&in, 0).len, 0));
     cr_assert(reader_done(&in));
@@ -147,7 +147,7 @@ Test(writer, writes_whole_fields_or_nothing)
         cr_assert(out.bad, "room for %zu", room);
         size_t len = writer_len(&out);
         cr_assert(le(sz, len, room));
-        put_raw(&out, bytes_of(NULL, 0));
+        put_raw(&out, bytes_of(nullptr, 0));
         put_u8(&out, 1);
         cr_assert(eq(sz, writer_len(&out), len), "it stays bad");
         for (size_t i = room; i < sizeof(at); i++)

@@ -11,7 +11,7 @@ static uint8_t store[CSV_RECORD_BYTES_MAX];
 static uint64_t lines_of(const char *text, const struct csv_record *record)
 {
     return csv_count_line_ends(bytes_of(text, record->len)) +
-           (strchr("\r\n", text[record->len - 1]) == NULL);
+           (strchr("\r\n", text[record->len - 1]) == nullptr);
 }
 
 /* Fields with | between them; or what is wrong. */
@@ -20,7 +20,7 @@ static const char *read_all(struct bytes text, char separator, struct csv_record
     static char joined[512];
     struct writer out = writer_of(joined, sizeof(joined) - 1);
     csv_read(text, separator, store, ret_record);
-    if (ret_record->wrong != NULL)
+    if (ret_record->wrong != nullptr)
         return ret_record->wrong;
     for (uint32_t i = 0; i < ret_record->fields; i++) {
         put_text(&out, i > 0 ? "|" : "");
@@ -80,7 +80,7 @@ Test(csv, refuses_a_record_and_not_what_follows)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct csv_record record;
         csv_read(bytes_of_text(rows[i].text), ',', store, &record);
-        cr_expect(record.wrong != NULL, "%s", rows[i].text);
+        cr_expect(record.wrong != nullptr, "%s", rows[i].text);
         cr_expect(record.len == rows[i].len && lines_of(rows[i].text, &record) == rows[i].lines,
                   "%s: %zu", rows[i].text, record.len);
     }
@@ -93,16 +93,16 @@ Test(csv, takes_no_more_than_a_record_may_have)
     memset(text, 'a', sizeof(text));
     text[CSV_RECORD_BYTES_MAX - 1] = '\n';
     csv_read(bytes_of(text, sizeof(text)), ',', store, &record);
-    cr_expect(record.wrong == NULL && record.len == CSV_RECORD_BYTES_MAX);
+    cr_expect(record.wrong == nullptr && record.len == CSV_RECORD_BYTES_MAX);
     text[CSV_RECORD_BYTES_MAX - 1] = 'a';
     csv_read(bytes_of(text, sizeof(text)), ',', store, &record);
-    cr_expect(record.wrong != NULL && record.len == sizeof(text));
+    cr_expect(record.wrong != nullptr && record.len == sizeof(text));
     text[0] = '"';
     text[100] = '\n';
     text[sizeof(text) - 11] = '"';
     text[sizeof(text) - 10] = '\n';
     csv_read(bytes_of(text, sizeof(text)), ',', store, &record);
-    cr_expect(record.wrong != NULL && record.len == sizeof(text) - 9 &&
+    cr_expect(record.wrong != nullptr && record.len == sizeof(text) - 9 &&
               lines_of(text, &record) == 2);
 }
 
@@ -119,7 +119,7 @@ Test(csv, comes_back_as_it_was_written)
     put_text(&out, "\r\n");
     struct csv_record record;
     csv_read(writer_bytes(&out), ',', store, &record);
-    cr_assert(record.wrong == NULL && record.fields == ARRAY_LEN(fields));
+    cr_assert(record.wrong == nullptr && record.fields == ARRAY_LEN(fields));
     cr_assert(eq(sz, record.len, writer_len(&out)));
     for (size_t i = 0; i < ARRAY_LEN(fields); i++)
         cr_expect(bytes_equal(record.field[i], bytes_of_text(fields[i])), "%s", fields[i]);

@@ -73,7 +73,7 @@ Test(fair, a_light_neighbour_adds_less_than_half_to_any_work)
             uint64_t step_ms = 1 + below(most_ms);
             work_ms += step_ms;
             for (now_ms += fair_held_ms(own, now_ms) + step_ms; asked_ms < now_ms; asked_ms += 100)
-                fair_ask(&fair, NULL, asked_ms);
+                fair_ask(&fair, nullptr, asked_ms);
             fair_ask(&fair, own, now_ms);
             fair_charge(&fair, own, step_ms * WORK_MS, now_ms);
         }
@@ -89,10 +89,10 @@ Test(fair, long_steps_delay_under_one_percent_of_a_busy_neighbours_requests)
         uint64_t step_ms = 4 + below(60), in_one_ms = 2 + below(8), asked = 0, delayed = 0;
         for (uint64_t end_ms = now_ms + 60000; now_ms < end_ms; delayed++) {
             fair_charge(&fair, own, step_ms * WORK_MS, now_ms += step_ms);
-            fair_ask(&fair, NULL, now_ms);
+            fair_ask(&fair, nullptr, now_ms);
             for (; fair_held_ms(own, now_ms) > 0; now_ms++)
                 for (uint64_t i = 0; i < in_one_ms; i++, asked++)
-                    fair_ask(&fair, NULL, now_ms);
+                    fair_ask(&fair, nullptr, now_ms);
         }
         cr_assert_lt(100 * delayed, asked, "run %u", run);
     }
@@ -131,17 +131,18 @@ Test(fair, gives_the_oldest_item_exactly_when_it_is_due)
         fair_charge(&fair, account, below(2 * WORK_MS), now_ms);
         account->is_blocked = below(8) == 0;
         fair_close(&fair, account);
-        for (; (item = fair_next(&fair, now_ms)) != NULL; fair_remove(&fair, item)) {
+        for (; (item = fair_next(&fair, now_ms)) != nullptr; fair_remove(&fair, item)) {
             assert(is_free(item->account) || item->until_ms <= now_ms);
             for (size_t i = 0; i < ARRAY_LEN(items) && is_free(item->account); i++)
                 assert(items[i].account != item->account || items[i].since_ms >= item->since_ms);
         }
         for (item = items; item < items + ARRAY_LEN(items); item++)
-            assert(item->account == NULL || (!is_free(item->account) && item->until_ms > now_ms));
+            assert(item->account == nullptr ||
+                   (!is_free(item->account) && item->until_ms > now_ms));
         uint64_t wait_ms = fair_wait_ms(&fair, now_ms);
         assert((wait_ms == UINT64_MAX) == TAILQ_EMPTY(&fair.turns));
-        assert(wait_ms == UINT64_MAX || (fair_next(&fair, now_ms + wait_ms - 1) == NULL &&
-                                         fair_next(&fair, now_ms + wait_ms) != NULL));
+        assert(wait_ms == UINT64_MAX || (fair_next(&fair, now_ms + wait_ms - 1) == nullptr &&
+                                         fair_next(&fair, now_ms + wait_ms) != nullptr));
     }
     for (size_t i = 0; i < ARRAY_LEN(items); i++)
         fair_remove(&fair, &items[i]);

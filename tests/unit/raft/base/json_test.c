@@ -231,7 +231,7 @@ Test(utf8, takes_no_two_bytes_that_are_not_one_or_two_code_points)
     }
     /* ASCII twice, or one of the 0x80 … 0x7ff. */
     cr_assert(eq(u32, taken, 0x80 * 0x80 + (0x800 - 0x80)));
-    cr_assert(json_utf8_valid(bytes_of(NULL, 0)));
+    cr_assert(json_utf8_valid(bytes_of(nullptr, 0)));
 }
 
 /* --- writing and reading strings -------------------------------------------------------------- */
@@ -319,20 +319,20 @@ Test(json_begin, puts_commas_between_values_and_nowhere_else)
         "{\"a\":[],\"b\":[{\"c\":null,\"d\":true},[1,2],\"{\",{}],\"e\":0}";
     uint8_t store[128];
     struct writer out = writer_of(store, sizeof(store));
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_begin(&out, "a", '[');
     json_end(&out, ']');
     json_begin(&out, "b", '[');
-    json_begin(&out, NULL, '{');
+    json_begin(&out, nullptr, '{');
     json_add_null(&out, "c");
     json_add_bool(&out, "d", true);
     json_end(&out, '}');
-    json_begin(&out, NULL, '[');
-    json_add_u64(&out, NULL, 1);
-    json_add_u64(&out, NULL, 2);
+    json_begin(&out, nullptr, '[');
+    json_add_u64(&out, nullptr, 1);
+    json_add_u64(&out, nullptr, 2);
     json_end(&out, ']');
-    json_add_string(&out, NULL, bytes_of_text("{"));
-    json_begin(&out, NULL, '{');
+    json_add_string(&out, nullptr, bytes_of_text("{"));
+    json_begin(&out, nullptr, '{');
     json_end(&out, '}');
     json_end(&out, ']');
     json_add_u64(&out, "e", 0);
@@ -394,7 +394,7 @@ Test(json, is_what_the_dashboard_is_written_in)
 {
     static char text[1 << 20];
     FILE *file = fopen("deploy/monitoring/grafana.json", "r");
-    cr_assert(file != NULL, "run the tests from the top of the tree");
+    cr_assert(file != nullptr, "run the tests from the top of the tree");
     size_t len = fread(text, 1, sizeof(text), file);
     fclose(file);
     struct json_error error = {.what = ""};

@@ -52,7 +52,7 @@ Test(metric, writes_seconds_with_no_more_decimals_than_they_have)
                 {UINT64_MAX, "m 18446744073.709551615\n"}};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct writer out = page();
-        metric_sample_ns(&out, "m", NULL, 0, rows[i].ns);
+        metric_sample_ns(&out, "m", nullptr, 0, rows[i].ns);
         cr_expect(eq(str, (char *)said(&out), (char *)rows[i].text));
     }
 }
@@ -83,9 +83,9 @@ Test(metric, counts_each_bound_with_all_below_it)
         "h_bucket{l=\"v\",le=\"10\"} 2\nh_bucket{l=\"v\",le=\"+Inf\"} 3\n",
         "h_sum{l=\"v\"} 60.00092\nh_count{l=\"v\"} 3\n"};
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        cr_expect(strstr(said_text, parts[i]) != NULL, "%s is not in\n%s", parts[i], said_text);
+        cr_expect(strstr(said_text, parts[i]) != nullptr, "%s is not in\n%s", parts[i], said_text);
     unsigned lines = 0;
-    for (const char *at = said_text; (at = strchr(at, '\n')) != NULL; at++)
+    for (const char *at = said_text; (at = strchr(at, '\n')) != nullptr; at++)
         lines++;
     cr_expect(eq(uint, lines, METRIC_HISTOGRAM_LINES));
 }
@@ -94,9 +94,9 @@ Test(metric, without_labels_has_only_the_bound)
 {
     struct writer out = page();
     struct histogram histogram = {.sum_ns = 0};
-    metric_histogram(&out, "h", NULL, 0, &histogram);
+    metric_histogram(&out, "h", nullptr, 0, &histogram);
     cr_expect(strstr(said(&out), "h_bucket{le=\"0.000025\"} 0\n") == text);
-    cr_expect(strstr(text, "\nh_sum 0\nh_count 0\n") != NULL);
+    cr_expect(strstr(text, "\nh_sum 0\nh_count 0\n") != nullptr);
 }
 
 Test(metric, that_does_not_fit_is_noticed)

@@ -32,7 +32,7 @@ Test(siphash, gives_the_reference_vectors)
         message[len] = len;
         cr_assert(eq(u64, siphash(key, bytes_of(message, len)), vectors[len]), "%u bytes", len);
     }
-    cr_assert(eq(u64, siphash(key, bytes_of(NULL, 0)), vectors[0]));
+    cr_assert(eq(u64, siphash(key, bytes_of(nullptr, 0)), vectors[0]));
 }
 
 Test(siphash, reads_from_any_address)

@@ -16,7 +16,7 @@ Test(token, line_is_read_and_written_alike)
         struct token token;
         uint8_t text[256];
         struct writer out = writer_of(text, sizeof(text));
-        cr_assert(token_line_read(bytes_of_text(lines[i]), &token) == NULL);
+        cr_assert(token_line_read(bytes_of_text(lines[i]), &token) == nullptr);
         cr_expect(eq(int, token.role, TOKEN_READ + (int)i));
         cr_expect(eq(u8, token.hash[0], 0x6e));
         cr_expect(eq(u8, token.hash[31], 0x1d));
@@ -28,7 +28,7 @@ Test(token, line_is_read_and_written_alike)
 Test(token, line_may_have_any_blanks_between_its_words_and_around)
 {
     struct token token;
-    cr_assert(token_line_read(bytes_of_text(" \t" HASH "\t \tread   bob \t"), &token) == NULL);
+    cr_assert(token_line_read(bytes_of_text(" \t" HASH "\t \tread   bob \t"), &token) == nullptr);
     cr_assert(eq(str, token.name, "bob"));
 }
 
@@ -60,10 +60,11 @@ Test(token, line_that_is_none_says_what_is_wrong_and_sets_nothing)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct token token = {.name = "untouched"};
         const char *what = token_line_read(bytes_of_text(rows[i].line), &token);
-        cr_expect(what != NULL && strstr(what, rows[i].what) != NULL, "%s: %s", rows[i].line, what);
+        cr_expect(what != nullptr && strstr(what, rows[i].what) != nullptr, "%s: %s", rows[i].line,
+                  what);
         cr_expect(eq(str, token.name, "untouched"));
     }
     struct token token;
     cr_expect(token_line_read(bytes_of(HASH " read a\0b", sizeof(HASH " read a\0b") - 1), &token) !=
-              NULL);
+              nullptr);
 }

@@ -15,7 +15,7 @@ static void propose_somewhere(struct cluster *c)
     for (uint32_t i = 0; i < count; i++)
         values[i] = ++c->values;
     struct raft_event event = {.kind = RAFT_PROPOSED, .proposed = {.count = count, .bytes = bytes}};
-    cluster_step(c, n, &event, values, NULL);
+    cluster_step(c, n, &event, values, nullptr);
 }
 
 static void read_somewhere(struct cluster *c)
@@ -25,7 +25,7 @@ static void read_somewhere(struct cluster *c)
         return;
     c->ask[c->asked++] = (struct asked){.token = ++c->tokens, .node = n->id, .floor = c->committed};
     struct raft_event event = {.kind = RAFT_READ_ASKED, .read_asked = {.token = c->tokens}};
-    cluster_step(c, n, &event, NULL, NULL);
+    cluster_step(c, n, &event, nullptr, nullptr);
 }
 
 static void compact(struct cluster *c, struct node *n)
@@ -42,7 +42,7 @@ static void compact(struct cluster *c, struct node *n)
     cluster_begin_at_snapshot(n->durable, n);
     cluster_begin_at_snapshot(n->now, n);
     struct raft_event event = {.kind = RAFT_COMPACTED, .compacted = {.index = {index}}};
-    cluster_step(c, n, &event, NULL, NULL);
+    cluster_step(c, n, &event, nullptr, nullptr);
 }
 
 static void change_somewhere(struct cluster *c)
@@ -99,11 +99,11 @@ static void fault_somewhere(struct cluster *c)
     if (cluster_chance(c, c->faults.change))
         change_somewhere(c);
     if (cluster_chance(c, c->faults.transfer) && c->node[id].up)
-        cluster_step(c, &c->node[id], &(struct raft_event){.kind = RAFT_TRANSFER_ASKED}, NULL,
-                     NULL);
+        cluster_step(c, &c->node[id], &(struct raft_event){.kind = RAFT_TRANSFER_ASKED}, nullptr,
+                     nullptr);
     if (cluster_chance(c, c->faults.transfer) && c->node[id].up && id != other) {
         struct raft_event event = {.kind = RAFT_PEER_LOST, .peer_lost = {.peer = {other}}};
-        cluster_step(c, &c->node[id], &event, NULL, NULL);
+        cluster_step(c, &c->node[id], &event, nullptr, nullptr);
     }
 }
 

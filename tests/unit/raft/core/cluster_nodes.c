@@ -89,7 +89,7 @@ static void note_vote(struct cluster *c, struct node *n)
 static struct flying *new_flying(struct cluster *c)
 {
     if (c->messages == MESSAGES)
-        return NULL; /* lost: a network has its limits */
+        return nullptr; /* lost: a network has its limits */
     struct flying *f = &c->flying[c->messages++];
     f->due_ms = c->now_ms + cluster_below(c, c->faults.delay_ms + 1);
     f->sent = c->steps;
@@ -102,7 +102,7 @@ void cluster_say_hello(struct cluster *c, struct node *from, const struct node *
     if (c->cut[from->id][to->id] || cluster_below(c, 100) < c->faults.lose)
         return;
     struct flying *f = new_flying(c);
-    if (f == NULL)
+    if (f == nullptr)
         return;
     f->is_hello = true;
     struct raft_status status = raft_status(from->raft);
@@ -116,7 +116,7 @@ static void send_one(struct cluster *c, struct node *from, const struct raft_mes
     if (c->cut[from->id][m->to.n] || cluster_below(c, 100) < c->faults.lose)
         return;
     struct flying *f = new_flying(c);
-    if (f == NULL)
+    if (f == nullptr)
         return;
     f->message = *m;
     if (m->kind != RAFT_APPEND_ENTRIES)
@@ -227,7 +227,7 @@ static void check_durable(struct cluster *c, struct node *n, uint64_t commit_bef
 static void start_snapshot(struct cluster *c, struct node *n, uint64_t to)
 {
     struct flying *f = new_flying(c);
-    REQUIRE(f != NULL && n->snapshot > 0);
+    REQUIRE(f != nullptr && n->snapshot > 0);
     f->is_snapshot = true;
     f->message.from.n = n->id;
     f->message.to.n = to;
@@ -259,14 +259,14 @@ static void flush_later(struct cluster *c, struct node *n, const struct raft_eve
     struct flush *f = &n->flush[n->flushes++];
     f->due_ms = c->now_ms + cluster_below(c, c->faults.disk_ms + 1);
     f->persist = *persist;
-    f->is_configuration = configuration != NULL && !persist->reset;
+    f->is_configuration = configuration != nullptr && !persist->reset;
     uint32_t count = raft_runs_entries(&persist->entries);
     uint32_t skip = 0;
     if (persist->from == RAFT_FROM_MESSAGE)
         skip = raft_runs_entries(&event->received.message->append_entries.entries) - count;
     for (uint32_t i = 0; i < count; i++)
         f->values[i] = persist->from == RAFT_FROM_CORE ? 0 : values[skip + i];
-    if (configuration != NULL)
+    if (configuration != nullptr)
         f->configuration = *configuration;
     if (persist->from == RAFT_FROM_CORE && persist->kind == RAFT_CONFIGURATION) {
         f->is_configuration = true;
@@ -287,12 +287,12 @@ void cluster_step(struct cluster *c, struct node *n, const struct raft_event *ev
     stamped.now_ms = c->now_ms;
     c->steps++;
     REQUIRE(c->steps - c->steps_before < STEPS_MS);
-    if (c->steps_too != NULL)
+    if (c->steps_too != nullptr)
         ++*c->steps_too;
     uint64_t commit_before = raft_status(n->raft).commit.n;
     const struct raft_configuration who = *raft_configuration(n->raft);
     raft_step(n->raft, &stamped, &out);
-    if (c->trace != NULL)
+    if (c->trace != nullptr)
         cluster_tell(c, n, &stamped, &out);
     raft_check(n->raft);
     n->deadline_ms = out.deadline_ms;
@@ -335,7 +335,7 @@ void cluster_step(struct cluster *c, struct node *n, const struct raft_event *ev
 
 void cluster_tick(struct cluster *c, struct node *n)
 {
-    cluster_step(c, n, &(struct raft_event){.kind = RAFT_TICKED}, NULL, NULL);
+    cluster_step(c, n, &(struct raft_event){.kind = RAFT_TICKED}, nullptr, nullptr);
 }
 
 void cluster_start(struct cluster *c, uint32_t id)
@@ -368,7 +368,7 @@ void cluster_start(struct cluster *c, uint32_t id)
     for (uint64_t i = d->start + 1; i <= d->last; i++)
         REQUIRE(raft_restore_entry(n->raft, (raft_term){d->cell[i].term}, 10,
                                    d->cell[i].is_configuration ? &d->cell[i].configuration
-                                                               : NULL) == 0);
+                                                               : nullptr) == 0);
     n->applied = state;
     cluster_started_recovering(c, n);
     n->up = true;
@@ -406,7 +406,7 @@ void cluster_flush_due(struct cluster *c, struct node *n)
     n->flushes -= done;
     memmove(n->flush, n->flush + done, n->flushes * sizeof(n->flush[0]));
     struct raft_event event = {.kind = RAFT_PERSISTED, .persisted = {.mark = mark}};
-    cluster_step(c, n, &event, NULL, NULL);
+    cluster_step(c, n, &event, nullptr, nullptr);
 }
 
 /* The driver's duty: the sender hears how a snapshot ended, also when it never arrived. */
@@ -417,7 +417,7 @@ static void snapshot_ended(struct cluster *c, const struct flying *f, bool insta
         .kind = RAFT_SNAPSHOT_SENT,
         .snapshot_sent = {.to = f->message.to, .installed = installed, .index = {f->index}}};
     if (from->up)
-        cluster_step(c, from, &sent, NULL, NULL);
+        cluster_step(c, from, &sent, nullptr, nullptr);
 }
 
 /* The own store has the snapshot before the core hears of it. */
@@ -460,7 +460,7 @@ static void receive(struct cluster *c, struct flying *f)
         if (f->index > raft_status(n->raft).commit.n && f->term <= raft_status(n->raft).term.n &&
             raft_status(n->raft).role != RAFT_LEADER)
             install(c, n, f);
-        cluster_step(c, n, &event, NULL, &f->configuration);
+        cluster_step(c, n, &event, nullptr, &f->configuration);
         snapshot_ended(c, f, true);
         return;
     }
@@ -475,9 +475,9 @@ static void receive(struct cluster *c, struct flying *f)
         .kind = RAFT_RECEIVED,
         .received = {.message = &f->message,
                      .bytes = bytes,
-                     .configuration = f->is_configuration ? &f->configuration : NULL},
+                     .configuration = f->is_configuration ? &f->configuration : nullptr},
     };
-    cluster_step(c, n, &event, f->values, f->is_configuration ? &f->configuration : NULL);
+    cluster_step(c, n, &event, f->values, f->is_configuration ? &f->configuration : nullptr);
 }
 
 void cluster_deliver_due(struct cluster *c)

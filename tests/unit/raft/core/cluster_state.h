@@ -110,8 +110,8 @@ struct cluster {
     struct cell history[CLUSTER_ENTRIES]; /* what was applied first at each index */
     uint64_t leader_of[4096];             /* by term */
     uint64_t steps, reads_done, elections, wipes, admissions;
-    uint64_t *steps_too;   /* counted there too; NULL for nowhere */
-    FILE *trace;           /* NULL: told to nobody */
+    uint64_t *steps_too;   /* counted there too; nullptr for nowhere */
+    FILE *trace;           /* nullptr: told to nobody */
     uint64_t steps_before; /* this millisecond's */
     uint64_t tokens;
     uint32_t asked;
@@ -124,7 +124,7 @@ uint64_t cluster_random(struct cluster *c);
 uint32_t cluster_below(struct cluster *c, uint32_t limit);
 bool cluster_chance(struct cluster *c, uint32_t of_10000);
 
-/* What `values` a proposal holds, or which configuration: NULL where there is none. */
+/* What `values` a proposal holds, or which configuration: nullptr where there is none. */
 void cluster_step(struct cluster *c, struct node *n, const struct raft_event *event,
                   const uint64_t *values, const struct raft_configuration *configuration);
 void cluster_tick(struct cluster *c, struct node *n);

@@ -127,7 +127,7 @@ void cluster_heard(struct cluster *c, struct node *n, const struct flying *hello
         .kind = RAFT_FLOOR_KNOWN,
         .floor_known = {.term = {a->term}, .last = {a->last}, .last_term = {a->last_term}},
     };
-    cluster_step(c, n, &event, NULL, NULL);
+    cluster_step(c, n, &event, nullptr, nullptr);
 }
 
 void cluster_admit_turn(struct cluster *c, struct node *n)

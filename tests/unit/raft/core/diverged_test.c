@@ -14,7 +14,7 @@ static struct node leader_that_found_it(void)
     node_hear(&node, accepted(2, 2, 9, round_of(&node)));
     must(node_sent(&node, RAFT_DIVERGENCE, 2)->divergence.last.n == 3);
     node_propose(&node, 10, 100);
-    must(node_sent(&node, RAFT_APPEND_ENTRIES, 2) == NULL);
+    must(node_sent(&node, RAFT_APPEND_ENTRIES, 2) == nullptr);
     node_all_durable(&node);
     return node;
 }
@@ -81,13 +81,13 @@ Test(diverged, a_leader_that_may_be_deposed_tells_nobody)
     struct node node = node_settled(5, 1, TERMS(1));
     uint64_t old_round = round_of(&node);
     node_hear(&node, accepted(2, 2, 9, old_round));
-    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == nullptr);
     node_hear(&node, accepted(3, 2, 2, old_round));
     node_hear(&node, accepted(2, 2, 9, round_of(&node)));
-    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL, "node 3 answered before the claim");
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == nullptr, "node 3 answered before the claim");
     node_hear(&node, accepted(3, 2, 2, round_of(&node)));
     node_hear(&node, accepted(2, 2, 9, round_of(&node)));
-    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) != NULL);
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) != nullptr);
     node_free(&node);
 }
 
@@ -103,14 +103,14 @@ Test(diverged, a_recovering_peer_is_no_witness_against_itself)
         struct node node = node_elected(3, 1, TERMS(1));
         for (int i = 0; i < 2; i++) {
             node_hear(&node, while_recovering(accepted(2, 2, 9, round_of(&node))));
-            cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+            cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == nullptr);
             cr_assert(eq(u32, node.out.results.count, 0), "it raises no alarm either");
         }
         if (witness == 3)
             node_hear(&node, accepted(3, 2, 1, round_of(&node)));
         struct raft_message claim = accepted(2, 2, 9, round_of(&node));
         node_hear(&node, witness == 3 ? while_recovering(claim) : claim);
-        cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) != NULL);
+        cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) != nullptr);
         cr_assert(eq(int, node_result(&node)->kind, RAFT_DIVERGED));
         node_free(&node);
     }
@@ -123,7 +123,7 @@ Test(diverged, a_recovering_peer_is_no_witness_against_another)
     cr_assert(eq(u32, node.out.results.count, 0));
     node_hear(&node, while_recovering(accepted(3, 2, 1, round_of(&node))));
     node_hear(&node, accepted(2, 2, 9, round_of(&node)));
-    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == nullptr);
     node_free(&node);
 }
 
@@ -132,7 +132,7 @@ Test(diverged, a_rolled_back_peer_is_no_witness_even_before_it_knows)
     struct node node = node_elected(3, 1, TERMS(1));
     node_step(&node, (struct raft_event){.kind = RAFT_PEER_ROLLED_BACK, .peer_rolled_back = {{2}}});
     node_hear(&node, accepted(2, 2, 9, round_of(&node)));
-    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == nullptr);
     node_free(&node);
 }
 
@@ -141,7 +141,7 @@ Test(diverged, a_settled_leader_reports_without_a_witness)
     struct node node = node_settled(3, 1, TERMS(1));
     node_hear(&node, while_recovering(accepted(2, 2, 9, round_of(&node))));
     cr_assert(eq(int, node_result(&node)->kind, RAFT_DIVERGED));
-    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == NULL);
+    cr_assert(node_sent(&node, RAFT_DIVERGENCE, 2) == nullptr);
     node_free(&node);
 }
 

@@ -67,7 +67,7 @@ Test(election, a_durable_vote_of_an_older_term_is_no_vote_of_this_one)
     saved.hard.term.n = 4;
     saved.hard.voted = true;
     saved.hard.vote.n = 1;
-    struct node node = node_start(&saved, NULL, 0);
+    struct node node = node_start(&saved, nullptr, 0);
     node_tick(&node);
     cr_assert(eq(u64, raft_status(node.raft).term.n, 5));
     node_persisted(&node, (struct raft_mark){.term = {4}, .voted = true});
@@ -103,7 +103,7 @@ Test(election, the_first_leader_of_a_cluster_opens_its_term_with_the_members)
 {
     struct raft_saved saved = saved_nothing();
     saved.implied = true;
-    struct node node = node_start(&saved, NULL, 0);
+    struct node node = node_start(&saved, nullptr, 0);
     node_tick(&node);
     node_all_durable(&node);
     const struct raft_persist *persist = &node.out.persist;
@@ -119,7 +119,7 @@ Test(election, the_first_leader_of_a_cluster_opens_its_term_with_the_members)
 
     /* Whose log says it already does not say it again. */
     saved.hard.term.n = 1;
-    node = node_start(&saved, NULL, 0);
+    node = node_start(&saved, nullptr, 0);
     must(raft_restore_entry(node.raft, (raft_term){1}, 20, &saved.configuration) == 0);
     node_tick(&node);
     node_all_durable(&node);
@@ -195,7 +195,7 @@ Test(election, nobody_campaigns_by_a_configuration_that_may_be_outdated)
     saved.hard.term.n = saved.log_start_term.n = 3;
     saved.snapshot_index.n = saved.log_start.n = 10;
     saved.outdated = true;
-    struct node node = node_start(&saved, NULL, 0);
+    struct node node = node_start(&saved, nullptr, 0);
     node_wait(&node);
     cr_assert(eq(int, raft_status(node.raft).role, RAFT_FOLLOWER));
 
@@ -207,7 +207,7 @@ Test(election, nobody_campaigns_by_a_configuration_that_may_be_outdated)
     node_free(&node);
 
     /* And so does a later entry of the log; but not where it goes on from an outdated one. */
-    node = node_start(&saved, NULL, 0);
+    node = node_start(&saved, nullptr, 0);
     struct raft_configuration without = voters(2, 2, 3), with = voters(3, 1, 2, 3);
     must(raft_restore_entry(node.raft, (raft_term){3}, 20, &without) == 0);
     node_wait(&node);

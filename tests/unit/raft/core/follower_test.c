@@ -4,17 +4,17 @@
 static const struct raft_append_entries_response *gave(const struct node *node, uint64_t to)
 {
     const struct raft_message *m = node_sent(node, RAFT_APPEND_ENTRIES_RESPONSE, to);
-    return m == NULL ? NULL : &m->append_entries_response;
+    return m == nullptr ? nullptr : &m->append_entries_response;
 }
 
 static bool acknowledged(const struct node *node, uint64_t match)
 {
-    return gave(node, 2) != NULL && gave(node, 2)->accepted && gave(node, 2)->match.n == match;
+    return gave(node, 2) != nullptr && gave(node, 2)->accepted && gave(node, 2)->match.n == match;
 }
 
 static bool turned_away(const struct node *node)
 {
-    return gave(node, 2) != NULL && !gave(node, 2)->accepted;
+    return gave(node, 2) != nullptr && !gave(node, 2)->accepted;
 }
 
 /* --- what is turned away ---------------------------------------------------------------------- */
@@ -432,7 +432,7 @@ Test(follower, does_not_acknowledge_the_head_of_an_append_that_it_had_already)
     struct raft_event event = {.kind = RAFT_RECEIVED,
                                .received = {.message = &m, .bytes = bytes, .cut = true}};
     node_step(&node, event);
-    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES_RESPONSE, 2) == NULL);
+    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES_RESPONSE, 2) == nullptr);
     event.received.cut = false;
     node_step(&node, event);
     cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES_RESPONSE, 2)->append_entries_response.accepted);

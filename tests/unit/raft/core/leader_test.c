@@ -83,7 +83,7 @@ Test(leader, tells_idle_followers_at_once_what_is_committed)
     node_all_durable(&node);
     node_hear(&node, accepted(2, 2, 3, 0));
     const struct raft_message *told = node_sent(&node, RAFT_APPEND_ENTRIES, 2);
-    cr_assert(told != NULL);
+    cr_assert(told != nullptr);
     cr_assert(eq(u64, told->append_entries.commit.n, 3));
     cr_assert(eq(u32, told->append_entries.entries.runs, 0));
     cr_assert(eq(u64, node_sent(&node, RAFT_APPEND_ENTRIES, 3)->append_entries.commit.n, 3));
@@ -238,12 +238,12 @@ Test(leader, hands_over_at_once_to_who_has_everything)
 {
     struct node node = node_settled(3, 1, TERMS(1));
     node_transfer(&node, 3);
-    cr_assert(timeout_now(&node, 3) != NULL);
+    cr_assert(timeout_now(&node, 3) != nullptr);
     cr_assert(eq(u64, timeout_now(&node, 3)->term.n, 2));
     node_propose(&node, 1, 10);
     cr_assert(eq(int, node_result(&node)->refused.why, RAFT_BUSY), "else it would be behind again");
     node_hear(&node, accepted(3, 2, 2, 0));
-    cr_assert(timeout_now(&node, 3) == NULL, "told once");
+    cr_assert(timeout_now(&node, 3) == nullptr, "told once");
     struct raft_message ask = request_vote(3, 3, 2, 2);
     ask.request_vote.transfer = true;
     node_hear(&node, ask);
@@ -257,12 +257,12 @@ Test(leader, hands_over_to_who_is_behind_when_it_is_not_any_more)
     struct node node = node_settled(3, 1, TERMS(1));
     node_propose(&node, 2, 20);
     node_transfer(&node, 3);
-    cr_assert(timeout_now(&node, 3) == NULL);
+    cr_assert(timeout_now(&node, 3) == nullptr);
     node_hear(&node, accepted(2, 2, 4, 0));
     node_hear(&node, accepted(3, 2, 3, 0));
-    cr_assert(timeout_now(&node, 3) == NULL && timeout_now(&node, 2) == NULL);
+    cr_assert(timeout_now(&node, 3) == nullptr && timeout_now(&node, 2) == nullptr);
     node_hear(&node, accepted(3, 2, 4, 0));
-    cr_assert(timeout_now(&node, 3) != NULL);
+    cr_assert(timeout_now(&node, 3) != nullptr);
     node_free(&node);
 }
 

@@ -113,10 +113,10 @@ Test(membership, is_in_effect_when_it_is_in_the_log_and_sent_at_once)
     node_all_durable(&node);
     node_change(&node, voters(4, 1, 2, 3, 4));
     cr_assert(eq(u32, raft_configuration(node.raft)->voters, 4));
-    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES, 2) != NULL);
+    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES, 2) != nullptr);
     cr_assert(
         eq(u32, node_sent(&node, RAFT_APPEND_ENTRIES, 2)->append_entries.entries.at[0].count, 1));
-    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES, 4) != NULL, "the newcomer too");
+    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES, 4) != nullptr, "the newcomer too");
     node_hear(&node, accepted(2, 2, 3, 0));
     cr_assert(eq(u64, commit(&node), 2), "two of four: the old majority decides nothing any more");
     node_hear(&node, accepted(3, 2, 3, 0));

@@ -5,7 +5,7 @@
 static const struct raft_request_pre_vote_response *answer(const struct node *node, uint64_t to)
 {
     const struct raft_message *m = node_sent(node, RAFT_REQUEST_PRE_VOTE_RESPONSE, to);
-    return m == NULL ? NULL : &m->request_pre_vote_response;
+    return m == nullptr ? nullptr : &m->request_pre_vote_response;
 }
 
 Test(pre_vote, comes_before_the_campaign_and_moves_no_term)

@@ -6,7 +6,7 @@
 static const struct raft_append_entries *sent(const struct node *node, uint64_t to)
 {
     const struct raft_message *m = node_sent(node, RAFT_APPEND_ENTRIES, to);
-    return m == NULL ? NULL : &m->append_entries;
+    return m == nullptr ? nullptr : &m->append_entries;
 }
 
 static bool asks_for_snapshot(const struct node *node, uint64_t to)

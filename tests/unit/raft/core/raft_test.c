@@ -65,12 +65,12 @@ Test(raft, refuses_entries_whose_terms_go_back_or_ahead)
     struct raft_saved saved = saved_nothing();
     saved.hard.term.n = 5;
     saved.log_start_term.n = 2;
-    struct node node = node_start(&saved, NULL, 0);
-    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){1}, 10, NULL), -EINVAL));
-    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){3}, 10, NULL), 0));
-    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){2}, 10, NULL), -EINVAL));
-    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){6}, 10, NULL), -EINVAL));
-    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){5}, 10, NULL), 0));
+    struct node node = node_start(&saved, nullptr, 0);
+    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){1}, 10, nullptr), -EINVAL));
+    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){3}, 10, nullptr), 0));
+    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){2}, 10, nullptr), -EINVAL));
+    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){6}, 10, nullptr), -EINVAL));
+    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){5}, 10, nullptr), 0));
     raft_check(node.raft);
     cr_assert(eq(u64, raft_status(node.raft).last.n, 2));
     node_free(&node);
@@ -80,10 +80,11 @@ Test(raft, refuses_more_terms_than_it_has_room_for)
 {
     struct raft_saved saved = saved_nothing();
     saved.hard.term.n = RAFT_TERM_RUNS_MAX + 1;
-    struct node node = node_start(&saved, NULL, 0);
+    struct node node = node_start(&saved, nullptr, 0);
     for (uint64_t term = 1; term <= RAFT_TERM_RUNS_MAX; term++)
-        must(raft_restore_entry(node.raft, (raft_term){term}, 10, NULL) == 0);
-    cr_assert(eq(int, raft_restore_entry(node.raft, (raft_term){RAFT_TERM_RUNS_MAX + 1}, 10, NULL),
+        must(raft_restore_entry(node.raft, (raft_term){term}, 10, nullptr) == 0);
+    cr_assert(eq(int,
+                 raft_restore_entry(node.raft, (raft_term){RAFT_TERM_RUNS_MAX + 1}, 10, nullptr),
                  -ENOBUFS));
     node_free(&node);
 }
@@ -216,7 +217,7 @@ static void restart(struct world *world)
         (void)make_durable(world, 1 + (uint32_t)chance_below(&world->chance, world->persists));
     world->persists = 0;
     world->written = world->durable;
-    if (world->node.raft != NULL)
+    if (world->node.raft != nullptr)
         node_free(&world->node);
     uint64_t start = world->saved.log_start.n;
     world->saved.log_start_term.n = start > 0 ? world->term[start] : 0;
@@ -382,7 +383,7 @@ static struct raft_status started_often(void *memory, uint32_t times)
     struct raft *raft;
     cr_assert_eq(raft_init(memory, &options, &saved, &raft), 0);
     for (uint32_t i = 1; i <= times; i++)
-        cr_assert_eq(raft_restore_entry(raft, (raft_term){i}, 10, NULL), 0);
+        cr_assert_eq(raft_restore_entry(raft, (raft_term){i}, 10, nullptr), 0);
     raft_check(raft);
     return raft_status(raft);
 }

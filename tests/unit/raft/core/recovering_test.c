@@ -25,7 +25,7 @@ static void node_floor(struct node *node, uint64_t term, uint64_t last, uint64_t
 static bool gave_vote(const struct node *node, uint64_t to)
 {
     const struct raft_message *m = node_sent(node, RAFT_REQUEST_VOTE_RESPONSE, to);
-    return m != NULL && m->request_vote_response.granted;
+    return m != nullptr && m->request_vote_response.granted;
 }
 
 static struct raft_message recoveringly(struct raft_message give)
@@ -57,7 +57,7 @@ Test(recovering, node_grants_no_pre_vote)
     struct node node = recovering(1, TERMS(1));
     node_hear(&node, request_pre_vote(2, 1, 9, 1));
     const struct raft_message *m = node_sent(&node, RAFT_REQUEST_PRE_VOTE_RESPONSE, 2);
-    cr_assert(m == NULL || !m->request_pre_vote_response.granted);
+    cr_assert(m == nullptr || !m->request_pre_vote_response.granted);
     node_free(&node);
 }
 
@@ -352,7 +352,7 @@ Test(recovering, node_that_forgot_what_is_compacted_is_sent_a_snapshot)
     node_hear(&node, recoveringly(rejected(2, 2, 2, 0, 0)));
     for (int i = 0; i < 4 && node.out.results.count == 0; i++) {
         const struct raft_message *m = node_sent(&node, RAFT_APPEND_ENTRIES, 2);
-        must(m != NULL);
+        must(m != nullptr);
         node_hear(&node, recoveringly(rejected(2, 2, m->append_entries.prev.n, 0, 0)));
     }
     cr_assert(eq(int, node_result(&node)->kind, RAFT_SEND_SNAPSHOT));
@@ -366,6 +366,6 @@ Test(recovering, node_is_handed_no_leadership)
     node_transfer(&node, 2);
     cr_assert(eq(u32, node_sends(&node, RAFT_TIMEOUT_NOW), 0));
     node_transfer(&node, 0);
-    cr_assert(node_sent(&node, RAFT_TIMEOUT_NOW, 3) != NULL);
+    cr_assert(node_sent(&node, RAFT_TIMEOUT_NOW, 3) != nullptr);
     node_free(&node);
 }

@@ -100,13 +100,13 @@ Test(rolled_back, node_is_not_counted_until_it_has_its_floor_again)
     cr_assert(eq(u64, raft_status(node.raft).commit.n, commit));
     cr_assert(eq(u64, node_progress(&node, 2)->match.n, 0));
     node_hear(&node, accepted(2, 2, 4, round)); /* below its floor, and it was not told yet */
-    cr_assert(node_sent(&node, RAFT_FORGOT, 2) != NULL, "it is told again");
+    cr_assert(node_sent(&node, RAFT_FORGOT, 2) != nullptr, "it is told again");
     cr_assert(eq(u64, node_progress(&node, 2)->counted.n, 0));
     struct raft_message recovering = accepted(2, 2, 6, round);
     recovering.append_entries_response.recovering = true;
     node_hear(&node, recovering);
     cr_assert(eq(u64, raft_status(node.raft).commit.n, commit));
-    cr_assert(node_sent(&node, RAFT_FORGOT, 2) == NULL);
+    cr_assert(node_sent(&node, RAFT_FORGOT, 2) == nullptr);
     node_hear(&node, accepted(2, 2, 6, round));
     cr_assert(eq(u64, raft_status(node.raft).commit.n, 6), "leader and 2 are a majority again");
     node_free(&node);
@@ -164,7 +164,8 @@ Test(rolled_back, node_that_is_told_becomes_recovering_up_to_its_floor_and_durab
     node_hear(&node, ask);
     node_all_durable(&node);
     const struct raft_message *vote = node_sent(&node, RAFT_REQUEST_VOTE_RESPONSE, 3);
-    cr_assert(vote == NULL || !vote->request_vote_response.granted, "that log is below its floor");
+    cr_assert(vote == nullptr || !vote->request_vote_response.granted,
+              "that log is below its floor");
     node_hear(&node, append_after(2, 3, 2, 2, 0, TERMS(2, 2)));
     node_all_durable(&node);
     cr_assert(not(raft_status(node.raft).recovering));
@@ -219,7 +220,7 @@ Test(rolled_back, node_that_others_saw_later_is_recovering_without_a_floor)
     node_hear(&node, ask);
     node_all_durable(&node);
     const struct raft_message *vote = node_sent(&node, RAFT_REQUEST_VOTE_RESPONSE, 3);
-    cr_assert(vote == NULL || !vote->request_vote_response.granted,
+    cr_assert(vote == nullptr || !vote->request_vote_response.granted,
               "it does not know which logs suffice");
     node_free(&node);
 }
@@ -312,7 +313,7 @@ Test(rolled_back, vote_that_is_being_written_is_not_given_after_it_is_told)
     is_told(&node, 3, 5, 3);
     must(raft_status(node.raft).recovering);
     node_persisted(&node, mark);
-    cr_assert(node_sent(&node, RAFT_REQUEST_VOTE_RESPONSE, 3) == NULL);
+    cr_assert(node_sent(&node, RAFT_REQUEST_VOTE_RESPONSE, 3) == nullptr);
     node_free(&node);
 }
 

@@ -248,7 +248,7 @@ Test(round, of_a_node_that_may_not_vote_is_refused_when_its_leader_is_silent)
     struct node node = node_start(&saved, TERMS(1));
     node_hear(&node, append_after(2, 2, 1, 1, 1, NO_TERMS));
     node_read(&node, 3);
-    cr_assert(node_sent(&node, RAFT_READ_INDEX, 2) != NULL);
+    cr_assert(node_sent(&node, RAFT_READ_INDEX, 2) != nullptr);
     node_wait(&node);
     cr_assert(eq(int, raft_status(node.raft).role, RAFT_FOLLOWER));
     cr_assert(refused(&node, 3, RAFT_NOT_LEADER));

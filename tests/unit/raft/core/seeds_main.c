@@ -57,16 +57,16 @@ int main(int argc, char **argv)
         else if (strcmp(argv[at], "--trace") == 0)
             trace = true;
         else if (strcmp(argv[at], "--harder") == 0 && at + 1 < argc)
-            harder = (uint32_t)strtoul(argv[++at], NULL, 10);
+            harder = (uint32_t)strtoul(argv[++at], nullptr, 10);
         else
             return usage();
     }
     if (at + 2 != argc || harder == 0)
         return usage();
-    uint64_t from = strtoull(argv[at], NULL, 10), to = strtoull(argv[at + 1], NULL, 10);
+    uint64_t from = strtoull(argv[at], nullptr, 10), to = strtoull(argv[at + 1], nullptr, 10);
 
     struct tally *tally =
-        mmap(NULL, sizeof(*tally), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof(*tally), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (tally == MAP_FAILED)
         return 1;
     tally->seed = from;

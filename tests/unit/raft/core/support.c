@@ -18,24 +18,24 @@ struct node node_start_as(uint64_t id, const struct raft_saved *saved, const uin
         .self = {id}, .election_ms = ELECTION_MS, .heartbeat_ms = HEARTBEAT_MS, .seed = 7};
     struct node node = {.now_ms = 1000};
     void *memory = malloc(raft_size());
-    must(memory != NULL);
+    must(memory != nullptr);
     memset(memory, 0xa5, raft_size()); /* the node may not lean on zeros */
     must(raft_init(memory, &options, saved, &node.raft) == 0);
     for (size_t i = 0; i < entries; i++)
-        must(raft_restore_entry(node.raft, (raft_term){entry_term[i]}, 10, NULL) == 0);
+        must(raft_restore_entry(node.raft, (raft_term){entry_term[i]}, 10, nullptr) == 0);
     return node;
 }
 
 struct node node_fresh(void)
 {
     struct raft_saved saved = saved_nothing();
-    return node_start(&saved, NULL, 0);
+    return node_start(&saved, nullptr, 0);
 }
 
 void node_free(struct node *node)
 {
     free(node->raft);
-    node->raft = NULL;
+    node->raft = nullptr;
 }
 
 void node_step(struct node *node, struct raft_event event)
@@ -241,7 +241,7 @@ static void hear(struct node *node, const struct raft_message *m,
 
 void node_hear(struct node *node, struct raft_message m)
 {
-    hear(node, &m, NULL);
+    hear(node, &m, nullptr);
 }
 
 void node_hear_configuration(struct node *node, struct raft_message m,
@@ -294,12 +294,12 @@ uint32_t node_sends(const struct node *node, enum raft_message_kind kind)
 const struct raft_message *node_sent(const struct node *node, enum raft_message_kind kind,
                                      uint64_t to)
 {
-    const struct raft_message *found = NULL;
+    const struct raft_message *found = nullptr;
     for (uint32_t i = 0; i < node->out.sends.count; i++) {
         const struct raft_message *m = &node->out.sends.at[i];
         if (m->kind != kind || m->to.n != to)
             continue;
-        must(found == NULL);
+        must(found == nullptr);
         found = m;
     }
     return found;

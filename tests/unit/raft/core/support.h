@@ -81,7 +81,7 @@ struct node node_leader(void);
 /* The terms of a log's entries, as two arguments. */
 #define TERMS(...) \
     (const uint64_t[]){__VA_ARGS__}, sizeof((const uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t)
-#define NO_TERMS NULL, 0
+#define NO_TERMS nullptr, 0
 
 /* Node 1 of voters 1 … `voters`, in `term`, with a log of these terms, all of it durable. */
 struct node node_among(uint32_t voters, uint64_t term, const uint64_t *terms, size_t entries);
@@ -120,7 +120,7 @@ struct raft_configuration voters(uint32_t count, ...);
 
 /* How many messages of a kind the last step sent. */
 uint32_t node_sends(const struct node *node, enum raft_message_kind kind);
-/* The message of a kind that it sent to a node, which must be the only one; NULL for none. */
+/* The message of a kind that it sent to a node, which must be the only one; nullptr for none. */
 const struct raft_message *node_sent(const struct node *node, enum raft_message_kind kind,
                                      uint64_t to);
 /* What the leader knows of a node. */

@@ -4,13 +4,13 @@
 static bool gave_vote(const struct node *node, uint64_t to)
 {
     const struct raft_message *m = node_sent(node, RAFT_REQUEST_VOTE_RESPONSE, to);
-    return m != NULL && m->request_vote_response.granted;
+    return m != nullptr && m->request_vote_response.granted;
 }
 
 static bool refused_vote(const struct node *node, uint64_t to)
 {
     const struct raft_message *m = node_sent(node, RAFT_REQUEST_VOTE_RESPONSE, to);
-    return m != NULL && !m->request_vote_response.granted;
+    return m != nullptr && !m->request_vote_response.granted;
 }
 
 /* A candidate in term 3 of five voters that has asked the others. */
@@ -241,7 +241,7 @@ Test(vote, of_an_election_that_is_over_counts_nothing_when_it_becomes_durable)
     cr_assert(eq(int, raft_status(node.raft).role, RAFT_FOLLOWER));
     cr_assert(eq(u32, node.out.sends.count, 0), "term 4 is not durable: nothing to say");
     node_all_durable(&node);
-    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES_RESPONSE, 2) != NULL);
+    cr_assert(node_sent(&node, RAFT_APPEND_ENTRIES_RESPONSE, 2) != nullptr);
     node_free(&node);
 }
 

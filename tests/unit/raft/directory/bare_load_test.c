@@ -9,7 +9,7 @@ static int load_row(struct state *state, struct row row)
 {
     static struct view_buffer buffer;
     struct map_row stored;
-    struct fsm *fsm = state_fsm(state, NULL);
+    struct fsm *fsm = state_fsm(state, nullptr);
     must(view_encode(&row, &buffer, &stored));
     return fsm->ops->load(fsm, stored);
 }

@@ -18,7 +18,7 @@ static uint64_t count_rows(struct bytes packed)
 static uint64_t compare(const struct script *s, const char *name, size_t room)
 {
     static uint8_t at[1 << 16];
-    struct fsm *fsm = state_fsm(s->state, NULL);
+    struct fsm *fsm = state_fsm(s->state, nullptr);
     struct state_view view = {.rows = fsm->ops->pin(fsm).rows,
                               .indexes = map_pin(&s->view->indexes)};
     struct excerpt found = {.state = state_new(64), T(name), s->view->index}, filtered = found;

@@ -112,7 +112,7 @@ static uint64_t any_tag(struct chance *chance, const struct model_directory *d, 
     case 2:
         return chance_u64(chance);
     default:
-        return user != NULL ? user->index : 0;
+        return user != nullptr ? user->index : 0;
     }
 }
 
@@ -226,7 +226,7 @@ struct users_request plays_request(struct chance *chance, const struct plays_sty
     if (scoped && chance_below(chance, 4) == 0)
         command->scope.token = any_hash(chance);
     const struct model_directory *d = model_directory(m, command->scope.directory);
-    d = d != NULL ? d : &m->directories.at[0];
+    d = d != nullptr ? d : &m->directories.at[0];
     uint64_t id = any_id(chance, d), key = chance_below(chance, 2 * m->answers_max);
     if (scoped && chance_below(chance, 12) == 0) {
         set_global_command(chance, m, command);
@@ -289,7 +289,7 @@ static void load_text(struct chance *chance, const struct map *rows, struct fsm 
 
 struct state *plays_load(struct chance *chance, struct state *state)
 {
-    struct fsm *from = state_fsm(state, NULL), *fsm = from->ops->create(from);
+    struct fsm *from = state_fsm(state, nullptr), *fsm = from->ops->create(from);
     struct fsm_version version = from->ops->pin(from);
     struct fsm_summary summary = fsm_summary_of(&version);
     if (chance_below(chance, 2) == 0)

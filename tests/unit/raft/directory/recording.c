@@ -23,7 +23,7 @@ static uint32_t checksum_of(uint64_t digest, struct bytes answer)
 static struct writer record_begin(enum record_kind kind, size_t command_bytes)
 {
     uint8_t *at = malloc(RECORD_BYTES_MAX + command_bytes);
-    assert(at != NULL);
+    assert(at != nullptr);
     struct writer out = writer_of(at, RECORD_BYTES_MAX + command_bytes);
     put_u8(&out, (uint8_t)kind);
     return out;
@@ -74,7 +74,7 @@ void recording_put_restore(FILE *file, uint64_t seed)
 
 /* --- replaying -------------------------------------------------------------------------------- */
 
-/* Returns an error, or NULL. */
+/* Returns an error, or nullptr. */
 static const char *replay_entry(struct fsm *fsm, enum record_kind kind, uint64_t index,
                                 struct reader *in)
 {
@@ -94,15 +94,15 @@ static const char *replay_entry(struct fsm *fsm, enum record_kind kind, uint64_t
         return "the entry cannot be decoded";
     if (get_u32(in) != checksum_of(fsm_status(fsm).digest, writer_bytes(&answer)))
         return "the entry gives another answer or another state";
-    return NULL;
+    return nullptr;
 }
 
 struct recording_result recording_replay(struct bytes recording)
 {
     struct recording_result result = {0};
     struct reader in = reader_of(recording);
-    struct fsm *fsm = NULL;
-    while (result.error == NULL && reader_left(&in) > 0) {
+    struct fsm *fsm = nullptr;
+    while (result.error == nullptr && reader_left(&in) > 0) {
         uint8_t kind = get_u8(&in);
         uint64_t number = get_u64(&in);
         uint64_t answers_max = kind == RECORD_BEGIN ? get_u64(&in) : 0;
@@ -110,16 +110,16 @@ struct recording_result recording_replay(struct bytes recording)
             result.error = "the next record is damaged";
         } else if (kind == RECORD_BEGIN) {
             fsm_destroy(fsm);
-            fsm = state_fsm(state_new(answers_max), NULL);
+            fsm = state_fsm(state_new(answers_max), nullptr);
             result.seed = number;
-        } else if (fsm == NULL) {
+        } else if (fsm == nullptr) {
             result.error = "the recording has no beginning";
         } else if (kind == RECORD_RESTORE) {
-            result.error = state_begin_life(state_of(fsm), number) ? NULL : "the restore fails";
+            result.error = state_begin_life(state_of(fsm), number) ? nullptr : "the restore fails";
         } else {
             result.index = number;
             result.error = replay_entry(fsm, kind, number, &in);
-            result.entries += result.error == NULL;
+            result.entries += result.error == nullptr;
         }
     }
     fsm_destroy(fsm);

@@ -26,7 +26,7 @@ void recording_put_request(FILE *file, const struct fsm_request *request, struct
 void recording_put_restore(FILE *file, uint64_t seed);
 
 struct recording_result {
-    const char *error;    /* NULL if every entry gave its recorded answer and state */
+    const char *error;    /* nullptr if every entry gave its recorded answer and state */
     uint64_t seed, index; /* of the last run and entry that were replayed */
     uint64_t entries;     /* the number of those that matched */
 };

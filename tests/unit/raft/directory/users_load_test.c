@@ -44,7 +44,7 @@ static struct script script_for_loading(void)
 
 static struct fsm_version pin(struct script *s)
 {
-    struct fsm *fsm = state_fsm(s->state, NULL);
+    struct fsm *fsm = state_fsm(s->state, nullptr);
     return fsm->ops->pin(fsm);
 }
 
@@ -71,7 +71,7 @@ Test(users_load, rows_in_any_order_and_repeated_give_a_state_that_goes_on_alike)
             struct row next = row_at(&version.rows, left - 1, &cursor);
             must(state_load(copy.state, &next) == 0);
         }
-        struct fsm *fsm = state_fsm(copy.state, NULL);
+        struct fsm *fsm = state_fsm(copy.state, nullptr);
         must(fsm->ops->loaded(fsm, &summary) == 0);
         copy.time_ms = s.time_ms;
         must(play(&s, ~seed, 500) == play(&copy, ~seed, 500));
@@ -164,7 +164,7 @@ Test(users_load, the_last_id_is_given_once)
 /* Changes one byte of a row, or leaves the row out. Returns false if the rest does not load. */
 static bool load_damaged(struct script *s, const struct fsm_version *version, struct chance *chance)
 {
-    struct fsm *fsm = state_fsm(s->state, NULL);
+    struct fsm *fsm = state_fsm(s->state, nullptr);
     uint64_t few = 1 + chance_below(chance, version->rows.count); /* The small tables are first. */
     uint64_t damaged = chance_below(chance, few);
     struct map_cursor cursor;

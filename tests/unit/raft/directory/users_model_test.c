@@ -28,19 +28,19 @@ struct play {
     struct users_command made[COMMANDS]; /* of the last requests, by their number */
     uint8_t tags[COMMANDS][2][CONDITION_BYTES_MAX];
     struct state *state;
-    struct state *twin; /* loaded from a snapshot of `state` and given the same since, or NULL */
+    struct state *twin; /* loaded from a snapshot of `state` and given the same since, or nullptr */
     struct model model;
     struct version version[VERSIONS];
 };
 
 static uint64_t digest_of(struct state *state)
 {
-    return fsm_status(state_fsm(state, NULL)).digest;
+    return fsm_status(state_fsm(state, nullptr)).digest;
 }
 
 static void expect_same(const char *differs)
 {
-    if (differs != NULL)
+    if (differs != nullptr)
         cr_fatal("the state differs from the model in %s", differs);
 }
 
@@ -111,7 +111,7 @@ static void expect_search(struct play *p, const struct state_view *view,
     uint32_t count = hits_of(d, &search, hits), next = 0, counted = 0;
     struct search all = search;
     for (bool last = false; !last;)
-        counted += search_next(view, &all, 0, NULL, &last);
+        counted += search_next(view, &all, 0, nullptr, &last);
     must(counted == count);
     for (bool last = false; !last;) {
         uint32_t limit = (uint32_t)chance_below(&p->chance, 40);
@@ -185,7 +185,7 @@ static uint64_t read_change(const struct model_directory *d, struct reader *in)
 {
     if (!tombstone_is_next(in)) {
         struct user user = user_get(in), *expected = model_user(d, user.id);
-        must(expected != NULL && model_same_user(&user, expected));
+        must(expected != nullptr && model_same_user(&user, expected));
         return user.index;
     }
     struct tombstone tombstone = tombstone_get(in);
@@ -309,7 +309,7 @@ static void apply(struct play *p)
     must(answers_equal(&answer, &expected) ||
          (answer.kind == USERS_DENIED && request.command.kind == USERS_REVOKE_TOKEN));
     expect_same(model_compare_counters(&p->model, state_view(p->state)));
-    if (p->twin != NULL) {
+    if (p->twin != nullptr) {
         answer = state_apply(p->twin, index, &request);
         must(answers_equal(&answer, &expected) && digest_of(p->twin) == digest_of(p->state));
     }
@@ -324,7 +324,7 @@ static void skip(struct play *p)
                                       : p->model.format + (p->model.format < FORMAT_LANES);
     model_skip(&p->model, p->model.index + 1 + chance_below(&p->chance, 5), format);
     state_skip(p->state, p->model.index, format);
-    if (p->twin != NULL)
+    if (p->twin != nullptr)
         state_skip(p->twin, p->model.index, format);
 }
 

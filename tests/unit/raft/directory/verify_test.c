@@ -56,7 +56,7 @@ static bool takes(struct fsm *fsm, const struct map *rows, const struct map *ann
 static bool verifies(const struct map *rows, const struct map *announced, uint64_t kept_max)
 {
     struct verifier v;
-    verifier_init(&v, state_fsm(state_new(ANSWERS_MAX), NULL), kept_max);
+    verifier_init(&v, state_fsm(state_new(ANSWERS_MAX), nullptr), kept_max);
     bool is_good = takes(&v.fsm, rows, announced);
     must(v.groups.count <= kept_max && v.ids.count <= kept_max);
     must(directory_count(state_view(state_of(v.kept))) - 1 <= kept_max);
@@ -69,7 +69,7 @@ static bool verifies(const struct map *rows, const struct map *announced, uint64
 /* Returns true if the rows load. */
 static bool compare(const struct map *rows, const struct map *original)
 {
-    struct fsm *fsm = state_fsm(state_new(ANSWERS_MAX), NULL);
+    struct fsm *fsm = state_fsm(state_new(ANSWERS_MAX), nullptr);
     bool loads = takes(fsm, rows, rows);
     fsm_destroy(fsm);
     must(verifies(rows, rows, UINT64_MAX) == loads);
@@ -114,7 +114,7 @@ Test(verify, refuses_a_row_that_is_repeated_or_out_of_order)
     for (uint64_t second = 1; second <= 3; second++) {
         struct verifier v;
         struct map_row stored;
-        verifier_init(&v, state_fsm(state_new(ANSWERS_MAX), NULL), 1);
+        verifier_init(&v, state_fsm(state_new(ANSWERS_MAX), nullptr), 1);
         must(view_encode(&A(TABLE_USERS, user, .id = 2, .version = 1), &buffer, &stored));
         must(v.fsm.ops->load(&v.fsm, stored) == 0);
         must(view_encode(&A(TABLE_USERS, user, .id = second, .version = 1), &buffer, &stored));

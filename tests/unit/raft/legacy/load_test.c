@@ -79,7 +79,7 @@ static void pack(const struct state_view *view, struct old_state *old)
     must(!old->part[0].bad && !old->part[1].bad);
 }
 
-/* Returns the loaded state, or NULL if it is refused. Each part comes twice, as in a scan. */
+/* Returns the loaded state, or nullptr if it is refused. Each part comes twice, as in a scan. */
 static struct state *load_packed(const struct old_state *old, uint64_t index)
 {
     char text[128];
@@ -97,7 +97,7 @@ static struct state *load_packed(const struct old_state *old, uint64_t index)
     if (result == 0)
         return state;
     state_free(state);
-    return NULL;
+    return nullptr;
 }
 
 /* Hours pass between requests, so keys and tombstones expire, and keys are used again. */
@@ -165,10 +165,10 @@ Test(legacy_load, refuses_packed_bytes_with_any_change_or_cut)
         uint8_t *end = part->at;
         for (uint8_t *at = part->start; at < end; at++) {
             *at ^= 0x41;
-            must(load_packed(&old, 12) == NULL);
+            must(load_packed(&old, 12) == nullptr);
             *at ^= 0x41;
             part->at = at;
-            must(load_packed(&old, 12) == NULL);
+            must(load_packed(&old, 12) == nullptr);
             part->at = end;
         }
     }

@@ -50,7 +50,7 @@ Test(map, an_empty_map_has_no_rows_and_the_empty_key_is_a_key)
 
     must(map_put(&map, none, none) && !map_put(&map, none, none));
     must(value_of(&map, none).len == 0 && map_prefix(&map, none).end == 1);
-    must(map_delete(&map, none) && map.root == NULL && map.digest == 0);
+    must(map_delete(&map, none) && map.root == nullptr && map.digest == 0);
 }
 
 Test(map, the_longest_key_is_found_and_a_longer_one_is_only_ranked)

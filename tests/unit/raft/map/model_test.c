@@ -241,7 +241,7 @@ static uint32_t play(uint64_t seed, uint32_t keys, uint32_t stem_max, uint32_t r
     map_check(&first->map, 1);
     for (uint32_t i = 0; i < run.keys; i++)
         set(first, seed % 2 ? i : run.keys - 1 - i, ABSENT);
-    must(first->map.root == NULL && first->map.count == 0 && first->map.digest == 0);
+    must(first->map.root == nullptr && first->map.count == 0 && first->map.digest == 0);
     return height;
 }
 

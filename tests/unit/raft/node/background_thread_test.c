@@ -40,7 +40,7 @@ Test(background_load, gives_all_indexes_or_no_state_wherever_redis_fails)
 {
     struct snapshots_rig *rig = saved_rig(2100);
     uint64_t before = rig->store.commands;
-    must(load(rig) && thread.job != NULL);
+    must(load(rig) && thread.job != nullptr);
     uint64_t commands = rig->store.commands - before;
     rig->store.error = "ERR out of order";
     for (uint64_t at = 1; at <= commands; at++) {
@@ -96,7 +96,7 @@ Test(background_load, of_a_transfer_takes_rows_twice_and_shares_the_thread)
             must(kept->ops->load(kept, row) == 0);
     }
     fsm_destroy(dropped);
-    must(kept->ops->loaded(kept, &summary) == 0 && thread.job != NULL);
+    must(kept->ops->loaded(kept, &summary) == 0 && thread.job != nullptr);
     state_check(state_of(kept));
     fsm_destroy(kept);
     map_drop(&version.rows);

@@ -65,7 +65,7 @@ static int save(struct state *users, struct memory *memory)
     return result;
 }
 
-/* NULL when it is refused; `ret_text` says why. */
+/* nullptr when it is refused; `ret_text` says why. */
 static struct state *load(struct memory *memory, char *ret_text)
 {
     struct state *users = state_new(ANSWERS_MAX);
@@ -76,13 +76,13 @@ static struct state *load(struct memory *memory, char *ret_text)
         result = backup_load(&reader, state_fsm(users, &legacy_ops));
     must(result == 0 || result == -EBADMSG);
     must((result == 0) == (reader.text[0] == '\0'));
-    if (ret_text != NULL)
+    if (ret_text != nullptr)
         memcpy(ret_text, reader.text, sizeof(reader.text));
     backup_done(&reader);
     if (result == 0)
         return users;
     state_free(users);
-    return NULL;
+    return nullptr;
 }
 
 Test(backup_file, holds_users_ids_and_answers_of_a_state_of_any_size)
@@ -92,14 +92,14 @@ Test(backup_file, holds_users_ids_and_answers_of_a_state_of_any_size)
         struct memory memory = {.room = SIZE_MAX};
         struct state *users = some_users(counts[i]);
         must(save(users, &memory) == 0);
-        struct state *back = load(&memory, NULL);
-        must(back != NULL);
+        struct state *back = load(&memory, nullptr);
+        must(back != nullptr);
         struct fsm_status a = fsm_status(state_fsm(users, &legacy_ops)),
                           b = fsm_status(state_fsm(back, &legacy_ops));
         must(memcmp(&a, &b, sizeof(a)) == 0);
         struct users_answer answer;
         struct request_id id = request_id_of(counts[i]);
-        must(state_answered(back, &id, NULL, &answer) && answer.created.id == counts[i]);
+        must(state_answered(back, &id, nullptr, &answer) && answer.created.id == counts[i]);
         must(create(back, a.index + 1, 77777, "next").created.id == counts[i] + 1);
         state_check(back);
         state_free(back);
@@ -117,9 +117,9 @@ Test(backup_file, with_any_bit_flipped_is_refused_and_the_offset_named, .timeout
     for (size_t bit = 0; bit < memory.len * 8; bit++) {
         memory.at[bit / 8] ^= (uint8_t)(1 << bit % 8);
         struct state *back = load(&memory, text);
-        if (back != NULL)
+        if (back != nullptr)
             cr_fatal("bit %zu of %zu went by", bit, memory.len * 8);
-        must(strstr(text, "offset") != NULL || bit / 8 < BACKUP_HEADER_BYTES);
+        must(strstr(text, "offset") != nullptr || bit / 8 < BACKUP_HEADER_BYTES);
         memory.at[bit / 8] ^= (uint8_t)(1 << bit % 8);
     }
     free(memory.at);
@@ -134,11 +134,11 @@ Test(backup_file, cut_anywhere_or_longer_than_it_was_is_refused)
     must(save(users, &memory) == 0);
     size_t whole = memory.len;
     for (memory.len = 0; memory.len < whole; memory.len++) {
-        must(load(&memory, text) == NULL);
-        must(strstr(text, "it is incomplete") != NULL);
+        must(load(&memory, text) == nullptr);
+        must(strstr(text, "it is incomplete") != nullptr);
     }
     must(append(&memory, bytes_of("", 1)) == 0);
-    must(load(&memory, text) == NULL && strstr(text, "after its end") != NULL);
+    must(load(&memory, text) == nullptr && strstr(text, "after its end") != nullptr);
     free(memory.at);
     state_free(users);
 }
@@ -163,7 +163,7 @@ Test(backup_file, that_holds_less_than_it_says_is_refused)
     must(backup_begin(&writer, &head) == 0);
     must(backup_block(&writer, writer_bytes(&out)) == 0);
     must(backup_finish(&writer) == 0);
-    must(load(&memory, text) == NULL && strstr(text, "digest") != NULL);
+    must(load(&memory, text) == nullptr && strstr(text, "digest") != nullptr);
     map_drop(&version.rows);
     state_free(users);
     free(memory.at);
@@ -199,7 +199,7 @@ Test(backup_file, is_read_by_its_path)
     back = state_new(ANSWERS_MAX);
     must(ftruncate(file, (off_t)memory.len - 1) == 0);
     must(backup_load_file(&reader, AT_FDCWD, path, state_fsm(back, &legacy_ops)) == -EBADMSG);
-    must(strstr(reader.text, "it is incomplete") != NULL);
+    must(strstr(reader.text, "it is incomplete") != nullptr);
     must(unlink(path) == 0);
     must(backup_load_file(&reader, AT_FDCWD, path, state_fsm(back, &legacy_ops)) == -ENOENT);
     close(file);
@@ -220,9 +220,9 @@ Test(backup_file, of_the_format_before_is_read_and_written_anew)
               "%s", reader.text);
     cr_assert(directory_count_users(state_view(users)) > 0 && reader.head.members.len > 0);
     must(save(users, &memory) == 0);
-    struct state *back = load(&memory, NULL);
-    cr_assert(back != NULL && fsm_status(state_fsm(back, &legacy_ops)).digest ==
-                                  fsm_status(state_fsm(users, &legacy_ops)).digest);
+    struct state *back = load(&memory, nullptr);
+    cr_assert(back != nullptr && fsm_status(state_fsm(back, &legacy_ops)).digest ==
+                                     fsm_status(state_fsm(users, &legacy_ops)).digest);
     state_free(back);
     state_free(users);
     free(memory.at);
@@ -238,10 +238,11 @@ Test(backup_file, of_another_format_is_said_to_be_older_or_newer)
         struct writer checksum = writer_of(memory.at, 4), version = writer_of(memory.at + 10, 2);
         put_u16(&version, step < 0 ? BACKUP_VERSION - 1 : BACKUP_CHANGES + 1);
         put_u32(&checksum, crc32c(0, bytes_of(memory.at + 4, BACKUP_HEADER_BYTES - 4)));
-        must(load(&memory, text) == NULL);
-        cr_expect(strstr(text, step < 0 ? "older version" : "newer version") != NULL, "%s", text);
-        cr_expect(strstr(text, step < 0 ? "format 5" : "format 8") != NULL, "%s", text);
-        cr_expect(strstr(text, "formats 2, 4, 6 and 7") != NULL, "%s", text);
+        must(load(&memory, text) == nullptr);
+        cr_expect(strstr(text, step < 0 ? "older version" : "newer version") != nullptr, "%s",
+                  text);
+        cr_expect(strstr(text, step < 0 ? "format 5" : "format 8") != nullptr, "%s", text);
+        cr_expect(strstr(text, "formats 2, 4, 6 and 7") != nullptr, "%s", text);
     }
     state_free(users);
     free(memory.at);

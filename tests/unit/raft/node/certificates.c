@@ -9,9 +9,9 @@
 struct folder folder_new(void)
 {
     struct folder folder = {"/tmp/rollcall-tls-XXXXXX"};
-    must(mkdtemp(folder.path) != NULL);
+    must(mkdtemp(folder.path) != nullptr);
     const struct ctl_arguments arguments = {.dir = folder.path, .cluster = "a"};
-    must(freopen("/dev/null", "w", stdout) != NULL);
+    must(freopen("/dev/null", "w", stdout) != nullptr);
     must(ctl_tls_init(&arguments) == CTL_DONE);
     for (int i = 1; i <= 3; i++) {
         char id[2] = {(char)('0' + i), '\0'};
@@ -54,7 +54,7 @@ void files_of(struct folder folder, int node, struct host_files *ret_host)
 struct tls_keys *keys_of(struct folder folder, int node)
 {
     struct host_files host;
-    struct tls_keys *keys = NULL;
+    struct tls_keys *keys = nullptr;
     char why[TLS_TEXT_BYTES] = "";
     files_of(folder, node, &host);
     int result = tls_keys_load(&host.files, "a", (uint64_t)node, &keys, why);
@@ -66,7 +66,7 @@ void copy_file(struct folder folder, const char *from, const char *to)
 {
     static char bytes[8192];
     FILE *in = fopen(path_in(folder, from), "re"), *out = fopen(path_in(folder, to), "we");
-    must(in != NULL && out != NULL);
+    must(in != nullptr && out != nullptr);
     size_t len = fread(bytes, 1, sizeof(bytes), in);
     must(fwrite(bytes, 1, len, out) == len && fclose(in) == 0 && fclose(out) == 0);
 }

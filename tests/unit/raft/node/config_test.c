@@ -14,7 +14,7 @@ static char long_text[5000]; /* 4,999 times x */
 /* What it complains of is of no interest in tables of complaints. */
 static void be_silent(void)
 {
-    cr_assert(freopen("/dev/null", "w", stderr) != NULL);
+    cr_assert(freopen("/dev/null", "w", stderr) != nullptr);
 }
 
 static void setup(void)
@@ -29,7 +29,7 @@ static enum settings_result read_all(const char *const *arguments, struct config
     static char copy[ARGUMENTS_MAX][5100];
     char *argv[ARGUMENTS_MAX + 2] = {(char *)"rollcall-node"};
     int argc = 1;
-    for (; arguments[argc - 1] != NULL; argc++) {
+    for (; arguments[argc - 1] != nullptr; argc++) {
         snprintf(copy[argc], sizeof(copy[argc]), "%s", arguments[argc - 1]);
         argv[argc] = copy[argc];
     }
@@ -39,14 +39,14 @@ static enum settings_result read_all(const char *const *arguments, struct config
 static enum settings_result read_one(const char *option, const char *value,
                                      struct config *ret_config)
 {
-    const char *const arguments[] = {option, value, NULL};
+    const char *const arguments[] = {option, value, nullptr};
     return read_all(arguments, ret_config);
 }
 
 Test(config, has_defaults_for_everything)
 {
     struct config config;
-    cr_assert(eq(int, read_one(NULL, NULL, &config), SETTINGS_RUN));
+    cr_assert(eq(int, read_one(nullptr, nullptr, &config), SETTINGS_RUN));
     cr_assert(eq(u64, config.id, 1));
     cr_assert(eq(str, (char *)config.cluster, "rollcall"));
     cr_assert(eq(u64, config.snapshot_entries, 100000));
@@ -60,12 +60,12 @@ Test(config, takes_an_option_before_the_environment_before_the_default)
     struct config config;
     setenv("ROLLCALL_ID", "7", 1);
     setenv("ROLLCALL_DIR", "/somewhere", 1);
-    cr_assert(eq(int, read_one(NULL, NULL, &config), SETTINGS_RUN));
+    cr_assert(eq(int, read_one(nullptr, nullptr, &config), SETTINGS_RUN));
     cr_assert(eq(u64, config.id, 7));
     cr_assert(eq(str, (char *)config.dir, "/somewhere"));
     cr_assert(eq(int, read_one("--id", "9", &config), SETTINGS_RUN));
     cr_assert(eq(u64, config.id, 9));
-    cr_assert(eq(int, read_one("--id=10", NULL, &config), SETTINGS_RUN));
+    cr_assert(eq(int, read_one("--id=10", nullptr, &config), SETTINGS_RUN));
     cr_assert(eq(u64, config.id, 10));
 }
 
@@ -79,15 +79,15 @@ Test(config, takes_every_option_with_its_limits)
         {"--scrub-kib-per-s", "7", "0", "1048576"},
         {"--election-ms", "1000", "150", "60000"},
         {"--heartbeat-ms", "20", "1", "60"},
-        {"--dir", "/x", "x", NULL},
-        {"--socket", "/x", "x", NULL},
-        {"--redis", "/x", "/", NULL},
-        {"--cluster", "a-B_9.z", "a", NULL},
-        {"--raft", "127.0.0.1:7001", "", NULL},
-        {"--members", "1=127.0.0.1:7001", "", NULL},
-        {"--members", "2=[::1]:7001,1=host.example:7001", "", NULL},
-        {"--pid-file", "/x", "", NULL},
-        {"--open-raft", "yes", "no", NULL},
+        {"--dir", "/x", "x", nullptr},
+        {"--socket", "/x", "x", nullptr},
+        {"--redis", "/x", "/", nullptr},
+        {"--cluster", "a-B_9.z", "a", nullptr},
+        {"--raft", "127.0.0.1:7001", "", nullptr},
+        {"--members", "1=127.0.0.1:7001", "", nullptr},
+        {"--members", "2=[::1]:7001,1=host.example:7001", "", nullptr},
+        {"--pid-file", "/x", "", nullptr},
+        {"--open-raft", "yes", "no", nullptr},
     };
     struct config config;
     setenv("ROLLCALL_OPEN_RAFT", "yes", 1); /* "a:1" may be anywhere */
@@ -96,7 +96,7 @@ Test(config, takes_every_option_with_its_limits)
                   rows[i].option);
         cr_assert(eq(int, read_one(rows[i].option, rows[i].least, &config), SETTINGS_RUN), "%s",
                   rows[i].option);
-        if (rows[i].most != NULL)
+        if (rows[i].most != nullptr)
             cr_assert(eq(int, read_one(rows[i].option, rows[i].most, &config), SETTINGS_RUN), "%s",
                       rows[i].option);
     }
@@ -169,7 +169,7 @@ Test(config, refuses_what_is_no_good_wherever_it_comes_from)
         cr_assert(eq(int, read_one(no_good[i].option, no_good[i].value, &config), SETTINGS_REFUSED),
                   "%s %s", no_good[i].option, no_good[i].value);
         setenv(no_good[i].environment, no_good[i].value, 1);
-        cr_assert(eq(int, read_one(NULL, NULL, &config), SETTINGS_REFUSED), "%s=%s",
+        cr_assert(eq(int, read_one(nullptr, nullptr, &config), SETTINGS_REFUSED), "%s=%s",
                   no_good[i].environment, no_good[i].value);
         unsetenv(no_good[i].environment);
         cr_assert(eq(u64, config.id, 4711), "untouched");

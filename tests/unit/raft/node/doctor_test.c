@@ -41,7 +41,7 @@ static double threshold(const char *expression)
     cr_assert(file_read("deploy/monitoring/alerts.yml", rules, sizeof(rules) - 1) > 0);
     const char *at = strstr(rules, expression);
     cr_assert_not_null(at, "alerts.yml lacks %s", expression);
-    return strtod(at + strlen(expression), NULL);
+    return strtod(at + strlen(expression), nullptr);
 }
 
 static void expect_least(struct doctor_facts *facts, enum doctor_kind kind, uint64_t *fact,

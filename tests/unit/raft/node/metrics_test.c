@@ -35,7 +35,7 @@ static double value_of(const char *metrics, const char *name)
     double value = -1;
     snprintf(start, sizeof(start), "\n%s ", name);
     const char *at = strstr(metrics, start);
-    if (at != NULL)
+    if (at != nullptr)
         (void)sscanf(at + strlen(start), "%lf", &value);
     return value;
 }

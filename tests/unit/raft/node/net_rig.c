@@ -129,7 +129,7 @@ void net_open(struct net *net, uint32_t i, const char *cluster)
     };
     side->node = i + 1;
     side->peers = peers_new(&options);
-    must(side->peers != NULL && peers_start(side->peers) == 0);
+    must(side->peers != nullptr && peers_start(side->peers) == 0);
 }
 
 void net_close(struct net *net, uint32_t i)
@@ -139,13 +139,13 @@ void net_close(struct net *net, uint32_t i)
     for (int turn = 0; turn < 20; turn++)
         (void)uv_run(&net->loop, UV_RUN_NOWAIT);
     peers_free(side->peers);
-    side->peers = NULL;
+    side->peers = nullptr;
 }
 
 struct net *net_new(void)
 {
     struct net *net = calloc(1, sizeof(*net));
-    must(net != NULL && uv_loop_init(&net->loop) == 0 &&
+    must(net != nullptr && uv_loop_init(&net->loop) == 0 &&
          uv_timer_init(&net->loop, &net->tick) == 0);
     must(uv_timer_start(&net->tick, on_tick, 2, 2) == 0);
     net->dead_ms = 1000;
@@ -160,11 +160,11 @@ struct net *net_new(void)
 void net_free(struct net *net)
 {
     for (uint32_t i = 0; i < 2; i++) {
-        if (net->side[i].peers != NULL)
+        if (net->side[i].peers != nullptr)
             net_close(net, i);
         tls_keys_free(net->side[i].security.keys);
     }
-    uv_close((uv_handle_t *)&net->tick, NULL);
+    uv_close((uv_handle_t *)&net->tick, nullptr);
     (void)uv_run(&net->loop, UV_RUN_DEFAULT);
     must(uv_loop_close(&net->loop) == 0);
     free(net);
@@ -174,7 +174,7 @@ void net_turn(struct net *net)
 {
     (void)uv_run(&net->loop, UV_RUN_ONCE);
     for (uint32_t i = 0; i < 2; i++) {
-        if (net->side[i].peers != NULL)
+        if (net->side[i].peers != nullptr)
             peers_resume(net->side[i].peers);
     }
 }

@@ -20,7 +20,7 @@ Test(redis_reader, reads_a_nested_reply_that_is_split_anywhere)
 {
     redisReader *reader = redis_reader_new();
     for (size_t cut = 1; cut < strlen(nested); cut++) {
-        must(feed(reader, nested, cut) == NULL);
+        must(feed(reader, nested, cut) == nullptr);
         redisReply *reply = feed(reader, nested + cut, strlen(nested + cut));
         redisReply **inner = reply->element[1]->element;
         must(strcmp(reply->element[0]->str, "7") == 0 && strcmp(inner[3]->str, "ab") == 0);
@@ -36,7 +36,7 @@ Test(redis_reader, frees_a_reply_that_is_cut_off_or_ends_in_garbage)
     for (int garbage = 0; garbage < 2; garbage++) {
         void *reply;
         redisReader *reader = redis_reader_new();
-        must(feed(reader, nested, strchr(nested, ':') - nested) == NULL);
+        must(feed(reader, nested, strchr(nested, ':') - nested) == nullptr);
         must(redisReaderFeed(reader, "?", garbage) == REDIS_OK);
         must(redisReaderGetReply(reader, &reply) == (garbage ? REDIS_ERR : REDIS_OK));
         redis_reader_free(reader);

@@ -17,7 +17,7 @@
 
 struct server {
     char dir[32], socket[64], password_file[64], certificate[64], key[64], address[32], port[8];
-    char *option, *value; /* One more setting; NULL: none. */
+    char *option, *value; /* One more setting; nullptr: none. */
     pid_t pid;
 };
 
@@ -39,16 +39,17 @@ static void write_certificate(const struct server *server)
     X509V3_CTX context;
     must(X509_set_version(certificate, X509_VERSION_3) == 1 &&
          X509_set_pubkey(certificate, key) == 1);
-    must(X509_gmtime_adj(X509_getm_notBefore(certificate), -60) != NULL &&
-         X509_gmtime_adj(X509_getm_notAfter(certificate), 3600) != NULL);
-    X509V3_set_ctx(&context, certificate, certificate, NULL, NULL, 0);
+    must(X509_gmtime_adj(X509_getm_notBefore(certificate), -60) != nullptr &&
+         X509_gmtime_adj(X509_getm_notAfter(certificate), 3600) != nullptr);
+    X509V3_set_ctx(&context, certificate, certificate, nullptr, nullptr, 0);
     X509_EXTENSION *name =
-        X509V3_EXT_conf_nid(NULL, &context, NID_subject_alt_name, "IP:127.0.0.1");
-    must(name != NULL && X509_add_ext(certificate, name, -1) == 1 &&
+        X509V3_EXT_conf_nid(nullptr, &context, NID_subject_alt_name, "IP:127.0.0.1");
+    must(name != nullptr && X509_add_ext(certificate, name, -1) == 1 &&
          X509_sign(certificate, key, EVP_sha256()) > 0);
     FILE *file = fopen(server->certificate, "we"), *secret = fopen(server->key, "we");
     must(PEM_write_X509(file, certificate) == 1 && fclose(file) == 0);
-    must(PEM_write_PrivateKey(secret, key, NULL, NULL, 0, NULL, NULL) == 1 && fclose(secret) == 0);
+    must(PEM_write_PrivateKey(secret, key, nullptr, nullptr, 0, nullptr, nullptr) == 1 &&
+         fclose(secret) == 0);
     X509_EXTENSION_free(name);
     X509_free(certificate);
     EVP_PKEY_free(key);
@@ -85,19 +86,19 @@ static void start(struct server *server, bool tls)
                          "no",
                          server->option,
                          server->value,
-                         NULL};
-    must(posix_spawnp(&server->pid, arguments[0], NULL, NULL, arguments, environ) == 0);
+                         nullptr};
+    must(posix_spawnp(&server->pid, arguments[0], nullptr, nullptr, arguments, environ) == 0);
 }
 
 static void stop(struct server *server)
 {
-    must(kill(server->pid, SIGKILL) == 0 && waitpid(server->pid, NULL, 0) == server->pid);
+    must(kill(server->pid, SIGKILL) == 0 && waitpid(server->pid, nullptr, 0) == server->pid);
 }
 
 static struct server server_with(bool tls, char *option, char *value)
 {
     struct server server = {.dir = "/tmp/rollcall-redis-XXXXXX", .option = option, .value = value};
-    must(mkdtemp(server.dir) != NULL);
+    must(mkdtemp(server.dir) != nullptr);
     snprintf(server.socket, sizeof(server.socket), "%s/socket", server.dir);
     snprintf(server.password_file, sizeof(server.password_file), "%s/password", server.dir);
     snprintf(server.certificate, sizeof(server.certificate), "%s/crt", server.dir);
@@ -113,7 +114,7 @@ static struct server server_with(bool tls, char *option, char *value)
 
 static struct server server_new(bool tls)
 {
-    return server_with(tls, NULL, NULL);
+    return server_with(tls, nullptr, nullptr);
 }
 
 static void server_free(struct server *server)
@@ -148,7 +149,7 @@ static struct client *client_new(const struct redis_server *server)
     static const struct redis_hooks hooks = {on_connected, on_disconnected};
     struct client *client = calloc(1, sizeof(*client));
     signal(SIGPIPE, SIG_IGN); /* as in the node */
-    must(client != NULL && uv_loop_init(&client->loop) == 0 &&
+    must(client != nullptr && uv_loop_init(&client->loop) == 0 &&
          uv_timer_init(&client->loop, &client->tick) == 0 &&
          uv_timer_start(&client->tick, on_tick, 2, 2) == 0);
     client->redis = redis_open(&client->loop, server, &hooks, client);
@@ -158,7 +159,7 @@ static struct client *client_new(const struct redis_server *server)
 static void client_free(struct client *client)
 {
     redis_close(client->redis);
-    uv_close((uv_handle_t *)&client->tick, NULL);
+    uv_close((uv_handle_t *)&client->tick, nullptr);
     must(uv_run(&client->loop, UV_RUN_DEFAULT) == 0 && uv_loop_close(&client->loop) == 0);
     redis_free(client->redis);
     free(client);
@@ -175,9 +176,9 @@ static void await(struct client *client, const uint32_t *number, uint32_t least)
 static void on_reply(void *context, const struct store_reply *reply)
 {
     struct client *client = context;
-    client->lost += reply == NULL;
+    client->lost += reply == nullptr;
     client->replies++;
-    if (reply != NULL && reply->kind == STORE_TEXT)
+    if (reply != nullptr && reply->kind == STORE_TEXT)
         snprintf(client->text, sizeof(client->text), "%.*s", (int)reply->text.len,
                  (const char *)reply->text.at);
 }
@@ -252,8 +253,8 @@ static bool use_hosts(const char *lines)
     int fd = mkstemp(path);
     must(fd >= 0 && dprintf(fd, "%s", lines) > 0 && close(fd) == 0);
     bool used = (unshare(CLONE_NEWNS) == 0 || unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0) &&
-                mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
-                mount(path, "/etc/hosts", NULL, MS_BIND, NULL) == 0;
+                mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+                mount(path, "/etc/hosts", nullptr, MS_BIND, nullptr) == 0;
     must(unlink(path) == 0 && setenv("RESOLV_MULTI", "on", 1) == 0);
     return used;
 }
@@ -276,7 +277,7 @@ Test(redis, is_found_at_any_address_of_its_name)
         /* The refusal of the server is reported, and not that of an address without a server. */
         client = client_new(&(struct redis_server){name, "nobody", server.password_file, ""});
         await(client, &client->disconnected, 1);
-        cr_expect(strstr(client->why, "WRONGPASS") != NULL, "%s", client->why);
+        cr_expect(strstr(client->why, "WRONGPASS") != nullptr, "%s", client->why);
         client_free(client);
         server_free(&server);
     }
@@ -295,7 +296,7 @@ static void expect_back_off(struct client *client, void (*then)(struct client *c
 
 static void expect_no_room(struct client *client)
 {
-    cr_expect(strstr(client->why, "raise maxclients") != NULL, "%s", client->why);
+    cr_expect(strstr(client->why, "raise maxclients") != nullptr, "%s", client->why);
     cr_expect(eq(u32, client->connected, 0));
 }
 
@@ -342,7 +343,7 @@ Test(redis, that_wants_a_client_certificate_is_not_up_and_names_the_setting)
     struct server server = server_with(true, "--tls-auth-clients", "yes");
     struct client *client =
         client_new(&(struct redis_server){server.address, "", "", server.certificate});
-    for (uint64_t from_ms = net_now_ms(); strstr(client->why, "tls-auth-clients no") == NULL;) {
+    for (uint64_t from_ms = net_now_ms(); strstr(client->why, "tls-auth-clients no") == nullptr;) {
         cr_assert(net_now_ms() - from_ms < patience_ms(), "%s", client->why);
         (void)uv_run(&client->loop, UV_RUN_ONCE);
     }
@@ -376,7 +377,7 @@ Test(redis, that_refuses_says_why)
         struct client *client = client_new(&rows[i].server);
         /* The server may still be starting. */
         for (uint64_t from_ms = net_now_ms();
-             strstr(client->why, rows[i].why) == NULL || client->disconnected == 0;) {
+             strstr(client->why, rows[i].why) == nullptr || client->disconnected == 0;) {
             cr_assert(net_now_ms() - from_ms < patience_ms(), "row %zu: %s", i, client->why);
             (void)uv_run(&client->loop, UV_RUN_ONCE);
         }

@@ -315,7 +315,7 @@ static void open_third(struct net *net, struct side *third)
         .context = third,
     };
     third->peers = peers_new(&options);
-    must(third->peers != NULL && peers_start(third->peers) == 0);
+    must(third->peers != nullptr && peers_start(third->peers) == 0);
     memcpy(members.member[0].address, net->side[0].address, sizeof(net->side[0].address));
     memcpy(members.member[1].address, net->side[1].address, sizeof(net->side[1].address));
     memcpy(members.member[2].address, third->address, sizeof(third->address));
@@ -359,7 +359,7 @@ static void trust_too(struct folder folder, int node, struct folder other)
     char bytes[4096];
     files_of(folder, node, &host);
     FILE *in = fopen(path_in(other, "ca.crt"), "re"), *out = fopen(host.files.authorities, "ae");
-    must(in != NULL && out != NULL);
+    must(in != nullptr && out != nullptr);
     size_t len = fread(bytes, 1, sizeof(bytes), in);
     must(fwrite(bytes, 1, len, out) == len && fclose(in) == 0 && fclose(out) == 0);
 }
@@ -494,7 +494,7 @@ static uint32_t count_of(FILE *file, const char *text)
     uint32_t count = 0;
     rewind(file);
     all[fread(all, 1, sizeof(all) - 1, file)] = '\0';
-    for (const char *at = all; (at = strstr(at, text)) != NULL; at++)
+    for (const char *at = all; (at = strstr(at, text)) != nullptr; at++)
         count++;
     return count;
 }
@@ -513,7 +513,7 @@ Test(tls, who_is_to_join_says_each_reason_once)
     peers_update(net->side[1].peers, &second); /* so that nobody else calls the first */
     snprintf(both, sizeof(both), "%s,%s", net->side[0].address, net->side[1].address);
     const struct config config = {.id = 3, .cluster = "a", .raft = "127.0.0.1:1", .join = both};
-    must(log != NULL && dup2(fileno(log), STDERR_FILENO) == STDERR_FILENO);
+    must(log != nullptr && dup2(fileno(log), STDERR_FILENO) == STDERR_FILENO);
     struct join *join = join_start(
         &(struct join_options){.loop = &net->loop, .config = &config, .security = &security});
     uint64_t before = peers_measures(net->side[0].peers).refused_greetings;

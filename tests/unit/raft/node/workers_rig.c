@@ -137,7 +137,7 @@ static void open_replica(struct workers_rig *rig)
     struct wal_recovered recovered;
     char text[512];
     must(replica_open(&options, &rig->replica, &recovered) == 0);
-    struct replica_state state = {.fsm = state_fsm(state_new(4096), NULL)};
+    struct replica_state state = {.fsm = state_fsm(state_new(4096), nullptr)};
     must(replica_start(rig->replica, &state, text, sizeof(text)) == 0);
 }
 
@@ -151,7 +151,7 @@ struct workers_rig *workers_rig_new(void)
 {
     struct workers_rig *rig = calloc(1, sizeof(*rig));
     snprintf(rig->directory, sizeof(rig->directory), "/tmp/rollcall-workers-XXXXXX");
-    must(mkdtemp(rig->directory) != NULL);
+    must(mkdtemp(rig->directory) != nullptr);
     snprintf(rig->path, sizeof(rig->path), "%s/raft.sock", rig->directory);
     must(uv_loop_init(&rig->loop) == 0 && uv_check_init(&rig->loop, &rig->check) == 0);
     must(uv_timer_init(&rig->loop, &rig->tick) == 0);
@@ -173,10 +173,10 @@ struct workers_rig *workers_rig_new(void)
         .context = rig,
     };
     rig->workers = workers_new(&options);
-    must(rig->workers != NULL);
+    must(rig->workers != nullptr);
     workers_socket_open(&rig->socket, &rig->loop, rig->workers);
-    for (uint64_t from = now_ms(NULL); !rig->ready; workers_rig_turn(rig))
-        must(now_ms(NULL) - from < patience_ms());
+    for (uint64_t from = now_ms(nullptr); !rig->ready; workers_rig_turn(rig))
+        must(now_ms(nullptr) - from < patience_ms());
     return rig;
 }
 
@@ -189,9 +189,9 @@ static void remove_directory(const char *path)
 {
     DIR *directory = opendir(path);
     struct dirent *entry;
-    while (directory != NULL && (entry = readdir(directory)) != NULL)
+    while (directory != nullptr && (entry = readdir(directory)) != nullptr)
         (void)unlinkat(dirfd(directory), entry->d_name, 0);
-    if (directory != NULL)
+    if (directory != nullptr)
         closedir(directory);
     (void)rmdir(path);
 }
@@ -204,8 +204,8 @@ void workers_rig_free(struct workers_rig *rig)
         workers_rig_turn(rig);
     workers_socket_close(&rig->socket);
     runner_threads_close(&rig->runner);
-    uv_close((uv_handle_t *)&rig->check, NULL);
-    uv_close((uv_handle_t *)&rig->tick, NULL);
+    uv_close((uv_handle_t *)&rig->check, nullptr);
+    uv_close((uv_handle_t *)&rig->tick, nullptr);
     (void)uv_run(&rig->loop, UV_RUN_DEFAULT);
     must(uv_loop_close(&rig->loop) == 0);
     workers_free(rig->workers);
@@ -234,19 +234,19 @@ void worker_close(struct worker *worker)
 {
     close(worker->fd);
     free(worker->in.memory);
-    worker->in.memory = NULL;
+    worker->in.memory = nullptr;
 }
 
 bool worker_send_bytes(struct worker *worker, struct bytes bytes)
 {
-    uint64_t moved = now_ms(NULL);
-    while (bytes.len > 0 && now_ms(NULL) - moved < 300) {
+    uint64_t moved = now_ms(nullptr);
+    while (bytes.len > 0 && now_ms(nullptr) - moved < 300) {
         ssize_t sent = send(worker->fd, bytes.at, bytes.len, MSG_NOSIGNAL);
         if (sent < 0 && errno != EAGAIN)
             return false;
         if (sent > 0) {
             bytes = bytes_of(bytes.at + sent, bytes.len - (size_t)sent);
-            moved = now_ms(NULL);
+            moved = now_ms(nullptr);
         }
         (void)uv_run(&worker->rig->loop, bytes.len > 0 ? UV_RUN_ONCE : UV_RUN_NOWAIT);
     }
@@ -283,7 +283,7 @@ void worker_write(struct worker *worker, uint64_t call, uint64_t request, const 
 
 bool worker_next(struct worker *worker, bool wait, struct call *ret_call)
 {
-    for (uint64_t from = now_ms(NULL);;) {
+    for (uint64_t from = now_ms(nullptr);;) {
         struct frame frame;
         int result = frames_next(&worker->in, &frame);
         must(result >= 0);
@@ -301,7 +301,7 @@ bool worker_next(struct worker *worker, bool wait, struct call *ret_call)
         else if (!wait)
             return false;
         (void)uv_run(&worker->rig->loop, got > 0 ? UV_RUN_NOWAIT : UV_RUN_ONCE);
-        must(now_ms(NULL) - from < patience_ms());
+        must(now_ms(nullptr) - from < patience_ms());
     }
 }
 

@@ -9,21 +9,21 @@
 #define COUNTERS    "rollcall:test:1:counters"
 #define DIRECTORIES "rollcall:test:1:directories"
 
-/* One field changed, added or (NULL) deleted by hand. */
+/* One field changed, added or (nullptr) deleted by hand. */
 static const struct edit {
     const char *key, *field, *value;
 } edits[] = {
     {USERS, "7", "{\"id\":7,\"name\":\"Mallory\"}"},
     {USERS, "700", "{\"id\":700,\"name\":\"Mallory\"}"},
-    {USERS, "7", NULL},
+    {USERS, "7", nullptr},
     {USERS, "700", ""},
     {USERS, "9999", "{\"id\":9999,\"name\":\"Mallory\"}"},
     {USERS, "no number", ""},
     {COUNTERS, "0", "{}"},
-    {DIRECTORIES, "default", NULL},
+    {DIRECTORIES, "default", nullptr},
     {"rollcall:test:1:tokens", "1", "{\"id\":1,\"name\":\"Mallory\"}"},
     {REPLIES, "0", "{}"},
-    {REPLIES, "64", NULL},
+    {REPLIES, "64", nullptr},
     {REPLIES, "5000", ""},
     {META, "index", "699"},
     {META, "term", "4"},
@@ -32,7 +32,7 @@ static const struct edit {
     {META, "digest", "0123456789abcdef"},
     {META, "checksum", "00000000"},
     {META, "node", "2"},
-    {META, "term", NULL},
+    {META, "term", nullptr},
     {META, "remark", "restored on Tuesday"},
 };
 
@@ -53,7 +53,7 @@ static void make(struct snapshots_rig *rig, const struct edit *edit)
 static void must_not_be_loaded(struct snapshots_rig *rig, const struct edit *edit)
 {
     struct state *users = snapshots_rig_load(rig);
-    if (users != NULL || rig->found != SNAPSHOTS_DAMAGED || rig->text[0] == '\0')
+    if (users != nullptr || rig->found != SNAPSHOTS_DAMAGED || rig->text[0] == '\0')
         cr_fatal("%s %s = %s is not noticed by a load", edit->key, edit->field, edit->value);
 }
 
@@ -126,13 +126,13 @@ Test(snapshots, do_not_hide_what_was_changed_by_hand_under_a_difference)
             bool durable = snapshots_rig_save(rig);
             struct state *users = snapshots_rig_load(rig);
             /* Gone because its row was written anew, or refused: not loaded as if nothing were. */
-            if (users != NULL && !summaries_equal(summary_of(users), summary_of(rig->users)))
+            if (users != nullptr && !summaries_equal(summary_of(users), summary_of(rig->users)))
                 cr_fatal("%s %s: another state was loaded", edits[i].key, edits[i].field);
-            if (users == NULL)
+            if (users == nullptr)
                 must(rig->found == SNAPSHOTS_DAMAGED);
-            if (users != NULL)
+            if (users != nullptr)
                 state_free(users);
-            if (durable && users == NULL) { /* A poll finds it too. */
+            if (durable && users == nullptr) { /* A poll finds it too. */
                 for (int poll = 0; poll < 9; poll++)
                     snapshots_rig_poll(rig);
                 must(rig->lost == 1);
@@ -189,9 +189,9 @@ static void check_refused(struct snapshots_rig *rig, const char *word)
 {
     struct fake_store *store = &rig->store;
     snapshots_rig_create(rig, 20);
-    must(!snapshots_rig_save(rig) && strstr(rig->text, word) != NULL);
-    must(fake_db_find(&store->db, bytes_of_text(META)) == NULL);
-    must(fake_db_find(&store->db, bytes_of_text("rollcall:test:1:new:users")) == NULL);
+    must(!snapshots_rig_save(rig) && strstr(rig->text, word) != nullptr);
+    must(fake_db_find(&store->db, bytes_of_text(META)) == nullptr);
+    must(fake_db_find(&store->db, bytes_of_text("rollcall:test:1:new:users")) == nullptr);
     store->save = "60 1";
     store->policy = "volatile-lru";
     store->info_forbidden = false;
@@ -235,8 +235,8 @@ Test(snapshots, name_the_commands_that_would_let_them_count)
     struct snapshots_rig *rig = snapshots_rig_new(&settings[1]);
     rig->store.knows_waitaof = false;
     snapshots_rig_create(rig, 20);
-    must(!snapshots_rig_save(rig) && strstr(rig->text, "CONFIG GET") != NULL);
-    must(strstr(rig->text, "appendfsync") == NULL); /* It is set to always already. */
+    must(!snapshots_rig_save(rig) && strstr(rig->text, "CONFIG GET") != nullptr);
+    must(strstr(rig->text, "appendfsync") == nullptr); /* It is set to always already. */
     snapshots_rig_free(rig);
 }
 
@@ -256,7 +256,7 @@ Test(snapshots, give_advice_that_is_safe_on_a_shared_store)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         rig->store.refuses = rows[i].error;
         must(!snapshots_rig_save(rig));
-        cr_expect(strstr(rig->text, rows[i].advice) != NULL, "%s", rig->text);
+        cr_expect(strstr(rig->text, rows[i].advice) != nullptr, "%s", rig->text);
     }
     snapshots_rig_free(rig);
 }
@@ -345,7 +345,7 @@ Test(snapshots, of_others_in_the_same_store_are_neither_read_nor_touched)
     for (size_t i = 0; i < ARRAY_LEN(others); i++)
         save_as(rig, others[i].cluster, others[i].node);
     struct fsm_summary theirs = summary_of(rig->users);
-    must(snapshots_rig_load(rig) == NULL && rig->found == SNAPSHOTS_NONE);
+    must(snapshots_rig_load(rig) == nullptr && rig->found == SNAPSHOTS_NONE);
     snapshots_rig_create(rig, 100);
     must(snapshots_rig_save(rig) && rig->full);
     snapshots_rig_create(rig, 100);
@@ -368,10 +368,10 @@ Test(snapshots, of_another_node_under_our_name_are_left_alone)
     save_as(rig, "test", 2);
     fake_db_rename(&rig->store.db, bytes_of_text("rollcall:test:2:meta"), bytes_of_text(META));
     fake_db_rename(&rig->store.db, bytes_of_text("rollcall:test:2:users"), bytes_of_text(USERS));
-    must(snapshots_rig_load(rig) == NULL && rig->found == SNAPSHOTS_DAMAGED);
-    must(strstr(rig->text, "another node") != NULL);
+    must(snapshots_rig_load(rig) == nullptr && rig->found == SNAPSHOTS_DAMAGED);
+    must(strstr(rig->text, "another node") != nullptr);
     for (int save = 0; save < 3; save++)
-        must(!snapshots_rig_save(rig) && strstr(rig->text, "another node") != NULL);
+        must(!snapshots_rig_save(rig) && strstr(rig->text, "another node") != nullptr);
     cr_assert(eq(str, (char *)fake_store_text(&rig->store, META, "node"), "2"));
     cr_assert(eq(sz, fake_db_find(&rig->store.db, bytes_of_text(USERS))->count, 100));
     fake_db_unlink(&rig->store.db, bytes_of_text(META));

@@ -26,7 +26,7 @@ Test(snapshots, are_not_durable_when_the_dump_is_cancelled)
             must(fake_store_step(&rig->store));
         rig->store.dumps_cancelled = true;
         fake_store_drain(&rig->store);
-        must(!rig->durable && strstr(rig->text, "cancelled") != NULL);
+        must(!rig->durable && strstr(rig->text, "cancelled") != nullptr);
         snapshots_rig_free(rig);
     }
 }

@@ -6,7 +6,7 @@
 struct fake_text fake_text_of(struct bytes bytes)
 {
     struct fake_text text = {.at = malloc(bytes.len + 1), .len = bytes.len};
-    assert(text.at != NULL);
+    assert(text.at != nullptr);
     if (bytes.len > 0)
         memcpy(text.at, bytes.at, bytes.len);
     return text;
@@ -39,10 +39,10 @@ struct fake_hash *fake_db_find(struct fake_db *db, struct bytes key)
 {
     for (int i = 0; i < FAKE_KEYS; i++) {
         struct fake_hash *hash = &db->hash[i];
-        if (hash->key.at != NULL && bytes_equal(fake_text_bytes(&hash->key), key))
+        if (hash->key.at != nullptr && bytes_equal(fake_text_bytes(&hash->key), key))
             return hash;
     }
-    return NULL;
+    return nullptr;
 }
 
 static size_t hash_of(struct bytes text)
@@ -60,7 +60,7 @@ static size_t index_of(const struct fake_hash *hash, struct bytes name)
     size_t i = hash_of(name) & mask;
     for (; hash->index[i] != 0; i = (i + 1) & mask) {
         const struct fake_field *field = &hash->field[hash->index[i] - 1];
-        if (field->name.at != NULL && bytes_equal(fake_text_bytes(&field->name), name))
+        if (field->name.at != nullptr && bytes_equal(fake_text_bytes(&field->name), name))
             return i;
     }
     return i;
@@ -73,7 +73,7 @@ static void make_room(struct fake_hash *hash)
         return;
     size_t kept = 0;
     for (size_t i = 0; i < hash->used; i++) {
-        if (hash->field[i].name.at != NULL)
+        if (hash->field[i].name.at != nullptr)
             hash->field[kept++] = hash->field[i];
     }
     hash->used = kept;
@@ -83,7 +83,7 @@ static void make_room(struct fake_hash *hash)
     hash->field = realloc(hash->field, hash->places * sizeof(*hash->field));
     free(hash->index);
     hash->index = calloc(2 * hash->places, sizeof(*hash->index));
-    assert(hash->field != NULL && hash->index != NULL);
+    assert(hash->field != nullptr && hash->index != nullptr);
     for (size_t i = 0; i < kept; i++)
         hash->index[index_of(hash, fake_text_bytes(&hash->field[i].name))] = i + 1;
 }
@@ -91,9 +91,9 @@ static void make_room(struct fake_hash *hash)
 static struct fake_hash *find_or_make(struct fake_db *db, struct bytes key)
 {
     struct fake_hash *hash = fake_db_find(db, key);
-    for (int i = 0; hash == NULL; i++) {
+    for (int i = 0; hash == nullptr; i++) {
         assert(i < FAKE_KEYS);
-        if (db->hash[i].key.at == NULL) {
+        if (db->hash[i].key.at == nullptr) {
             hash = &db->hash[i];
             hash->key = fake_text_of(key);
         }
@@ -121,7 +121,7 @@ void fake_db_set(struct fake_db *db, struct bytes key, struct bytes name, struct
 bool fake_db_get(struct fake_db *db, struct bytes key, struct bytes name, struct bytes *ret_value)
 {
     struct fake_hash *hash = fake_db_find(db, key);
-    if (hash == NULL)
+    if (hash == nullptr)
         return false;
     size_t i = index_of(hash, name);
     if (hash->index[i] == 0)
@@ -133,7 +133,7 @@ bool fake_db_get(struct fake_db *db, struct bytes key, struct bytes name, struct
 bool fake_db_unlink(struct fake_db *db, struct bytes key)
 {
     struct fake_hash *hash = fake_db_find(db, key);
-    if (hash == NULL)
+    if (hash == nullptr)
         return false;
     free_hash(hash);
     return true;
@@ -143,7 +143,7 @@ bool fake_db_unlink(struct fake_db *db, struct bytes key)
 bool fake_db_delete(struct fake_db *db, struct bytes key, struct bytes name)
 {
     struct fake_hash *hash = fake_db_find(db, key);
-    if (hash == NULL)
+    if (hash == nullptr)
         return false;
     size_t i = index_of(hash, name);
     if (hash->index[i] == 0)
@@ -151,7 +151,7 @@ bool fake_db_delete(struct fake_db *db, struct bytes key, struct bytes name)
     struct fake_field *field = &hash->field[hash->index[i] - 1];
     free(field->name.at);
     free(field->value.at);
-    *field = (struct fake_field){.name = {.at = NULL}};
+    *field = (struct fake_field){.name = {.at = nullptr}};
     if (--hash->count == 0)
         free_hash(hash);
     return true;
@@ -160,7 +160,7 @@ bool fake_db_delete(struct fake_db *db, struct bytes key, struct bytes name)
 bool fake_db_rename(struct fake_db *db, struct bytes from, struct bytes to)
 {
     struct fake_hash *hash = fake_db_find(db, from);
-    if (hash == NULL)
+    if (hash == nullptr)
         return false;
     (void)fake_db_unlink(db, to);
     free(hash->key.at);
@@ -175,7 +175,7 @@ void fake_db_copy(struct fake_db *to, const struct fake_db *from)
         const struct fake_hash *hash = &from->hash[i];
         for (size_t j = 0; j < hash->used; j++) {
             const struct fake_field *field = &hash->field[j];
-            if (field->name.at != NULL)
+            if (field->name.at != nullptr)
                 fake_db_set(&copy, fake_text_bytes(&hash->key), fake_text_bytes(&field->name),
                             fake_text_bytes(&field->value));
         }

@@ -19,7 +19,7 @@ struct fake_field {
 };
 
 struct fake_hash {
-    struct fake_text key; /* key.at NULL: no such key */
+    struct fake_text key; /* key.at nullptr: no such key */
     size_t count;         /* fields that are there */
     size_t used, places;  /* of `field`, removed ones included */
     struct fake_field *field;
@@ -37,7 +37,7 @@ void fake_db_clear(struct fake_db *db);
 /* `to` is overwritten, and cleared by its owner. */
 void fake_db_copy(struct fake_db *to, const struct fake_db *from);
 
-/* NULL where there is no such key. */
+/* nullptr where there is no such key. */
 struct fake_hash *fake_db_find(struct fake_db *db, struct bytes key);
 /* True when the key was there. */
 bool fake_db_unlink(struct fake_db *db, struct bytes key);

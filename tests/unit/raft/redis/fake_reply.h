@@ -53,7 +53,7 @@ static inline struct fake_reply list_reply(size_t count)
 
 static inline void free_reply(struct fake_reply *reply)
 {
-    for (size_t i = 0; reply->element != NULL && i < reply->reply.count; i++)
+    for (size_t i = 0; reply->element != nullptr && i < reply->reply.count; i++)
         free_reply(&reply->element[i]);
     free(reply->element);
     free(reply->text.at);
@@ -72,9 +72,9 @@ static inline struct fake_reply run_get(struct fake_db *db, struct bytes key, st
 static inline struct fake_reply run_getall(struct fake_db *db, struct bytes key)
 {
     struct fake_hash *hash = fake_db_find(db, key);
-    struct fake_reply reply = list_reply(hash != NULL ? 2 * hash->count : 0);
-    for (size_t i = 0, at = 0; hash != NULL && i < hash->used; i++) {
-        if (hash->field[i].name.at == NULL)
+    struct fake_reply reply = list_reply(hash != nullptr ? 2 * hash->count : 0);
+    for (size_t i = 0, at = 0; hash != nullptr && i < hash->used; i++) {
+        if (hash->field[i].name.at == nullptr)
             continue;
         reply.element[at++] = text_reply(STORE_TEXT, fake_text_bytes(&hash->field[i].name));
         reply.element[at++] = text_reply(STORE_TEXT, fake_text_bytes(&hash->field[i].value));
@@ -92,12 +92,12 @@ static inline struct fake_reply run_scan(struct fake_db *db, struct bytes key, s
     struct fake_hash *hash = fake_db_find(db, key);
     struct reader cursor = reader_of(from), count = reader_of(most);
     size_t step = json_get_u64(&cursor), end = step + json_get_u64(&count), at = 0;
-    size_t places = hash != NULL ? hash->places : 0;
+    size_t places = hash != nullptr ? hash->places : 0;
     assert(reader_done(&cursor) && reader_done(&count) && end > step);
     struct fake_reply fields = list_reply(2 * (end - step + 1)), reply = list_reply(2);
     for (step -= step > 0; step < end && step < places; step++) {
         size_t place = (step * 0x9e3779b1u + hash->count) % places;
-        if (place >= hash->used || hash->field[place].name.at == NULL)
+        if (place >= hash->used || hash->field[place].name.at == nullptr)
             continue;
         fields.element[at++] = text_reply(STORE_TEXT, fake_text_bytes(&hash->field[place].name));
         fields.element[at++] = text_reply(STORE_TEXT, fake_text_bytes(&hash->field[place].value));

@@ -12,7 +12,7 @@ static void free_command(struct fake_command *command)
     for (size_t i = 0; i < command->count; i++)
         free(command->argument[i].at);
     free(command->argument);
-    command->argument = NULL;
+    command->argument = nullptr;
 }
 
 static struct bytes argument(const struct fake_command *command, size_t i)
@@ -42,7 +42,7 @@ static struct fake_reply run_waitaof(struct fake_store *store)
         return error_reply("ERR WAITAOF cannot be used when numlocal is set but appendonly is "
                            "disabled.");
     struct fake_reply reply = list_reply(2);
-    bool synced = !store->waitaof_times_out && store->first_rewrite == NULL;
+    bool synced = !store->waitaof_times_out && store->first_rewrite == nullptr;
     if (synced && store->append != FAKE_APPEND_ALWAYS) /* else `db` stands for the file */
         file_is_now(store);
     reply.element[0] = integer_reply(synced);
@@ -96,7 +96,7 @@ static struct fake_reply run_info(struct fake_store *store)
              "# Server\r\nredis_version:7.0.15\r\nrun_id:%040x\r\ntcp_port:0\r\n",
              store->policy, store->dumping, (unsigned)(store->dumped_ms / 1000),
              store->dump_failed ? "err" : "ok", store->append != FAKE_APPEND_NO,
-             store->first_rewrite != NULL ? store->first_rewrite : FAKE_REWRITE(0, 0, ok),
+             store->first_rewrite != nullptr ? store->first_rewrite : FAKE_REWRITE(0, 0, ok),
              store->life);
     return status_reply(text);
 }
@@ -134,7 +134,7 @@ static struct fake_reply run_config(struct fake_store *store, const struct fake_
 /* What a transaction may hold: everything on keys. */
 static struct fake_reply run_on_db(struct fake_db *db, const struct fake_command *command)
 {
-    struct bytes key = command->count > 1 ? argument(command, 1) : bytes_of(NULL, 0);
+    struct bytes key = command->count > 1 ? argument(command, 1) : bytes_of(nullptr, 0);
     int64_t done = 0;
     if (is(command, "HGETALL"))
         return run_getall(db, key);
@@ -150,7 +150,7 @@ static struct fake_reply run_on_db(struct fake_db *db, const struct fake_command
     }
     if (is(command, "HLEN")) {
         struct fake_hash *hash = fake_db_find(db, key);
-        return integer_reply(hash != NULL ? (int64_t)hash->count : 0);
+        return integer_reply(hash != nullptr ? (int64_t)hash->count : 0);
     }
     if (is(command, "HSET")) {
         for (size_t i = 2; i + 1 < command->count; i += 2, done++)
@@ -205,7 +205,7 @@ static void push_tail(struct fake_store *store, const struct fake_command *comma
         copy.argument[i] = fake_text_of(argument(command, i));
     size_t size = ((size_t)store->tail_count + 1) * sizeof(copy);
     store->tail = realloc(store->tail, size);
-    assert(copy.argument != NULL && store->tail != NULL);
+    assert(copy.argument != nullptr && store->tail != nullptr);
     store->tail[store->tail_count++] = copy;
 }
 
@@ -214,7 +214,7 @@ static void forget_tail(struct fake_store *store)
     for (int i = 0; i < store->tail_count; i++)
         free_command(&store->tail[i]);
     free(store->tail);
-    store->tail = NULL;
+    store->tail = nullptr;
     store->tail_count = 0;
     store->torn = false;
 }
@@ -243,7 +243,7 @@ static void append_exec(struct fake_store *store)
 /* It starts, and reads its file. What is open at its end, and ends with a whole command, goes. */
 static void read_file(struct fake_store *store)
 {
-    if (store->append != FAKE_APPEND_ALWAYS || store->parted || store->first_rewrite != NULL)
+    if (store->append != FAKE_APPEND_ALWAYS || store->parted || store->first_rewrite != nullptr)
         fake_db_copy(&store->db, &store->file);
     forget_tail(store);
     store->parted = false;
@@ -331,7 +331,7 @@ static struct fake_reply run(struct fake_store *store, struct fake_command *comm
     if (store->multi) {
         assert(store->queued < (int)ARRAY_LEN(store->transaction));
         store->transaction[store->queued++] = *command;
-        command->argument = NULL; /* taken */
+        command->argument = nullptr; /* taken */
         command->count = 0;
         return status_reply("QUEUED");
     }
@@ -363,7 +363,7 @@ static void take_command(struct store *base, size_t count, const struct bytes *a
 {
     struct fake_store *store = CONTAINER_OF(base, struct fake_store, store);
     if (!store->connected) {
-        on_reply(context, NULL);
+        on_reply(context, nullptr);
         return;
     }
     assert(store->waiting < FAKE_COMMANDS);
@@ -387,7 +387,7 @@ static void take_command(struct store *base, size_t count, const struct bytes *a
 static void take_later(struct store *base, uint32_t ms, void (*call)(void *context), void *context)
 {
     struct fake_store *store = CONTAINER_OF(base, struct fake_store, store);
-    assert(store->later_call == NULL);
+    assert(store->later_call == nullptr);
     store->later_call = call;
     store->later_context = context;
     store->later_ms = ms;
@@ -404,7 +404,7 @@ void fake_store_lose(struct fake_store *store)
     store->bytes_waiting = 0;
     for (int i = 0; i < count; i++) {
         free_command(&lost[i]);
-        lost[i].on_reply(lost[i].context, NULL);
+        lost[i].on_reply(lost[i].context, nullptr);
     }
 }
 
@@ -425,9 +425,9 @@ static struct fake_command next_command(struct fake_store *store)
 
 bool fake_store_step(struct fake_store *store)
 {
-    if (store->waiting == 0 && store->later_call != NULL) {
+    if (store->waiting == 0 && store->later_call != nullptr) {
         void (*call)(void *context) = store->later_call;
-        store->later_call = NULL;
+        store->later_call = nullptr;
         store->now_ms += store->later_ms;
         call(store->later_context);
         return true;
@@ -446,13 +446,13 @@ bool fake_store_step(struct fake_store *store)
     if (store->tear > 0 && executes) {
         store->connected = false;
         free_command(&command);
-        command.on_reply(command.context, NULL); /* in the order of commands */
+        command.on_reply(command.context, nullptr); /* in the order of commands */
         lose_power_in_exec(store);
         return true;
     }
-    if (store->refuses != NULL || store->commands == store->error_at) {
+    if (store->refuses != nullptr || store->commands == store->error_at) {
         store->multi_broken = store->multi;
-        reply = error_reply(store->refuses != NULL ? store->refuses : store->error);
+        reply = error_reply(store->refuses != nullptr ? store->refuses : store->error);
         if (is(&command, "EXEC"))
             forget_transaction(store);
     } else {
@@ -461,7 +461,7 @@ bool fake_store_step(struct fake_store *store)
     free_command(&command);
     if (store->commands == store->lose_after) {
         store->connected = false;
-        command.on_reply(command.context, NULL); /* in the order of commands */
+        command.on_reply(command.context, nullptr); /* in the order of commands */
         fake_store_lose(store);
     } else {
         command.on_reply(command.context, &reply.reply);
@@ -490,7 +490,7 @@ void fake_store_init(struct fake_store *store)
 
 void fake_store_done(struct fake_store *store)
 {
-    store->later_call = NULL;
+    store->later_call = nullptr;
     fake_store_lose(store);
     forget_tail(store);
     fake_db_clear(&store->db);
@@ -513,7 +513,7 @@ static void somebody_runs(struct fake_store *store, const char *name, const char
     const char *const words[] = {name, key, field, value};
     struct fake_text text[ARRAY_LEN(words)];
     struct fake_command command = {.argument = text};
-    while (command.count < ARRAY_LEN(words) && words[command.count] != NULL) {
+    while (command.count < ARRAY_LEN(words) && words[command.count] != nullptr) {
         text[command.count] = fake_text_of(bytes_of_text(words[command.count]));
         command.count++;
     }
@@ -526,10 +526,10 @@ static void somebody_runs(struct fake_store *store, const char *name, const char
 void fake_store_empty(struct fake_store *store)
 {
     for (int i = 0; i < FAKE_KEYS; i++) { /* a key that was not there did not change */
-        if (store->db.hash[i].key.at != NULL)
+        if (store->db.hash[i].key.at != nullptr)
             touch(store, fake_text_bytes(&store->db.hash[i].key));
     }
-    somebody_runs(store, "FLUSHALL", NULL, NULL, NULL);
+    somebody_runs(store, "FLUSHALL", nullptr, nullptr, nullptr);
 }
 
 void fake_store_restore(struct fake_store *store, const struct fake_db *past)
@@ -544,7 +544,7 @@ void fake_store_restore(struct fake_store *store, const struct fake_db *past)
 void fake_store_edit(struct fake_store *store, const char *key, const char *field,
                      const char *value)
 {
-    somebody_runs(store, value != NULL ? "HSET" : "HDEL", key, field, value);
+    somebody_runs(store, value != nullptr ? "HSET" : "HDEL", key, field, value);
 }
 
 const char *fake_store_text(struct fake_store *store, const char *key, const char *field)

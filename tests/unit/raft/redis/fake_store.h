@@ -59,8 +59,9 @@ struct fake_store {
     const char *query_limit;   /* `client-query-buffer-limit`; it is only reported */
     bool full;                 /* its memory is: what takes more is refused */
     bool no_sync_on_rewrite;   /* `no-appendfsync-on-rewrite yes` */
-    const char *first_rewrite; /* INFO's aof_… lines while it has no file yet; NULL: it has one */
-    const char *refuses;       /* it answers this error to everything; NULL: it does not */
+    const char
+        *first_rewrite;  /* INFO's aof_… lines while it has no file yet; nullptr: it has one */
+    const char *refuses; /* it answers this error to everything; nullptr: it does not */
     int tear; /* it loses power while it writes the next transaction, so many commands of it
                * written; 0: it does not */
     uint32_t life;
@@ -115,7 +116,7 @@ void fake_store_crash(struct fake_store *store);
 void fake_store_empty(struct fake_store *store);
 /* It holds what it held some time ago, and so does its file: somebody brought back a copy. */
 void fake_store_restore(struct fake_store *store, const struct fake_db *past);
-/* HSET or (value NULL) HDEL by somebody else. */
+/* HSET or (value nullptr) HDEL by somebody else. */
 void fake_store_edit(struct fake_store *store, const char *key, const char *field,
                      const char *value);
 /* The value of a field as text, "" where there is none; good until the next call. */

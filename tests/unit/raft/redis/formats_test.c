@@ -73,8 +73,8 @@ Test(snapshots, of_an_earlier_release_stay_until_a_save_replaces_them_whole)
         snapshots_rig_restart(rig);
         if (ended || !holds_old_snapshot(rig)) {
             must(snapshots_rig_holds(rig, summary_of(rig->users)));
-            must(fake_db_find(&rig->store.db, bytes_of_text(INDEXES)) == NULL);
-            must(fake_db_find(&rig->store.db, bytes_of_text(ANSWERS)) == NULL);
+            must(fake_db_find(&rig->store.db, bytes_of_text(INDEXES)) == nullptr);
+            must(fake_db_find(&rig->store.db, bytes_of_text(ANSWERS)) == nullptr);
             must(fake_store_text(&rig->store, META, "next_id")[0] == '\0');
         }
         snapshots_rig_free(rig);
@@ -96,8 +96,8 @@ Test(snapshots, of_an_earlier_release_are_damaged_by_the_loss_or_change_of_any_f
     for (size_t i = 0; i < 2 * ARRAY_LEN(old_snapshot); i++) {
         struct snapshots_rig *rig = old_rig();
         const char *const *field = old_snapshot[i / 2];
-        fake_store_edit(&rig->store, field[0], field[1], i % 2 == 0 ? NULL : "2");
-        if (snapshots_rig_load(rig) != NULL || rig->found != SNAPSHOTS_DAMAGED)
+        fake_store_edit(&rig->store, field[0], field[1], i % 2 == 0 ? nullptr : "2");
+        if (snapshots_rig_load(rig) != nullptr || rig->found != SNAPSHOTS_DAMAGED)
             cr_fatal("%s %s: %s", field[0], field[1], rig->text);
         snapshots_rig_free(rig);
     }
@@ -126,8 +126,8 @@ Test(snapshots, of_an_earlier_release_that_applied_later_entries_are_damaged)
         crc = crc_of_field(crc, old_snapshot[i][1],
                            fake_store_text(&rig->store, META, old_snapshot[i][1]));
     set_checksum(rig, crc);
-    must(snapshots_rig_load(rig) == NULL && rig->found == SNAPSHOTS_DAMAGED);
-    cr_assert(strstr(rig->text, "after the format had risen") != NULL, "%s", rig->text);
+    must(snapshots_rig_load(rig) == nullptr && rig->found == SNAPSHOTS_DAMAGED);
+    cr_assert(strstr(rig->text, "after the format had risen") != nullptr, "%s", rig->text);
     snapshots_rig_free(rig);
 }
 
@@ -150,9 +150,9 @@ static void add_table(struct snapshots_rig *rig, const char *name, const char *r
 
 static void expect_newer(struct snapshots_rig *rig, const char *what)
 {
-    must(snapshots_rig_load(rig) == NULL);
-    cr_assert(rig->found == SNAPSHOTS_NEWER && strstr(rig->text, what) != NULL &&
-                  strstr(rig->text, "written by a newer version") != NULL,
+    must(snapshots_rig_load(rig) == nullptr);
+    cr_assert(rig->found == SNAPSHOTS_NEWER && strstr(rig->text, what) != nullptr &&
+                  strstr(rig->text, "written by a newer version") != nullptr,
               "%s", rig->text);
     snapshots_rig_free(rig);
 }

@@ -61,7 +61,7 @@ struct snapshots *snapshots_rig_of(struct snapshots_rig *rig, const char *cluste
 {
     struct snapshots *snapshots =
         snapshots_new(&rig->store.store, fsm_of(rig->users)->ops, cluster, node, &hooks, rig);
-    must(snapshots != NULL);
+    must(snapshots != nullptr);
     return snapshots;
 }
 
@@ -165,7 +165,7 @@ struct state *snapshots_rig_load(struct snapshots_rig *rig)
     snapshots_free(reader);
     if (rig->found != SNAPSHOTS_LOADED) {
         state_free(users);
-        return NULL;
+        return nullptr;
     }
     state_check(users);
     return users;
@@ -174,7 +174,7 @@ struct state *snapshots_rig_load(struct snapshots_rig *rig)
 bool snapshots_rig_holds(struct snapshots_rig *rig, struct fsm_summary meta)
 {
     struct state *users = snapshots_rig_load(rig);
-    if (users == NULL)
+    if (users == nullptr)
         return false;
     bool same = summaries_equal(summary_of(users), meta);
     state_free(users);
@@ -232,10 +232,10 @@ enum snapshots_found snapshots_rig_next_process(struct snapshots_rig *rig)
 void snapshots_rig_restart(struct snapshots_rig *rig)
 {
     rig->ended = false;
-    rig->store.later_call = NULL;
+    rig->store.later_call = nullptr;
     fake_store_lose(&rig->store);
     snapshots_free(rig->snapshots);
-    rig->store.later_call = NULL;
+    rig->store.later_call = nullptr;
     fake_store_connect(&rig->store);
     rig->snapshots = new_snapshots(rig);
 }

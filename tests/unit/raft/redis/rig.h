@@ -22,7 +22,7 @@
 static inline unsigned table_count(void)
 {
     unsigned count = 0;
-    while (table_name(count + 1) != NULL)
+    while (table_name(count + 1) != nullptr)
         count++;
     return count;
 }
@@ -97,7 +97,7 @@ struct snapshots *snapshots_rig_of(struct snapshots_rig *rig, const char *cluste
 /* Polls once, and delivers the replies. */
 void snapshots_rig_poll(struct snapshots_rig *rig);
 
-/* What another process that starts now would load; NULL unless it is a whole state. */
+/* What another process that starts now would load; nullptr unless it is a whole state. */
 struct state *snapshots_rig_load(struct snapshots_rig *rig);
 /* Loads, and compares to what `meta` says: nothing but a state that is whole is ever loaded. */
 bool snapshots_rig_holds(struct snapshots_rig *rig, struct fsm_summary meta);

@@ -37,7 +37,7 @@ static void check_found(struct scene *scene, const char *where, uint64_t at)
 {
     bool durable = scene->rig->durable;
     struct state *found = snapshots_rig_load(scene->rig);
-    if (found == NULL)
+    if (found == nullptr)
         cr_fatal("%s %lu: nothing whole is found: %s", where, (unsigned long)at, scene->rig->text);
     struct fsm_summary meta = summary_of(found);
     if (!summaries_equal(meta, scene->after) && (durable || !summaries_equal(meta, scene->before)))
@@ -206,7 +206,7 @@ Test(snapshots, are_whole_or_not_durable_when_the_store_is_emptied_under_the_fir
         if (rig->durable && !snapshots_rig_holds(rig, summary_of(rig->users)))
             cr_fatal("emptied before step %lu: called durable, and is: %s", (unsigned long)at,
                      rig->text);
-        told += !rig->durable && strstr(rig->text, "somebody else changed") != NULL;
+        told += !rig->durable && strstr(rig->text, "somebody else changed") != nullptr;
         must(snapshots_rig_save(rig) && snapshots_rig_holds(rig, summary_of(rig->users)));
         snapshots_rig_free(rig);
     }
@@ -258,8 +258,8 @@ Test(snapshots, are_not_durable_when_the_append_only_file_is_not_synced_in_time)
 {
     struct scene scene = set_scene(&settings[2], false);
     scene.rig->store.waitaof_times_out = true;
-    must(!snapshots_rig_save(scene.rig) && strstr(scene.rig->text, "in time") != NULL);
-    must(strstr(scene.rig->text, "appendfsync") != NULL);
+    must(!snapshots_rig_save(scene.rig) && strstr(scene.rig->text, "in time") != nullptr);
+    must(strstr(scene.rig->text, "appendfsync") != nullptr);
     fake_store_crash(&scene.rig->store);
     check_found(&scene, "WAITAOF", 0);
     snapshots_rig_free(scene.rig);
@@ -269,7 +269,7 @@ Test(snapshots, are_not_durable_when_the_dump_fails)
 {
     struct scene scene = set_scene(&settings[6], false);
     scene.rig->store.dump_fails = true;
-    must(!snapshots_rig_save(scene.rig) && strstr(scene.rig->text, "BGSAVE") != NULL);
+    must(!snapshots_rig_save(scene.rig) && strstr(scene.rig->text, "BGSAVE") != nullptr);
     fake_store_crash(&scene.rig->store);
     check_found(&scene, "BGSAVE", 0);
     snapshots_rig_free(scene.rig);
@@ -300,10 +300,10 @@ static bool load_with(enum trouble trouble, uint64_t at)
                               : &store->error_at) = at;
     struct state *users = snapshots_rig_load(scene.rig);
     bool reached = store->commands >= at;
-    must((users == NULL) == reached);
+    must((users == nullptr) == reached);
     if (reached)
         must(scene.rig->found == (trouble == ANSWER_ERROR ? SNAPSHOTS_REFUSED : SNAPSHOTS_AWAY));
-    if (users != NULL)
+    if (users != nullptr)
         state_free(users);
     store->lose_before = store->lose_after = store->error_at = 0;
     must(snapshots_rig_holds(scene.rig, scene.after));
@@ -333,7 +333,7 @@ Test(snapshots, call_a_store_that_is_emptied_under_a_load_no_damage)
         reached = snapshots_rig_load_emptied(scene.rig, steps);
         must(scene.rig->found != SNAPSHOTS_DAMAGED);
         refused += scene.rig->found == SNAPSHOTS_REFUSED;
-        must(snapshots_rig_load(scene.rig) == NULL && scene.rig->found == SNAPSHOTS_NONE);
+        must(snapshots_rig_load(scene.rig) == nullptr && scene.rig->found == SNAPSHOTS_NONE);
         snapshots_rig_free(scene.rig);
     }
     must(refused > 3);
@@ -384,12 +384,12 @@ Test(snapshots, wait_for_a_store_that_refuses_and_call_nothing_damaged)
         struct snapshots_rig *rig = scene.rig;
         must(snapshots_rig_save(rig));
         rig->store.refuses = refusals[i];
-        must(snapshots_rig_load(rig) == NULL && rig->found == SNAPSHOTS_REFUSED);
-        must(strstr(rig->text, "Redis says: ") == rig->text && strchr(rig->text, ';') != NULL);
+        must(snapshots_rig_load(rig) == nullptr && rig->found == SNAPSHOTS_REFUSED);
+        must(strstr(rig->text, "Redis says: ") == rig->text && strchr(rig->text, ';') != nullptr);
         snapshots_rig_poll(rig);
         must(rig->lost == 0 || strncmp(refusals[i], "WRONGTYPE", 9) == 0);
         must(!snapshots_rig_save(rig));
-        rig->store.refuses = NULL;
+        rig->store.refuses = nullptr;
         must(snapshots_rig_holds(rig, scene.after));
         must(snapshots_rig_save(rig) && snapshots_rig_holds(rig, scene.after));
         snapshots_rig_free(rig);
@@ -461,7 +461,7 @@ Test(snapshots, do_not_count_where_a_rewrite_goes_without_syncs)
     rig->store.append = FAKE_APPEND_ALWAYS;
     snapshots_rig_create(rig, 3);
     rig->store.no_sync_on_rewrite = true;
-    must(!snapshots_rig_save(rig) && strstr(rig->text, "WAITAOF") != NULL);
+    must(!snapshots_rig_save(rig) && strstr(rig->text, "WAITAOF") != nullptr);
     rig->store.no_sync_on_rewrite = false;
     must(snapshots_rig_save(rig));
     snapshots_rig_free(rig);
@@ -477,8 +477,8 @@ Test(snapshots, do_not_count_before_the_store_has_an_append_only_file)
         struct snapshots_rig *rig = scene.rig;
         rig->store.knows_waitaof = i % 2 == 0;
         rig->store.first_rewrite = states[i / 2];
-        must(!snapshots_rig_save(rig) && strstr(rig->text, "append-only file") != NULL);
-        rig->store.first_rewrite = NULL;
+        must(!snapshots_rig_save(rig) && strstr(rig->text, "append-only file") != nullptr);
+        rig->store.first_rewrite = nullptr;
         must(snapshots_rig_save(rig));
         snapshots_rig_free(rig);
     }
@@ -498,7 +498,7 @@ Test(snapshots, wait_for_the_end_of_a_rewrite)
         if (crashes)
             fake_store_crash(&rig->store);
         fake_store_connect(&rig->store);
-        rig->store.first_rewrite = NULL;
+        rig->store.first_rewrite = nullptr;
         fake_store_drain(&rig->store);
         must(rig->ended && rig->durable == !crashes);
         check_found(&scene, "rewrite", (uint64_t)crashes);
@@ -582,7 +582,7 @@ Test(snapshots, that_lack_a_field_are_saved_again_at_once)
     struct scene scene = set_scene(&settings[0], false);
     struct snapshots_rig *rig = scene.rig;
     must(snapshots_rig_save(rig) && snapshots_rig_save(rig) && !rig->full);
-    fake_store_edit(&rig->store, USERS, "7", NULL);
+    fake_store_edit(&rig->store, USERS, "7", nullptr);
     must(snapshots_rig_save(rig) && rig->full && snapshots_rig_holds(rig, scene.after));
     snapshots_rig_free(rig);
 }

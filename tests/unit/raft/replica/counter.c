@@ -47,14 +47,14 @@ static struct fsm *create(const struct fsm *like)
 {
     struct counter *counter = calloc(1, sizeof(*counter));
     (void)like;
-    assert(counter != NULL);
+    assert(counter != nullptr);
     counter->fsm.ops = &counter_ops;
     return &counter->fsm;
 }
 
 struct fsm *counter_new(void)
 {
-    return create(NULL);
+    return create(nullptr);
 }
 
 uint64_t counter_total(const struct fsm *fsm)
@@ -190,7 +190,7 @@ static int loaded(struct fsm *fsm, const struct fsm_summary *summary)
 
 static const char *name_of(unsigned table)
 {
-    return table == TOTALS ? "totals" : table == REPLIES ? "replies" : NULL;
+    return table == TOTALS ? "totals" : table == REPLIES ? "replies" : nullptr;
 }
 
 static void value_put(struct writer *out, struct map_row row)

@@ -20,7 +20,7 @@ struct counter_node {
     struct fake_runner runner;
     struct fake_store store;
     struct snapshots *snapshots;
-    struct replica *replica; /* NULL while the node is down */
+    struct replica *replica; /* nullptr while the node is down */
     uint64_t loaded_index;
     uint32_t installed, differences, lost, log_renewals;
     uint8_t inbox[1u << 18]; /* the sender's id and the frame, for each frame */

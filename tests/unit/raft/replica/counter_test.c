@@ -121,7 +121,7 @@ Test(replica_counter, is_backed_up_and_read_back)
     struct backup_head head = {.cluster = bytes_of_text("test"), .index = status.index, .term = 1};
     struct backup_writer writer = {.write = write_file, .context = tmpfile()};
     struct backup_reader reader;
-    cr_assert(writer.context != NULL);
+    cr_assert(writer.context != nullptr);
     cr_assert(eq(int, backup_save(&writer, fsm, &head), 0));
     cr_assert(eq(int, fseek(writer.context, 0, SEEK_SET), 0));
     cr_assert(eq(int, backup_open(&reader, read_file, writer.context), 0));

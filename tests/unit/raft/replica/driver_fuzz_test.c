@@ -20,15 +20,15 @@ static size_t read_seeds(struct seed *seeds)
 {
     size_t count = 0;
     DIR *folder = opendir(SEEDS);
-    must(folder != NULL);
-    for (const struct dirent *found = readdir(folder); found != NULL; found = readdir(folder)) {
+    must(folder != nullptr);
+    for (const struct dirent *found = readdir(folder); found != nullptr; found = readdir(folder)) {
         char path[512];
         if (found->d_name[0] == '.')
             continue;
         must(count < SEEDS_MAX);
         snprintf(path, sizeof(path), SEEDS "/%s", found->d_name);
         FILE *file = fopen(path, "r");
-        must(file != NULL);
+        must(file != nullptr);
         seeds[count].len = fread(seeds[count].bytes, 1, BYTES_MAX, file);
         must(seeds[count].len > 0);
         count++;

@@ -110,7 +110,7 @@ Test(entries, refuse_one_more_than_so_many)
     must(entries_init(&entries, 8, 1000) == 0);
     for (int i = 0; i < 8; i++) {
         must(entries_room(&entries, 1, 0));
-        (void)entries_push(&entries, RAFT_NOOP, bytes_of(NULL, 0));
+        (void)entries_push(&entries, RAFT_NOOP, bytes_of(nullptr, 0));
     }
     cr_assert(not(entries_room(&entries, 1, 0)));
     entries_drop_to(&entries, (raft_index){1});

@@ -60,7 +60,7 @@ static bool judge(struct fault *fault, const struct fake_disk *disk, int started
 {
     bool no_room = fault->error == -ENOSPC && strcmp(disk->failed_name, "next.tmp") == 0;
     if (failures > 0) {
-        if (failures != 1 || error != fault->error || what == NULL ||
+        if (failures != 1 || error != fault->error || what == nullptr ||
             strcmp(what, words[words_for(disk, what)]) != 0)
             cr_fatal("%s of %s failed, and %u times it was said that %s failed with %d",
                      disk->failed_call, disk->failed_name, failures, what, error);
@@ -113,7 +113,7 @@ static bool lone_trial(struct fault *fault, uint64_t n)
     rig->snapshot_entries = 20;
     arm(&rig->disk, fault, n);
     int started = lone_run(rig);
-    bool reached = rig->disk.failed_call != NULL;
+    bool reached = rig->disk.failed_call != nullptr;
     if (reached &&
         judge(fault, &rig->disk, started, rig->failures, rig->failed_what, rig->failed_error)) {
         for (uint64_t i = 1; i <= LONE_WRITES; i++)
@@ -263,7 +263,7 @@ static int follower_start(struct follower *f)
     f->failures = 0;
     int result = replica_open(&options, &f->replica, &f->recovered);
     if (result != 0) {
-        f->replica = NULL;
+        f->replica = nullptr;
         return result;
     }
     struct fsm *fsm = rig_fsm_new();
@@ -281,11 +281,11 @@ static int follower_start(struct follower *f)
 
 static void follower_stop(struct follower *f)
 {
-    if (f->replica == NULL)
+    if (f->replica == nullptr)
         return;
     fake_runner_drain(&f->runner);
     replica_close(f->replica);
-    f->replica = NULL;
+    f->replica = nullptr;
 }
 
 static void follower_turns(struct follower *f)
@@ -493,13 +493,13 @@ static bool follower_trial(struct fault *fault, uint64_t n)
 {
     struct follower *f = calloc(1, sizeof(*f));
     uint64_t random = n;
-    must(f != NULL);
+    must(f != nullptr);
     f->network = (struct network){.send = on_sent, .flush = no_flush};
     f->now_ms = 1000;
     fake_disk_init(&f->disk);
     arm(&f->disk, fault, n);
     int started = follower_run(f);
-    bool reached = f->disk.failed_call != NULL;
+    bool reached = f->disk.failed_call != nullptr;
     if (reached)
         (void)judge(fault, &f->disk, started, f->failures, f->failed_what, f->failed_error);
     follower_die(f, fault->power, &random);

@@ -119,7 +119,7 @@ static int second_chunk_of(uint64_t users)
             .snapshot_chunk = {.index = 100, .after = after, .rows = writer_bytes(&out)}};
         result = member_hear_control(member, 2, chunk);
     }
-    must((member->replica->receive.fsm == NULL) == (result != 0));
+    must((member->replica->receive.fsm == nullptr) == (result != 0));
     member_free(member);
     return result;
 }

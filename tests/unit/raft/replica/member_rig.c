@@ -25,7 +25,7 @@ static void on_log_event(void *context, const char *fact, const char *text)
 uint32_t member_logged(const struct member_rig *member, const char *event)
 {
     uint32_t times = 0;
-    for (const char *at = member->events; (at = strstr(at, event)) != NULL; at++)
+    for (const char *at = member->events; (at = strstr(at, event)) != nullptr; at++)
         times++;
     return times;
 }
@@ -126,7 +126,7 @@ static void on_sent(struct network *network, raft_node_id to, struct bytes frame
         member->life = control.life;
     if (frame.kind == PEER_FITNESS && peer_control_decode(frame, &control) == 0)
         member->reported_disk = control.fitness.disk;
-    if (frame.kind == PEER_SNAPSHOT_CHUNK && member->copy != NULL) {
+    if (frame.kind == PEER_SNAPSHOT_CHUNK && member->copy != nullptr) {
         must(peer_control_decode(frame, &control) == 0);
         load_chunk(member, &control.snapshot_chunk);
     }
@@ -192,13 +192,13 @@ void member_close(struct member_rig *member)
 {
     fake_runner_drain(&member->runner);
     replica_close(member->replica);
-    member->replica = NULL;
+    member->replica = nullptr;
 }
 
 static struct member_rig *begin(bool new_to_all)
 {
     struct member_rig *member = calloc(1, sizeof(*member));
-    must(member != NULL);
+    must(member != nullptr);
     member->new_to_all = new_to_all;
     fake_disk_init(&member->disk);
     member->network = (struct network){.send = on_sent, .flush = on_flush};

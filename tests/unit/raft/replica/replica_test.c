@@ -245,7 +245,7 @@ Test(replica, refuses_what_is_no_command)
     static const uint8_t nonsense[] = {9, 9, 9};
     replica_write(rig->replica, client, &id, bytes_of(nonsense, sizeof(nonsense)));
     cr_assert(eq(int, rig->request[1].reason, CALL_INVALID));
-    replica_write(rig->replica, client, &id, bytes_of(NULL, 0));
+    replica_write(rig->replica, client, &id, bytes_of(nullptr, 0));
     cr_assert(eq(u32, rig->request[1].refused, 2));
     rig_settle(rig);
     cr_assert(eq(u64, replica_status(rig->replica).raft.last.n, 1));
@@ -528,8 +528,8 @@ Test(replica, refuses_a_state_that_the_log_does_not_reach)
     rig_close(rig);
     cr_assert(eq(int, start_with(rig, 11), 0), "the whole log");
     cr_assert(eq(int, start_with(rig, 12), -ESTALE), "a state from a later log");
-    must(strstr(rig->text, "holds entries up to 12") != NULL);
-    must(strstr(rig->text, "log ends at 11") != NULL);
+    must(strstr(rig->text, "holds entries up to 12") != nullptr);
+    must(strstr(rig->text, "log ends at 11") != nullptr);
     rig_free(rig);
 }
 
@@ -542,7 +542,7 @@ Test(replica, starts_over_damage_only_with_a_state_that_has_it_in_the_same_term)
     uint64_t size, damaged = rig->request[2].index;
     uint8_t *segment = fake_disk_bytes(&rig->disk, "0000000000000001.wal", &size);
     uint8_t *name = memmem(segment, size, "user 2 ", strlen("user 2 "));
-    must(name != NULL);
+    must(name != nullptr);
     *name ^= 1;
     cr_assert(eq(int, start_with(rig, 0), -EBADMSG));
     cr_assert(eq(int, start_with(rig, damaged - 1), -EBADMSG));
@@ -560,8 +560,8 @@ Test(replica, refuses_a_state_of_another_history_than_the_logs)
         rig_insist(rig, i);
     rig_close(rig);
     cr_assert(eq(int, start_in_term(rig, 7, 2), -ESTALE));
-    must(strstr(rig->text, "entry 7 is of term 2 in the snapshot") != NULL);
-    must(strstr(rig->text, "of term 1 in the log") != NULL);
+    must(strstr(rig->text, "entry 7 is of term 2 in the snapshot") != nullptr);
+    must(strstr(rig->text, "of term 1 in the log") != nullptr);
     cr_assert(eq(int, start_in_term(rig, 7, 1), 0));
     rig_free(rig);
 }
@@ -586,9 +586,9 @@ Test(replica, refuses_a_state_from_before_the_log_begins)
     cr_assert(gt(u64, recovered->start.n, 0));
     cr_assert(eq(int, start_with(rig, recovered->start.n), 0));
     cr_assert(eq(int, start_with(rig, recovered->start.n - 1), -ESTALE));
-    must(strstr(rig->text, "only entries up to") != NULL);
+    must(strstr(rig->text, "only entries up to") != nullptr);
     cr_assert(eq(int, start_with(rig, 0), -ESTALE));
-    must(strstr(rig->text, "holds nothing") != NULL);
+    must(strstr(rig->text, "holds nothing") != nullptr);
     rig_free(rig);
 }
 

@@ -56,7 +56,7 @@ Test(replica_restore, is_refused_to_nobody_but_who_says_so)
     struct rig *rig = rig_to_restore();
     rig->restore = false; /* a log that was lost looks the same */
     must(rig_start(rig) != 0);
-    must(strstr(rig->text, "the log was lost") != NULL);
+    must(strstr(rig->text, "the log was lost") != nullptr);
     rig_free(rig);
 }
 
@@ -99,7 +99,7 @@ static uint64_t store_provisional(struct rig *rig, uint64_t seed)
     struct members nobody_yet = members_of(&(raft_node_id){1}, 1);
     struct fsm *fsm = rig_fsm_new();
     struct snapshots *snapshots =
-        snapshots_new(&rig->store.store, fsm->ops, "test", 1, &hooks, NULL);
+        snapshots_new(&rig->store.store, fsm->ops, "test", 1, &hooks, nullptr);
     fsm->ops->skip(fsm, 1, 0);
     must(state_begin_life(state_of(fsm), seed));
     uint64_t next_id = state_view(state_of(fsm))->counters.id_base + 1;

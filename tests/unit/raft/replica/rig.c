@@ -76,7 +76,7 @@ static void hook_save(void *context, struct fsm_version take_version, raft_term 
     struct rig *rig = context;
     rig->saves++;
     rig->saving_term = term.n;
-    if (rig->snapshots != NULL) {
+    if (rig->snapshots != nullptr) {
         snapshots_save(rig->snapshots, take_version, term, members);
         return;
     }
@@ -157,7 +157,7 @@ struct directory_row rig_directory(struct fsm *fsm)
 struct rig *rig_new(void)
 {
     struct rig *rig = calloc(1, sizeof(*rig));
-    must(rig != NULL);
+    must(rig != nullptr);
     fake_disk_init(&rig->disk);
     fake_store_init(&rig->store);
     rig->now_ms = 1000;
@@ -174,7 +174,7 @@ void rig_free(struct rig *rig)
     free(rig);
 }
 
-/* The state that the store holds, or a new one: as main.c decides. NULL: it cannot start. */
+/* The state that the store holds, or a new one: as main.c decides. nullptr: it cannot start. */
 static struct fsm *load(struct rig *rig)
 {
     struct fsm *fsm = rig_fsm_new();
@@ -193,7 +193,7 @@ static struct fsm *load(struct rig *rig)
     if (rig->found == SNAPSHOTS_DAMAGED && rig->recovered.start.n > 0) {
         snprintf(rig->text, sizeof(rig->text), "%s", rig->found_text);
         fsm_destroy(fsm);
-        return NULL;
+        return nullptr;
     }
     return fsm;
 }
@@ -214,18 +214,18 @@ int rig_start(struct rig *rig)
         .hooks = &hooks,
         .context = rig,
     };
-    must(rig->replica == NULL);
+    must(rig->replica == nullptr);
     fake_runner_init(&rig->runner);
     rig->ready = rig->failed = false;
     rig->failures = 0;
     int result = replica_open(&options, &rig->replica, &rig->recovered);
     if (result != 0) {
         snprintf(rig->text, sizeof(rig->text), "%s", rig->recovered.text);
-        rig->replica = NULL;
+        rig->replica = nullptr;
         return result;
     }
     struct fsm *fsm = load(rig);
-    if (fsm == NULL)
+    if (fsm == nullptr)
         return -EBADMSG;
     struct replica_state state = {.fsm = fsm};
     if (fsm_status(fsm).index > 0) {
@@ -243,17 +243,17 @@ int rig_start(struct rig *rig)
 
 void rig_close(struct rig *rig)
 {
-    if (rig->replica == NULL)
+    if (rig->replica == nullptr)
         return;
     fake_runner_drain(&rig->runner);
-    rig->store.later_call = NULL;
+    rig->store.later_call = nullptr;
     fake_store_lose(&rig->store); /* ends a save */
-    rig->store.later_call = NULL;
+    rig->store.later_call = nullptr;
     rig->saving = 0;
     replica_close(rig->replica);
-    rig->replica = NULL;
+    rig->replica = nullptr;
     snapshots_free(rig->snapshots);
-    rig->snapshots = NULL;
+    rig->snapshots = nullptr;
 }
 
 /* What was under way does not happen. */
@@ -326,7 +326,7 @@ void rig_settle(struct rig *rig)
         rig_turn(rig);
         more = fake_runner_step(&rig->runner, RUNNER_LOG) ||
                fake_runner_step(&rig->runner, RUNNER_HOUSEKEEPING) ||
-               (rig->snapshots != NULL && fake_store_step(&rig->store));
+               (rig->snapshots != nullptr && fake_store_step(&rig->store));
     }
 }
 
@@ -385,7 +385,7 @@ void rig_check(struct rig *rig)
         struct users_answer answer;
         struct request_id id = request_id_of(i);
         told += rig->request[i].written;
-        if (!rig->request[i].written || !state_answered(state, &id, NULL, &answer))
+        if (!rig->request[i].written || !state_answered(state, &id, nullptr, &answer))
             continue;
         must(answer.kind == USERS_CREATED && answer.created.id == rig->request[i].id &&
              answer.index == rig->request[i].index);

@@ -30,7 +30,7 @@ struct rig {
     struct fake_disk disk;
     struct fake_runner runner;
     struct fake_store store;
-    struct snapshots *snapshots; /* NULL: a save waits for the test, in `saving` */
+    struct snapshots *snapshots; /* nullptr: a save waits for the test, in `saving` */
     struct replica *replica;
     uint64_t now_ms;
     uint64_t wall_ahead_ms; /* by how much the wall clock is wrong */

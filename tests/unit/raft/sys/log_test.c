@@ -12,7 +12,7 @@ static FILE *captured;
 static void capture(void)
 {
     captured = tmpfile();
-    cr_assert(captured != NULL && dup2(fileno(captured), STDERR_FILENO) == STDERR_FILENO);
+    cr_assert(captured != nullptr && dup2(fileno(captured), STDERR_FILENO) == STDERR_FILENO);
 }
 
 TestSuite(logger, .init = capture);

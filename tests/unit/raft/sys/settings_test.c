@@ -22,11 +22,11 @@ struct values {
 static const struct setting rows[] = {
     {"path", "PATH", "T_PATH", "/x", SETTING_TEXT, AT(path), 1, 5, "where"},
     {"name", "NAME", "T_NAME", "a", SETTING_NAME, AT(name), 1, 5, "who"},
-    {"none", "FILE", NULL, NULL, SETTING_TEXT, AT(none), 0, 5, "nothing, if not said"},
+    {"none", "FILE", nullptr, nullptr, SETTING_TEXT, AT(none), 0, 5, "nothing, if not said"},
     {"wide", "N", "T_WIDE", "7", SETTING_U64, AT(wide), 1, UINT64_MAX, "how many"},
     {"narrow", "N", "T_NARROW", "0", SETTING_U32, AT(narrow), 0, 9, "how few"},
     {"open", "yes|no", "T_OPEN", "yes", SETTING_YES_NO, AT(open), 0, 0, "whether"},
-    {"quick", NULL, "T_QUICK", "no", SETTING_YES_NO, AT(quick), 0, 0, "whether, by itself"},
+    {"quick", nullptr, "T_QUICK", "no", SETTING_YES_NO, AT(quick), 0, 0, "whether, by itself"},
 };
 
 static const struct settings settings = {.program = "prog",
@@ -39,22 +39,22 @@ static enum settings_result read_from(char *const *arguments, struct values *ret
 {
     static char *argv[16] = {"prog"};
     int argc = 1;
-    for (; arguments[argc - 1] != NULL; argc++)
+    for (; arguments[argc - 1] != nullptr; argc++)
         argv[argc] = arguments[argc - 1];
-    argv[argc] = NULL;
-    *ret_values = (struct values){.path = NULL};
-    return settings_read(&settings, argc, argv, ret_values, NULL);
+    argv[argc] = nullptr;
+    *ret_values = (struct values){.path = nullptr};
+    return settings_read(&settings, argc, argv, ret_values, nullptr);
 }
 
-#define ARGUMENTS(...) ((char *[]){__VA_ARGS__, NULL})
+#define ARGUMENTS(...) ((char *[]){__VA_ARGS__, nullptr})
 
 Test(settings, are_what_the_option_says_else_the_environment_else_the_default)
 {
     struct values values;
-    cr_assert(eq(int, read_from(ARGUMENTS(NULL), &values), SETTINGS_RUN));
+    cr_assert(eq(int, read_from(ARGUMENTS(nullptr), &values), SETTINGS_RUN));
     cr_assert(eq(str, (char *)values.path, "/x"));
     cr_assert(eq(u64, values.wide, 7));
-    cr_assert(values.none == NULL && values.open && !values.quick);
+    cr_assert(values.none == nullptr && values.open && !values.quick);
     setenv("T_WIDE", "18446744073709551615", 1);
     setenv("T_NARROW", "9", 1);
     setenv("T_QUICK", "yes", 1);
@@ -71,7 +71,7 @@ Test(settings, name_what_is_wrong_and_what_is_wanted)
     struct values values;
     cr_redirect_stderr();
     setenv("T_NAME", "a b", 1);
-    cr_assert(eq(int, read_from(ARGUMENTS(NULL), &values), SETTINGS_REFUSED));
+    cr_assert(eq(int, read_from(ARGUMENTS(nullptr), &values), SETTINGS_REFUSED));
     unsetenv("T_NAME");
     cr_assert(eq(int, read_from(ARGUMENTS("--path", ""), &values), SETTINGS_REFUSED));
     cr_assert(eq(int, read_from(ARGUMENTS("--wide", "0"), &values), SETTINGS_REFUSED));
@@ -89,11 +89,11 @@ Test(settings, name_what_is_wrong_and_what_is_wanted)
 Test(settings, refuse_what_is_no_option_or_no_value)
 {
     static char *const arguments[][2] = {
-        {"--nonsense", NULL},     {"--path", NULL},      {"-p", "/y"},
-        {"--quick=no", NULL},     {"--version=1", NULL}, {"--path", "/12345"},
-        {"--name", "Zo\xc3\xab"}, {"--narrow", "10"},    {"--narrow", "-1"},
-        {"--narrow", "+1"},       {"--narrow", " 1"},    {"--narrow", "1 "},
-        {"--narrow", "0x1"},      {"--narrow", ""},      {"--wide", "18446744073709551616"},
+        {"--nonsense", nullptr},  {"--path", nullptr},      {"-p", "/y"},
+        {"--quick=no", nullptr},  {"--version=1", nullptr}, {"--path", "/12345"},
+        {"--name", "Zo\xc3\xab"}, {"--narrow", "10"},       {"--narrow", "-1"},
+        {"--narrow", "+1"},       {"--narrow", " 1"},       {"--narrow", "1 "},
+        {"--narrow", "0x1"},      {"--narrow", ""},         {"--wide", "18446744073709551616"},
     };
     cr_redirect_stderr();
     for (size_t i = 0; i < ARRAY_LEN(arguments); i++) {
@@ -105,10 +105,10 @@ Test(settings, refuse_what_is_no_option_or_no_value)
 
 Test(settings, tell_a_program_of_commands_its_words_and_which_options_were_typed)
 {
-    struct values values = {.path = NULL};
+    struct values values = {.path = nullptr};
     uint64_t given;
     setenv("T_WIDE", "8", 1);
-    char *argv[] = {"prog", "copy", "--name", "b", "file", "--quick", NULL};
+    char *argv[] = {"prog", "copy", "--name", "b", "file", "--quick", nullptr};
     cr_assert(eq(int, settings_read(&settings, 6, argv, &values, &given), SETTINGS_RUN));
     cr_assert(eq(u64, given, 1u << 1 | 1u << 6));
     cr_assert(eq(int, optind, 4));

@@ -18,7 +18,7 @@ static struct bench new_bench(void)
 {
     struct bench b;
     snprintf(b.root, sizeof(b.root), "/tmp/rollcall-disk-XXXXXX");
-    must(mkdtemp(b.root) != NULL);
+    must(mkdtemp(b.root) != nullptr);
     snprintf(b.path, sizeof(b.path), "%s/wal", b.root);
     must(disk_posix_open(&b.disk, b.path) == 0);
     return b;
@@ -40,7 +40,7 @@ static void free_bench(struct bench *b)
 Test(disk_posix, makes_the_directories_that_are_missing)
 {
     char root[] = "/tmp/rollcall-disk-XXXXXX", path[128];
-    must(mkdtemp(root) != NULL);
+    must(mkdtemp(root) != nullptr);
     snprintf(path, sizeof(path), "%s/a//b/c/", root);
     struct disk_posix disk;
     struct stat about;

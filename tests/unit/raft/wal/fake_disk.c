@@ -59,18 +59,18 @@ static struct fake_name *find(struct fake_name *names, int count, const char *na
         if (strcmp(names[i].name, name) == 0)
             return &names[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static void set_name(struct fake_name *names, int *count, const char *name, int file)
 {
     struct fake_name *found = find(names, *count, name);
     if (file < 0) {
-        if (found != NULL)
+        if (found != nullptr)
             *found = names[--*count];
         return;
     }
-    if (found == NULL) {
+    if (found == nullptr) {
         assert(*count < FAKE_FILES);
         found = &names[(*count)++];
         assert(strlen(name) < sizeof(found->name));
@@ -95,7 +95,7 @@ static int fake_open(struct disk *disk, const char *name, bool create, int *ret_
     struct fake_name *found = find(fake->name, fake->names, name);
     if (fake->crashed)
         return -EIO;
-    if (found != NULL) {
+    if (found != nullptr) {
         fake->file[found->file].direct = false; /* who had it open is dead, or reads it */
         *ret_file = found->file;
         return 0;
@@ -189,7 +189,7 @@ static void apply_write(struct fake_disk *fake, const struct fake_write *w, uint
         uint64_t len = SECTOR - place % SECTOR;
         if (len > w->len - at)
             len = w->len - at;
-        if (random == NULL || fake_random(random) % 2 == 0)
+        if (random == nullptr || fake_random(random) % 2 == 0)
             memcpy(f->durable + place, w->bytes + at, len);
         at += len;
     }
@@ -223,7 +223,7 @@ static int fake_sync(struct disk *disk, int file)
             fake->write[kept++] = fake->write[i];
             continue;
         }
-        apply_write(fake, &fake->write[i], NULL);
+        apply_write(fake, &fake->write[i], nullptr);
         free(fake->write[i].bytes);
     }
     fake->writes = kept;
@@ -238,7 +238,7 @@ static int fake_rename(struct disk *disk, const char *from, const char *to)
         return result;
     note_change(fake, from);
     struct fake_name *found = find(fake->name, fake->names, from);
-    if (found == NULL)
+    if (found == nullptr)
         return -ENOENT;
     int file = found->file;
     change(fake, to, file);
@@ -254,7 +254,7 @@ static int fake_remove(struct disk *disk, const char *name)
         return result;
     note_change(fake, name);
     struct fake_name *found = find(fake->name, fake->names, name);
-    if (found == NULL)
+    if (found == nullptr)
         return -ENOENT;
     fake->room += fake->file[found->file].now_size;
     change(fake, name, -1);
@@ -354,7 +354,7 @@ void fake_disk_copy(struct fake_disk *ret_copy, const struct fake_disk *from)
             continue;
         copy->now = malloc((size_t)file->durable_size);
         copy->durable = malloc((size_t)file->durable_size);
-        assert(copy->now != NULL && copy->durable != NULL);
+        assert(copy->now != nullptr && copy->durable != nullptr);
         memcpy(copy->now, file->durable, (size_t)file->durable_size);
         memcpy(copy->durable, file->durable, (size_t)file->durable_size);
     }
@@ -394,8 +394,8 @@ void fake_disk_crash(struct fake_disk *disk, uint64_t *random)
 uint8_t *fake_disk_bytes(struct fake_disk *disk, const char *name, uint64_t *ret_size)
 {
     struct fake_name *found = find(disk->name, disk->names, name);
-    if (found == NULL)
-        return NULL;
+    if (found == nullptr)
+        return nullptr;
     *ret_size = disk->file[found->file].now_size;
     return disk->file[found->file].now;
 }
@@ -403,8 +403,8 @@ uint8_t *fake_disk_bytes(struct fake_disk *disk, const char *name, uint64_t *ret
 const uint8_t *fake_disk_durable(struct fake_disk *disk, const char *name, uint64_t *ret_size)
 {
     struct fake_name *found = find(disk->durable_name, disk->durable_names, name);
-    if (found == NULL)
-        return NULL;
+    if (found == nullptr)
+        return nullptr;
     *ret_size = disk->file[found->file].durable_size;
     return disk->file[found->file].durable;
 }
@@ -415,7 +415,7 @@ void fake_disk_rot(struct fake_disk *disk, const char *name, uint64_t offset, ui
                    uint64_t *random)
 {
     struct fake_name *found = find(disk->name, disk->names, name);
-    if (found == NULL)
+    if (found == nullptr)
         return;
     struct fake_file *f = &disk->file[found->file];
     for (uint64_t i = offset; i < offset + len && i < f->now_size; i++) {
@@ -429,7 +429,7 @@ static void set_sector(struct fake_disk *disk, const char *name, uint64_t offset
                        const uint8_t sector[SECTOR])
 {
     struct fake_name *found = find(disk->name, disk->names, name);
-    if (found == NULL || offset + SECTOR > disk->file[found->file].durable_size)
+    if (found == nullptr || offset + SECTOR > disk->file[found->file].durable_size)
         return;
     struct fake_file *f = &disk->file[found->file];
     memcpy(f->now + offset, sector, SECTOR);
@@ -444,7 +444,7 @@ static void make_unused(const struct fake_file *file, const char *name, uint64_t
     struct writer out = writer_of(sector, SECTOR);
     (void)record_head_get(bytes_of(file->now, SECTOR), &record);
     memset(sector, 0, SECTOR);
-    record_unused_put(&out, record.generation, strtoull(name, NULL, 16), offset);
+    record_unused_put(&out, record.generation, strtoull(name, nullptr, 16), offset);
 }
 
 void fake_disk_misdirect(struct fake_disk *disk, const char *name, uint64_t offset,
@@ -452,7 +452,7 @@ void fake_disk_misdirect(struct fake_disk *disk, const char *name, uint64_t offs
 {
     uint8_t sector[SECTOR], unused[SECTOR];
     struct fake_name *found = find(disk->name, disk->names, name);
-    if (found == NULL || offset + SECTOR > disk->file[found->file].now_size)
+    if (found == nullptr || offset + SECTOR > disk->file[found->file].now_size)
         return;
     memcpy(sector, disk->file[found->file].now + offset, SECTOR);
     make_unused(&disk->file[found->file], name, offset, unused);
@@ -478,17 +478,17 @@ static bool is_segment(const struct fake_disk *disk, const struct fake_name *nam
 bool fake_disk_old_sector(struct fake_disk *disk, uint64_t random, char ret_name[32],
                           uint64_t *ret_offset)
 {
-    const struct fake_name *newest = NULL;
+    const struct fake_name *newest = nullptr;
     for (int i = 0; i < disk->durable_names; i++) {
         const struct fake_name *name = &disk->durable_name[i];
         if (is_segment(disk, name) && !is_unused(disk->file[name->file].durable) &&
-            (newest == NULL || strcmp(newest->name, name->name) < 0))
+            (newest == nullptr || strcmp(newest->name, name->name) < 0))
             newest = name;
     }
     for (int i = 0; i < disk->durable_names; i++) {
         const struct fake_name *name =
             &disk->durable_name[(random + (uint64_t)i) % (uint64_t)disk->durable_names];
-        if (newest == NULL || !is_segment(disk, name) || strcmp(name->name, newest->name) >= 0)
+        if (newest == nullptr || !is_segment(disk, name) || strcmp(name->name, newest->name) >= 0)
             continue;
         const struct fake_file *f = &disk->file[name->file];
         uint64_t sector = (random >> 8) % (f->durable_size / SECTOR);
@@ -506,8 +506,8 @@ bool fake_disk_old_sector(struct fake_disk *disk, uint64_t random, char ret_name
 static void fake_submit(struct runner *runner, enum runner_lane lane, struct job *job)
 {
     struct fake_runner *fake = CONTAINER_OF(runner, struct fake_runner, runner);
-    STAILQ_NEXT(job, link) = NULL;
-    if (fake->first[lane] == NULL)
+    STAILQ_NEXT(job, link) = nullptr;
+    if (fake->first[lane] == nullptr)
         fake->first[lane] = job;
     else
         STAILQ_NEXT(fake->last[lane], link) = job;
@@ -522,7 +522,7 @@ void fake_runner_init(struct fake_runner *runner)
 bool fake_runner_step(struct fake_runner *runner, enum runner_lane lane)
 {
     struct job *job = runner->first[lane];
-    if (job == NULL)
+    if (job == nullptr)
         return false;
     runner->first[lane] = STAILQ_NEXT(job, link);
     job->run(job);

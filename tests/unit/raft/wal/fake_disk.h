@@ -66,7 +66,7 @@ void fake_disk_crash(struct fake_disk *disk, uint64_t *random);
 /* What is durable on `from`, as a copy of its folder has it. `ret_copy` is a disk of its own. */
 void fake_disk_copy(struct fake_disk *ret_copy, const struct fake_disk *from);
 
-/* The bytes of a file as they are now, for damaging them; NULL where there is none. */
+/* The bytes of a file as they are now, for damaging them; nullptr where there is none. */
 uint8_t *fake_disk_bytes(struct fake_disk *disk, const char *name, uint64_t *ret_size);
 
 /* The same as a loss of power would leave them. */

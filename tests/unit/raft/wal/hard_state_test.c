@@ -90,7 +90,7 @@ static uint8_t *block(struct bench *b, uint32_t i)
 {
     uint64_t size;
     uint8_t *bytes = fake_disk_bytes(&b->disk, HARD_STATE_FILE, &size);
-    must(bytes != NULL && size == HARD_STATE_BLOCKS * HARD_STATE_BLOCK_BYTES);
+    must(bytes != nullptr && size == HARD_STATE_BLOCKS * HARD_STATE_BLOCK_BYTES);
     return bytes + i * HARD_STATE_BLOCK_BYTES;
 }
 

@@ -43,10 +43,10 @@ int rot_try(struct rot *rot, bool alone)
         .on_scrubbed = on_scrubbed,
         .context = rot,
     };
-    rot->wal = NULL;
+    rot->wal = nullptr;
     int result = wal_open(&options, &rot->wal, &rot->recovered);
     if (result != 0)
-        rot->wal = NULL;
+        rot->wal = nullptr;
     return result;
 }
 
@@ -54,7 +54,7 @@ void rot_close(struct rot *rot)
 {
     fake_runner_drain(&rot->runner);
     wal_close(rot->wal);
-    rot->wal = NULL;
+    rot->wal = nullptr;
 }
 
 /* --- the log ---------------------------------------------------------------------------------- */
@@ -143,7 +143,7 @@ static void find_entries(struct rot *rot, size_t f)
 
 bool rot_is_segment(const struct rot_file *file)
 {
-    return strstr(file->name, ".wal") != NULL;
+    return strstr(file->name, ".wal") != nullptr;
 }
 
 size_t rot_hard_state(const struct rot *rot)
@@ -221,7 +221,7 @@ static struct fake_file *fake_file_of(struct rot *rot, const char *name)
         if (strcmp(rot->disk.name[i].name, name) == 0)
             return &rot->disk.file[rot->disk.name[i].file];
     }
-    return NULL;
+    return nullptr;
 }
 
 void rot_resize(struct rot *rot, size_t file, uint64_t size)

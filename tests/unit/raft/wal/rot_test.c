@@ -248,7 +248,7 @@ Test(wal_rot, is_found_again_when_opening_crashes, .timeout = 240)
                     rot->disk.crash_at = rot->disk.operations + n;
                     (void)rot_try(rot, alone);
                     rot->said = rot->recovered.text[0] != '\0';
-                    if (rot->wal != NULL)
+                    if (rot->wal != nullptr)
                         rot_close(rot);
                     crashed = rot->disk.crashed;
                     fake_disk_crash(&rot->disk, &random);
@@ -416,7 +416,7 @@ Test(wal_rot, is_not_looked_for_in_a_segment_that_is_removed_while_it_is_scrubbe
     rot->scrubs = 0;
     wal_scrub(rot->wal, 4096);
     struct job *scrub = rot->runner.first[RUNNER_HOUSEKEEPING];
-    rot->runner.first[RUNNER_HOUSEKEEPING] = NULL;
+    rot->runner.first[RUNNER_HOUSEKEEPING] = nullptr;
     wal_compact(rot->wal, (raft_index){rot->last});
     cr_assert(fake_runner_step(&rot->runner, RUNNER_HOUSEKEEPING), "nothing was removed");
     scrub->run(scrub);
@@ -499,8 +499,8 @@ static void expect_refusal(struct rot *rot, const char *formats, const char *adv
     for (int alone = 0; alone < 2; alone++) {
         const char *text = rot->recovered.text;
         cr_assert_eq(rot_try(rot, alone), -EBADMSG, "%s", formats);
-        cr_expect(strstr(text, formats) != NULL && strstr(text, advice) != NULL &&
-                      strstr(text, "damaged") == NULL,
+        cr_expect(strstr(text, formats) != nullptr && strstr(text, advice) != nullptr &&
+                      strstr(text, "damaged") == nullptr,
                   "%s: %s", formats, text);
     }
 }

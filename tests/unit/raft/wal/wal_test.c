@@ -71,7 +71,7 @@ static int open_bench(struct bench *b)
     fake_runner_init(&b->runner);
     b->failed = false;
     struct wal_options options = options_of(b);
-    b->wal = NULL;
+    b->wal = nullptr;
     return wal_open(&options, &b->wal, &b->recovered);
 }
 
@@ -86,7 +86,7 @@ static struct bench *new_bench(void)
 
 static void free_bench(struct bench *b)
 {
-    if (b->wal != NULL)
+    if (b->wal != nullptr)
         wal_close(b->wal);
     fake_disk_done(&b->disk);
     free(b);
@@ -372,7 +372,7 @@ Test(wal, survives_a_torn_page_wherever_a_writer_without_tail_copies_stopped)
             append_and_flush(b, 1);
             tear_last_page(b, &random);
             reopen(b);
-            tears += strstr(b->recovered.text, "restored") != NULL;
+            tears += strstr(b->recovered.text, "restored") != nullptr;
             cr_assert_eq(b->recovered.last.n, b->last);
             check_entries(b, 1, b->last);
         }
@@ -412,8 +412,8 @@ Test(wal, refuses_the_log_of_another_node)
         .segment_bytes = SEGMENT,
     };
     cr_assert_eq(wal_open(&options, &b->wal, &b->recovered), -EBADMSG);
-    cr_assert(strstr(b->recovered.text, "cluster \"test\"") != NULL, "%s", b->recovered.text);
-    b->wal = NULL;
+    cr_assert(strstr(b->recovered.text, "cluster \"test\"") != nullptr, "%s", b->recovered.text);
+    b->wal = nullptr;
     free_bench(b);
 }
 

@@ -166,7 +166,7 @@ Test(members, change_with_the_configuration_and_remember_who_left)
     members_change(&members, &next);
     struct raft_configuration seen = members_configuration(&members);
     must(seen.voters == 2 && seen.outgoing == 0 && seen.learners == 2);
-    must(members_find(&members, (raft_node_id){3}) == NULL);
+    must(members_find(&members, (raft_node_id){3}) == nullptr);
     must(members.retired == 3 && members.retired_id[0] == 3 && members.retired_id[2] == 8);
     must(members_is_retired(&members, (raft_node_id){6}));
     must(strcmp(members_find(&members, (raft_node_id){1})->address, "10.0.0.1:7000") == 0);

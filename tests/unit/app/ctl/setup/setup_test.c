@@ -26,7 +26,7 @@ static char folder[64], elsewhere[80], path[96];
 static void make_folder(void)
 {
     snprintf(folder, sizeof(folder), "/tmp/rollcall-setup-XXXXXX");
-    cr_assert(mkdtemp(folder) != NULL);
+    cr_assert(mkdtemp(folder) != nullptr);
     snprintf(elsewhere, sizeof(elsewhere), "%s-files",
              folder); /* where files for others are written */
     cr_assert(mkdir(elsewhere, 0700) == 0 && chdir(elsewhere) == 0);
@@ -40,7 +40,7 @@ static void remove_folder(const char *name)
     char command[128];
     snprintf(command, sizeof(command), "rm -rf %s", name);
     FILE *shell = popen(command, "r");
-    cr_assert(shell != NULL && pclose(shell) == 0);
+    cr_assert(shell != nullptr && pclose(shell) == 0);
 }
 
 static void remove_all(void)
@@ -54,7 +54,7 @@ TestSuite(setup, .init = make_folder, .fini = remove_all);
 static void write_file(const char *name, const char *text)
 {
     FILE *file = fopen(name, "we");
-    cr_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    cr_assert(file != nullptr && fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
 /* A certificate and its key; both into one file where the names are the same. */
@@ -109,18 +109,18 @@ static void expect_explained(const struct settings *settings, const char *text)
         static const char *const of_units[] = {"ROLLCALL_DIR", "ROLLCALL_SOCKET",
                                                "ROLLCALL_PID_FILE", "ROLLCALL_NODE"};
         bool elsewhere = false;
-        if (row->environment == NULL)
+        if (row->environment == nullptr)
             continue;
         for (size_t unit = 0; unit < ARRAY_LEN(of_units); unit++)
             elsewhere = elsewhere || strcmp(row->environment, of_units[unit]) == 0;
-        const char *standard = row->standard != NULL ? row->standard : "";
+        const char *standard = row->standard != nullptr ? row->standard : "";
         /* The units give these two their defaults. */
         if (strcmp(row->environment, "ROLLCALL_WORKERS") == 0)
             standard = "2";
         if (strcmp(row->environment, "ROLLCALL_BACKUP_DIR") == 0)
             standard = "/var/lib/rollcall/backups";
         snprintf(line, sizeof(line), "\n#%s=%s\n", row->environment, standard);
-        cr_expect(elsewhere || strstr(text, line) != NULL, "deploy/rollcall.conf lacks%s", line);
+        cr_expect(elsewhere || strstr(text, line) != nullptr, "deploy/rollcall.conf lacks%s", line);
     }
 }
 
@@ -145,8 +145,8 @@ Test(setup, changes_a_value_where_it_stands_and_leaves_all_else)
     cr_assert(eq(int, conf_read(&conf, path), 0));
     cr_assert(conf_set(&conf, "ROLLCALL_ID", "12"));
     cr_assert(conf_set(&conf, "ROLLCALL_HTTP", "0.0.0.0:80"));
-    cr_assert(conf_set(&conf, "ROLLCALL_NAMES", NULL));
-    cr_assert(conf_set(&conf, "ROLLCALL_JOIN", NULL));
+    cr_assert(conf_set(&conf, "ROLLCALL_NAMES", nullptr));
+    cr_assert(conf_set(&conf, "ROLLCALL_JOIN", nullptr));
     cr_assert(conf_set(&conf, "ROLLCALL_RAFT", "h:1"));
     conf.text[conf.len] = '\0';
     cr_assert(eq(str, conf.text,
@@ -158,22 +158,23 @@ Test(setup, finds_this_host_among_the_addresses_of_a_cluster)
 {
     static struct setup_cluster cluster;
     static const char hosts[] = "198.51.100.1, 127.0.0.1,[2001:db8::1]:7001,2001:db8::2";
-    cr_assert(setup_found(hosts, NULL, &cluster) == NULL);
+    cr_assert(setup_found(hosts, nullptr, &cluster) == nullptr);
     cr_assert(eq(uint, cluster.self, 2)); /* the only address that this machine has */
     cr_assert(eq(uint, cluster.count, 4));
     cr_assert(eq(str, cluster.address[0], "198.51.100.1:7000"));
     cr_assert(eq(str, cluster.address[2], "[2001:db8::1]:7001"));
     cr_assert(eq(str, cluster.address[3], "[2001:db8::2]:7000"));
     cr_assert(setup_is_cut_off(&cluster), "nobody else reaches 127.0.0.1");
-    cr_assert(setup_found(hosts, "3", &cluster) == NULL);
+    cr_assert(setup_found(hosts, "3", &cluster) == nullptr);
     cr_assert(eq(uint, cluster.self, 3));
     cr_assert(not(setup_is_cut_off(&cluster)));
-    cr_assert(setup_found("localhost:1,localhost:2", "1", &cluster) == NULL);
+    cr_assert(setup_found("localhost:1,localhost:2", "1", &cluster) == nullptr);
     cr_assert(not(setup_is_cut_off(&cluster)), "all are here");
-    cr_assert(setup_found("127.0.0.1:1,127.0.0.1:2", NULL, &cluster) != NULL); /* which of them? */
-    cr_assert(setup_found("198.51.100.1,198.51.100.2", NULL, &cluster) != NULL);
-    cr_assert(setup_found("198.51.100.1,", "1", &cluster) != NULL);
-    cr_assert(setup_found(":7000", "1", &cluster) != NULL);
+    cr_assert(setup_found("127.0.0.1:1,127.0.0.1:2", nullptr, &cluster) !=
+              nullptr); /* which of them? */
+    cr_assert(setup_found("198.51.100.1,198.51.100.2", nullptr, &cluster) != nullptr);
+    cr_assert(setup_found("198.51.100.1,", "1", &cluster) != nullptr);
+    cr_assert(setup_found(":7000", "1", &cluster) != nullptr);
 }
 
 /* Of a file beside the configuration, who may read it. */
@@ -363,7 +364,7 @@ Test(setup, changes_the_line_that_counts)
     cr_assert(eq(int, set_up((struct ctl_arguments){.http = "127.0.0.1:3"}), CTL_DONE));
     expect_value("ROLLCALL_HTTP", "127.0.0.1:3");
     cr_assert(eq(int, conf_read(&conf, path), 0));
-    cr_assert(conf_set(&conf, "ROLLCALL_HTTP", NULL));
+    cr_assert(conf_set(&conf, "ROLLCALL_HTTP", nullptr));
     char value[CONF_VALUE_MAX];
     cr_assert(not(conf_get(&conf, "ROLLCALL_HTTP", value)));
 }
@@ -418,7 +419,7 @@ Test(setup, reads_and_changes_settings_with_any_blanks_and_line_ends)
         cr_assert(conf_set(&conf, "ROLLCALL_WORKERS", "4"));
         cr_assert(conf_get(&conf, "ROLLCALL_WORKERS", value));
         cr_assert(eq(str, value, "4"));
-        cr_assert(conf_set(&conf, "ROLLCALL_WORKERS", NULL));
+        cr_assert(conf_set(&conf, "ROLLCALL_WORKERS", nullptr));
         cr_assert(not(conf_get(&conf, "ROLLCALL_WORKERS", value)));
     }
 }
@@ -484,10 +485,11 @@ Test(setup, check_names_the_line_that_is_wrong)
     FILE *output = cr_get_redirected_stderr();
     said[fread(said, 1, sizeof(said) - 1, output)] = '\0';
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
-        cr_expect(strstr(said, bad[i].said) != NULL, "%s does not say: %s", bad[i].text,
+        cr_expect(strstr(said, bad[i].said) != nullptr, "%s does not say: %s", bad[i].text,
                   bad[i].said);
-    cr_expect(strstr(said, "PROXY: expected a URL") != NULL && strstr(said, "in PEM") != NULL);
-    cr_expect(strstr(said, "walnut") == NULL);
+    cr_expect(strstr(said, "PROXY: expected a URL") != nullptr &&
+              strstr(said, "in PEM") != nullptr);
+    cr_expect(strstr(said, "walnut") == nullptr);
 }
 
 Test(setup, check_accepts_valid_settings)
@@ -542,15 +544,15 @@ Test(setup, reports_an_expired_certificate_but_lets_the_host_start)
     cr_expect(eq(int, setup_check(path), CTL_DONE));
 }
 
-/* `cause` is a part of the problem's text, or NULL if all must be in order. */
+/* `cause` is a part of the problem's text, or nullptr if all must be in order. */
 static struct setup_finding expect_finding(enum setup_topic topic, const char *cause)
 {
     struct setup_finding findings[SETUP_TOPICS];
     setup_examine(path, findings);
     struct setup_finding found = findings[topic];
-    cr_assert(found.state == (cause != NULL ? SETUP_PROBLEM : SETUP_OK), "%s: %s, expected %s",
-              found.kind, found.cause, cause != NULL ? cause : "nothing");
-    cr_assert(cause == NULL || strstr(found.cause, cause) != NULL, "%s", found.cause);
+    cr_assert(found.state == (cause != nullptr ? SETUP_PROBLEM : SETUP_OK), "%s: %s, expected %s",
+              found.kind, found.cause, cause != nullptr ? cause : "nothing");
+    cr_assert(cause == nullptr || strstr(found.cause, cause) != nullptr, "%s", found.cause);
     return found;
 }
 
@@ -571,9 +573,10 @@ Test(setup, finds_missing_and_unused_tokens_but_lets_the_host_start)
     for (int again = 0; again < 3; again++)
         cr_assert(eq(int, set_up((struct ctl_arguments){.token = true}), CTL_DONE));
     cr_assert(eq(int, conf_read(&conf, in_folder("tokens")), 0));
-    cr_assert(strstr(conf.text, " admin\n") != NULL && strstr(conf.text, " admin-3\n") != NULL);
-    expect_finding(SETUP_TOPIC_TOKENS, NULL);
-    expect_finding(SETUP_TOPIC_SETTINGS, NULL);
+    cr_assert(strstr(conf.text, " admin\n") != nullptr &&
+              strstr(conf.text, " admin-3\n") != nullptr);
+    expect_finding(SETUP_TOPIC_TOKENS, nullptr);
+    expect_finding(SETUP_TOPIC_SETTINGS, nullptr);
     write_text("ROLLCALL_TOKENS=/dev/null\n");
     expect_finding(SETUP_TOPIC_TOKENS, "tokens is unused");
 }
@@ -583,7 +586,7 @@ Test(setup, finds_an_expiring_https_certificate_but_lets_the_host_start)
     static const struct {
         uint32_t days;
         const char *cause;
-    } cases[] = {{0, "expired at"}, {13, "expires at"}, {15, NULL}};
+    } cases[] = {{0, "expired at"}, {13, "expires at"}, {15, nullptr}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         write_pair_for(cases[i].days, "a", "a.crt", "a.key");
         struct ctl_arguments https = {.certificate = "a.crt", .key = "a.key"};
@@ -600,12 +603,12 @@ Test(setup, finds_backups_that_cannot_be_copied_but_lets_the_host_start)
     } cases[] = {
         {"ROLLCALL_BACKUP_REMOTE=vault:bucket/a\n", "set ROLLCALL_BACKUP_RECIPIENTS"},
         {"ROLLCALL_BACKUP_REMOTE=vault:\nROLLCALL_BACKUP_REMOTE_ENCRYPTS=true\n", "_ENCRYPTS"},
-        {"ROLLCALL_BACKUP_REMOTE=:local:/mnt\nROLLCALL_BACKUP_DIR=\n", NULL},
+        {"ROLLCALL_BACKUP_REMOTE=:local:/mnt\nROLLCALL_BACKUP_DIR=\n", nullptr},
         {"ROLLCALL_BACKUP_REMOTE=bucket\n", "a colon"},
         {"ROLLCALL_BACKUP_REMOTE=/mnt/a:b\n", "a colon"},
         {"ROLLCALL_BACKUP_REMOTE=--vault:b\n", "a colon"},
         {"ROLLCALL_BACKUP_REMOTE=vault:\nROLLCALL_BACKUP_COPY=true\n", "remove one of the two"},
-        {"ROLLCALL_BACKUP_DIR=/b\nROLLCALL_BACKUP_COPY=cp -t /nowhere\n", NULL},
+        {"ROLLCALL_BACKUP_DIR=/b\nROLLCALL_BACKUP_COPY=cp -t /nowhere\n", nullptr},
         {"ROLLCALL_BACKUP_DIR=/b\nROLLCALL_BACKUP_COPY=no-such-copy\n", "needs no-such-copy"},
         {"ROLLCALL_BACKUP_DIR=/b\nROLLCALL_BACKUP_COPY=sh /nowhere\n", "needs /nowhere"},
     };
@@ -631,13 +634,13 @@ Test(setup, checks_the_variables_of_a_container)
     setenv("ROLLCALL_BRAND", "Ann's \"Notes\"", 1);
     setenv("ROLLCALL_NAMES", "a.test\nb.test\n", 1);
     cr_assert(eq(int, setup_check(path), CTL_DONE));
-    expect_finding(SETUP_TOPIC_SETTINGS, NULL);
-    expect_finding(SETUP_TOPIC_TOKENS, NULL);
+    expect_finding(SETUP_TOPIC_SETTINGS, nullptr);
+    expect_finding(SETUP_TOPIC_TOKENS, nullptr);
 
     unsetenv("ROLLCALL_TOKENS");
     write_file(in_folder("tokens"), "nonsense\n");
     expect_finding(SETUP_TOPIC_SETTINGS, "tokens, line 1");
     setenv("ROLLCALL_ID", "0", 1);
     const char *remedy = expect_finding(SETUP_TOPIC_SETTINGS, "ROLLCALL_ID").remedy;
-    cr_assert(strstr(remedy, "container") != NULL, "%s", remedy);
+    cr_assert(strstr(remedy, "container") != nullptr, "%s", remedy);
 }

@@ -66,7 +66,7 @@ static struct lookups_claim *next_after(uint64_t wait_ms)
 /* Ends a lookup and its write. Returns false if there was no write. */
 static bool answer(struct lookups_claim *claim, enum domain_dns outcome)
 {
-    if (lookups_answered(&lookups, claim, outcome) == NULL)
+    if (lookups_answered(&lookups, claim, outcome) == nullptr)
         return false;
     cr_assert_null(lookups_written(&lookups, claim));
     return true;
@@ -106,7 +106,7 @@ Test(lookups, that_hang_are_bounded_and_leave_room_for_other_directories)
 {
     unsigned hanging = 0;
     list(DOMAINS_REQUESTED, 1000, DNS_MISSING);
-    while (lookups_next(&lookups, now_ms) != NULL)
+    while (lookups_next(&lookups, now_ms) != nullptr)
         hanging++;
     cr_assert_eq(hanging, LOOKUPS_SHARED_MAX);
     list(DOMAINS_REQUESTED, 1001, DNS_MISSING);

@@ -42,7 +42,7 @@ static void expect_all(const struct example *examples, size_t count)
 {
     for (const struct example *at = examples; at < examples + count; at++)
         cr_expect(
-            eq(str, read_all(bytes_of_text(at->text), at->columns, NULL), (char *)at->expected),
+            eq(str, read_all(bytes_of_text(at->text), at->columns, nullptr), (char *)at->expected),
             "%s", at->text);
 }
 
@@ -50,7 +50,7 @@ static void expect_all(const struct example *examples, size_t count)
     static const struct example examples[] = {__VA_ARGS__}; \
     expect_all(examples, ARRAY_LEN(examples))
 
-#define ROW(text, expected) {text, expected, NULL}
+#define ROW(text, expected) {text, expected, nullptr}
 
 Test(lines, of_csv_are_taken_by_their_columns)
 {
@@ -238,8 +238,8 @@ Test(lines, of_an_ambiguous_file_are_refused_as_a_whole)
         {"name\nMira\n", "FIELD=COLUMN", "Post"},
     };
     for (const struct example *at = examples; at < examples + ARRAY_LEN(examples); at++) {
-        const char *why = read_all(bytes_of_text(at->text), at->columns, NULL);
-        cr_expect(strstr(why, at->expected) != NULL, "%s: %s", at->text, why);
+        const char *why = read_all(bytes_of_text(at->text), at->columns, nullptr);
+        cr_expect(strstr(why, at->expected) != nullptr, "%s: %s", at->text, why);
     }
 }
 
@@ -247,12 +247,14 @@ Test(lines, are_converted_to_utf8)
 {
     static const char little[] = "\xff\xfen\0a\0m\0e\0\n\0\xf6\0", big[] = "\0n\0a\0m\0e\0\n\0\xf6";
     static const char *const same[] = {"name\n\xf6", "name\n\xc3\xb6"};
-    cr_expect(eq(str, read_all(bytes_of(little, sizeof(little) - 1), NULL, NULL), "2:\xc3\xb6/"));
-    cr_expect(eq(str, read_all(bytes_of(big, sizeof(big) - 1), NULL, NULL), "2:\xc3\xb6/"));
+    cr_expect(
+        eq(str, read_all(bytes_of(little, sizeof(little) - 1), nullptr, nullptr), "2:\xc3\xb6/"));
+    cr_expect(eq(str, read_all(bytes_of(big, sizeof(big) - 1), nullptr, nullptr), "2:\xc3\xb6/"));
     for (size_t i = 0; i < ARRAY_LEN(same); i++)
-        cr_expect(eq(str, read_all(bytes_of_text(same[i]), NULL, "windows-1252"), "2:\xc3\xb6/"));
-    cr_expect(strstr(read_all(bytes_of(big, sizeof(big) - 2), NULL, NULL),
-                     "line 2 is not UTF-16BE") != NULL);
+        cr_expect(
+            eq(str, read_all(bytes_of_text(same[i]), nullptr, "windows-1252"), "2:\xc3\xb6/"));
+    cr_expect(strstr(read_all(bytes_of(big, sizeof(big) - 2), nullptr, nullptr),
+                     "line 2 is not UTF-16BE") != nullptr);
 }
 
 /* An import that a released version began must go on under the same keys. */
@@ -262,7 +264,8 @@ Test(lines, have_keys_that_count_line_feeds_and_never_repeat)
     char why[WHY_BYTES];
     struct line line;
     struct user_texts texts;
-    cr_assert(lines_open(&lines, bytes_of_text("name\r\n\"a\rb\"\n\nc\rd\ne"), NULL, false, why));
+    cr_assert(
+        lines_open(&lines, bytes_of_text("name\r\n\"a\rb\"\n\nc\rd\ne"), nullptr, false, why));
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         cr_assert(lines_next(&lines, &line, &texts));
         cr_expect(eq(u64, line.key, keys[i]));
@@ -275,9 +278,9 @@ static char *refuse_all(const char *text)
     char why[WHY_BYTES];
     struct line line;
     struct user_texts texts;
-    cr_assert(lines_open(&lines, bytes_of_text(text), NULL, false, why));
+    cr_assert(lines_open(&lines, bytes_of_text(text), nullptr, false, why));
     FILE *out = fmemopen(all, sizeof(all), "w");
-    cr_assert(out != NULL);
+    cr_assert(out != nullptr);
     while (lines_next(&lines, &line, &texts)) {
         memcpy(line.why, "x", 2);
         refused_put(out, &lines, &line);
@@ -321,7 +324,7 @@ Test(lines, of_an_export_hold_no_formula_at_any_separator_and_come_back)
         user_csv_put(&out, &user, CSV_GUARDED);
         cr_expect(eq(str, file + strlen(USER_CSV_HEAD), (char *)rows[i].written));
         snprintf(expected, sizeof(expected), "2:%s/%s", rows[i].name, rows[i].email);
-        cr_expect(eq(str, read_all(writer_bytes(&out), NULL, NULL), expected));
+        cr_expect(eq(str, read_all(writer_bytes(&out), nullptr, nullptr), expected));
     }
 }
 

@@ -45,7 +45,7 @@ Test(status, of_an_unreadable_end_is_unknown)
 /* On most days of the year, one of these dates is past in only one order. */
 Test(status, of_an_end_that_is_past_in_only_one_order_is_unknown)
 {
-    time_t now = time(NULL);
+    time_t now = time(nullptr);
     struct tm today;
     gmtime_r(&now, &today);
     char text[32];

@@ -70,12 +70,12 @@ static inline const char *outcome(enum item_type type, const char *stored)
     if (!scim_compile(writer_bytes(&sent), &write, &compiled, &fault)) {
         snprintf(result, sizeof(result), "%u %s: %s", fault.status, fault.type ? fault.type : "-",
                  fault.detail);
-        cr_assert(strstr(result, "secret") == NULL, "%s", result);
+        cr_assert(strstr(result, "secret") == nullptr, "%s", result);
         return result;
     }
-    cr_assert(memmem(write.change.at, write.change.len, "secret", 6) == NULL);
+    cr_assert(memmem(write.change.at, write.change.len, "secret", 6) == nullptr);
     struct writer out = writer_of(result, sizeof(result));
-    if (stored == NULL) {
+    if (stored == nullptr) {
         cr_assert(document_valid(write.change));
         put_raw(&out, write.change);
     } else {
@@ -126,13 +126,13 @@ static inline void expect(enum item_type type, const char *stored, const char *w
 static inline void user(const char *json, const char *wanted)
 {
     begin(json);
-    expect(ITEM_USER, NULL, wanted);
+    expect(ITEM_USER, nullptr, wanted);
 }
 
 static inline void group(const char *json, const char *wanted)
 {
     begin(json);
-    expect(ITEM_GROUP, NULL, wanted);
+    expect(ITEM_GROUP, nullptr, wanted);
 }
 
 static inline void patch_as(enum item_type type, const char *stored, const char *operations,

@@ -235,7 +235,7 @@ Test(compile, a_document_has_at_most_32_kib)
         begin(U ",'x':'");
         repeat(RESOURCE_DOCUMENT_BYTES_MAX - (unsigned)writer_len(&sent) - 2 + over, "\\u0061");
         put_spelled(&sent, "'}");
-        expect(ITEM_USER, NULL, over ? "413 -: the resource exceeds 32768 bytes*" : U "*");
+        expect(ITEM_USER, nullptr, over ? "413 -: the resource exceeds 32768 bytes*" : U "*");
         cr_assert(over || strlen(result) == RESOURCE_DOCUMENT_BYTES_MAX);
     }
     begin("{'Operations':[{'op':'add','path':'x','value':[");
@@ -255,7 +255,7 @@ Test(compile, a_document_has_at_most_16_levels)
         put_text(&sent, "1");
         repeat(depths[i / 2], i % 2 ? "]" : "}");
         put_text(&sent, "}");
-        expect(ITEM_USER, NULL, wanted[i / 2]);
+        expect(ITEM_USER, nullptr, wanted[i / 2]);
     }
 }
 
@@ -265,7 +265,7 @@ Test(compile, a_request_has_at_most_250000_members_and_10000_operations)
         begin("{'displayName':'d','members':[");
         repeat(RESOURCE_MEMBERS_MAX + over, "{'value':'#','type':'User'},");
         put_text(&sent, "null]}");
-        expect(ITEM_GROUP, NULL,
+        expect(ITEM_GROUP, nullptr,
                over ? "413 -: the request exceeds 250000 members*"
                     : "{'displayName':'d'} = +1 +2*");
         cr_assert(over || strcmp(strrchr(result, ' '), " +250000") == 0);
@@ -283,12 +283,12 @@ Test(compile, the_work_for_other_attributes_is_bounded)
     begin("{'displayName':'d',");
     repeat(70000, "'a#':null,");
     put_spelled(&sent, "'z':1}");
-    expect(ITEM_GROUP, NULL, "413 -: the work for paths and attributes exceeds*");
+    expect(ITEM_GROUP, nullptr, "413 -: the work for paths and attributes exceeds*");
     begin("{'Operations':[");
     repeat(9000, OP("add", "x", "'@@'") ",");
     put_spelled(&sent, REMOVE("x") "]}");
     expect(ITEM_GROUP, "{}", "413 -: operation *");
-    cr_assert(strstr(result, "the patch, without members, exceeds 1048576 bytes") != NULL);
+    cr_assert(strstr(result, "the patch, without members, exceeds 1048576 bytes") != nullptr);
 }
 
 /* Values at the greatest depth cost the most for their bytes. */
@@ -300,7 +300,7 @@ Test(compile, no_body_of_64_kib_is_too_much_work)
     put_text(&sent, "1");
     repeat(15, "]");
     put_text(&sent, "}");
-    expect(ITEM_USER, NULL, U ",'x':[[*");
+    expect(ITEM_USER, nullptr, U ",'x':[[*");
 }
 
 Test(compile, no_path_of_64_kib_is_too_much_work)
@@ -340,7 +340,7 @@ Test(compile, the_work_for_paths_and_empty_members_is_bounded)
         }
         put_text(&sent, "]}");
         const char *found = outcome(ITEM_GROUP, "{}");
-        cr_expect(strncmp(found, "413", 3) == 0 && strstr(found, "the work for paths") != NULL,
+        cr_expect(strncmp(found, "413", 3) == 0 && strstr(found, "the work for paths") != nullptr,
                   "row %zu: %.200s", i, found);
     }
 }
@@ -365,7 +365,7 @@ Test(compile, the_most_members_are_not_too_much_work_in_any_form)
 Test(compile, brackets_and_quotes_in_a_string_do_not_end_its_value)
 {
     begin(U ",'x':[{'a':']}\\\\','b':'\\']}'},'\\\\\\'[{'],'y':1}");
-    expect(ITEM_USER, NULL, U ",'x':[{'a':']}\\\\','b':'\\']}'},'\\\\\\'[{'],'y':1}");
+    expect(ITEM_USER, nullptr, U ",'x':[{'a':']}\\\\','b':'\\']}'},'\\\\\\'[{'],'y':1}");
 }
 
 Test(compile, a_number_must_fit_a_double)
@@ -398,7 +398,7 @@ Test(compile, a_number_must_fit_a_double)
             repeat(rows[i].zeros, "0");
             put_text(&sent, rows[i].after);
             put_text(&sent, forms[k][1]);
-            expect(ITEM_USER, k > 0 ? "{}" : NULL, rows[i].fits ? "{*" : "400 invalidValue*");
+            expect(ITEM_USER, k > 0 ? "{}" : nullptr, rows[i].fits ? "{*" : "400 invalidValue*");
         }
     }
 }
@@ -421,6 +421,6 @@ Test(compile, a_repeated_name_is_found_at_every_place_among_many)
         repeat(40, ",'a#':null");
         counter = place;
         put_spelled(&sent, ",'A#':null}");
-        expect(ITEM_USER, NULL, place <= 40 ? "400 invalidSyntax: `A#` is given twice*" : U "}");
+        expect(ITEM_USER, nullptr, place <= 40 ? "400 invalidSyntax: `A#` is given twice*" : U "}");
     }
 }

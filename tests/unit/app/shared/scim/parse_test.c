@@ -46,7 +46,7 @@ static void print_test(struct writer *out, struct filter_node node)
     struct reader in = reader_of(node.operand);
     struct writer value = writer_of(out->at, writer_room(out));
     if (node.type == FILTER_TIME)
-        timestamp_add(&value, NULL, json_get_u64(&in));
+        timestamp_add(&value, nullptr, json_get_u64(&in));
     else if (node.type <= FILTER_EXACT)
         json_put_string(&value, node.operand);
     else
@@ -206,7 +206,7 @@ static void expect_refused(const char *text, const char *detail)
     struct scim_fault fault;
     cr_assert_not(scim_parse_filter(ITEM_USER, bytes_of_text(text), &out, &fault), "%s", text);
     cr_expect(fault.status == 400 && strcmp(fault.type, "invalidFilter") == 0);
-    cr_expect(strstr(fault.detail, detail) != NULL, "%s\n%s", text, fault.detail);
+    cr_expect(strstr(fault.detail, detail) != nullptr, "%s\n%s", text, fault.detail);
     cr_expect(json_utf8_valid(bytes_of_text(fault.detail)));
 }
 
@@ -343,7 +343,7 @@ Test(scim_parse, only_a_path_on_members_may_be_long)
     cr_expect_not(scim_parse_path(ITEM_USER, bytes_of_text(text), &out, &path, &fault));
     out = writer_of(memory, 1000);
     cr_expect_not(scim_parse_path(ITEM_GROUP, bytes_of_text(text), &out, &path, &fault));
-    cr_expect(strstr(fault.detail, "fewer comparisons") != NULL);
+    cr_expect(strstr(fault.detail, "fewer comparisons") != nullptr);
 }
 
 /* --- print, then parse ------------------------------------------------------------------------ */
@@ -431,10 +431,10 @@ Test(scim_parse, the_name_of_a_core_attribute_is_the_path_to_it)
 {
     for (enum item_type type = ITEM_USER; type <= ITEM_GROUP; type++) {
         const struct attribute *at = attributes_of(type, (struct bytes){0});
-        for (; at->name != NULL; at++) {
+        for (; at->name != nullptr; at++) {
             struct scim_path path;
             struct writer none = writer_of(&path, 0);
-            cr_assert(scim_parse_path(type, bytes_of_text(at->name), &none, &path, NULL));
+            cr_assert(scim_parse_path(type, bytes_of_text(at->name), &none, &path, nullptr));
             cr_assert(path.attribute == at && path.extension.len + path.sub.len == 0);
         }
     }

@@ -145,7 +145,7 @@ Test(quirks, every_form_of_an_element_means_the_same_in_every_operation)
     begin(U ",'title':1");
     repeat(400, "0");
     put_text(&sent, "}");
-    expect(ITEM_USER, NULL, "400 invalidValue*");
+    expect(ITEM_USER, nullptr, "400 invalidValue*");
 }
 
 Test(quirks, members_have_the_same_forms_in_every_operation)

@@ -13,7 +13,7 @@ static void expect_ready(const struct stage *stage, const char *uri, int status,
 {
     struct reply *reply = fcgi_get(stage, uri);
     cr_expect(eq(int, reply->status, status), "%s: %s", uri, reply->body);
-    cr_expect(strstr(reply->body, text) != NULL, "%s: %s", uri, reply->body);
+    cr_expect(strstr(reply->body, text) != nullptr, "%s: %s", uri, reply->body);
     free(reply);
 }
 

@@ -44,9 +44,9 @@ Test(listing, of_a_million_users_takes_no_memory)
     cr_assert(eq(sz, reply->body_len, json_len(MILLION, 20)));
     cr_assert(eq(str, (char *)reply_header(reply, "Content-Length"), ""));
     free(reply);
-    reply = http_ask(stage, "GET", "/users", NULL); /* chunked, through the real nginx */
-    cr_assert(reply != NULL && reply->body_len > json_len(MILLION, 20));
-    cr_assert(strstr(reply->head, "Transfer-Encoding: chunked") != NULL);
+    reply = http_ask(stage, "GET", "/users", nullptr); /* chunked, through the real nginx */
+    cr_assert(reply != nullptr && reply->body_len > json_len(MILLION, 20));
+    cr_assert(strstr(reply->head, "Transfer-Encoding: chunked") != nullptr);
     free(reply);
     long grown = process_kib(stage_worker(stage), "VmHWM") - before;
     cr_assert(grown < 2048, "grew by %ld KiB", grown);
@@ -171,8 +171,9 @@ Test(listing, that_the_node_breaks_off_is_cut_for_all_to_see)
         cr_expect(reply->closed);
         cr_expect(reply->body_len > 0 && reply->body_len < json_len(MILLION, 20));
         free(reply);
-        reply = http_ask(stage, "GET", "/users", NULL);
-        cr_expect(reply != NULL && memcmp(reply->body + reply->body_len - 5, "0\r\n\r\n", 5) != 0);
+        reply = http_ask(stage, "GET", "/users", nullptr);
+        cr_expect(reply != nullptr &&
+                  memcmp(reply->body + reply->body_len - 5, "0\r\n\r\n", 5) != 0);
         free(reply);
         /* A page is not begun before all of it is there: it is asked for again, or refused. */
         reply = fcgi_get(stage, "/users?limit=1000&after=1000");
@@ -270,7 +271,7 @@ Test(listing, links_to_the_next_page_behind_the_longest_name)
     free(fcgi_post(stage, body));
     struct reply *reply = fcgi_get(stage, uri);
     cr_expect(eq(int, reply->status, 200));
-    cr_expect(strstr(reply->head, "%C3%A9>; rel=\"next\"\r\n") != NULL);
+    cr_expect(strstr(reply->head, "%C3%A9>; rel=\"next\"\r\n") != nullptr);
     free(reply);
     put_text(&query, "a");
     reply = fcgi_get(stage, uri);
@@ -291,7 +292,7 @@ Test(listing, as_csv_guards_formulas_unless_it_is_exact)
     ask.uri = "/users?limit=1&exact=true";
     reply = fcgi_ask(stage, &ask);
     cr_expect(eq(str, reply->body, "id,name,email\r\n1,=1+1,\r\n"));
-    cr_expect(strstr(reply_header(reply, "Link"), "&exact=true") != NULL);
+    cr_expect(strstr(reply_header(reply, "Link"), "&exact=true") != nullptr);
     free(reply);
     stage_stop(stage);
 }

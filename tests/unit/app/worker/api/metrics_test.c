@@ -27,7 +27,7 @@ static long value_in(const struct reply *reply, const char *name)
     char start[160];
     snprintf(start, sizeof(start), "\n%s ", name);
     const char *at = strstr(reply->body, start);
-    return at != NULL ? atol(at + strlen(start)) : -1;
+    return at != nullptr ? atol(at + strlen(start)) : -1;
 }
 
 static long value_of(const struct stage *stage, const char *name)
@@ -55,7 +55,7 @@ Test(metrics_page, holds_the_workers_part_and_the_nodes)
     cr_expect(eq(str, (char *)reply_header(reply, "Cache-Control"), "no-store"));
     snprintf(length, sizeof(length), "%zu", reply->body_len);
     cr_expect(eq(str, (char *)reply_header(reply, "Content-Length"), length));
-    cr_expect(strstr(reply->body, FAKE_METRICS) != NULL, "%s", reply->body);
+    cr_expect(strstr(reply->body, FAKE_METRICS) != nullptr, "%s", reply->body);
     static const struct {
         const char *name;
         long value;
@@ -91,7 +91,7 @@ Test(metrics_page, is_there_without_the_node_and_says_so)
     fake_node_play(&stage->node, (struct fake_script){.mute = true});
     cr_expect(eq(long, value_of(stage, "rollcall_workers"), 1)); /* waits for its deadline */
     struct reply *reply = fcgi_get(stage, "/metrics");
-    cr_expect(strstr(reply->body, "rollcall_node_up 0\n") != NULL, "%s", reply->body);
+    cr_expect(strstr(reply->body, "rollcall_node_up 0\n") != nullptr, "%s", reply->body);
     cr_expect(value_in(reply, "rollcall_http_requests_total{route=\"/metrics\",method=\"GET\","
                               "status=\"200\"}") == 1);
     free(reply);
@@ -106,8 +106,8 @@ Test(metrics_page, does_not_wait_for_a_node_that_is_away)
     WAIT_UNTIL(stage_said(stage, "event=node-away"), 2000);
     struct reply *reply = fcgi_get(stage, "/metrics");
     cr_expect(eq(int, reply->status, 200));
-    cr_expect(strstr(reply->body, "rollcall_node_up 0\n") != NULL, "%s", reply->body);
-    cr_expect(strstr(reply->body, "fake") == NULL);
+    cr_expect(strstr(reply->body, "rollcall_node_up 0\n") != nullptr, "%s", reply->body);
+    cr_expect(strstr(reply->body, "fake") == nullptr);
     free(reply);
     stage_stop(stage);
 }
@@ -202,8 +202,8 @@ Test(metrics_page, comes_whole_when_it_is_long)
         free(fcgi_ask(stage, &(struct fcgi_ask){.method = methods[i % ARRAY_LEN(methods)],
                                                 .uri = uris[i / ARRAY_LEN(methods)],
                                                 .body = bytes_of_text(ALICE)}));
-    struct reply *reply = http_ask(stage, "GET", "/metrics", NULL);
-    cr_assert(reply != NULL && reply->status == 200 && reply->ended, "%d", reply->status);
+    struct reply *reply = http_ask(stage, "GET", "/metrics", nullptr);
+    cr_assert(reply != nullptr && reply->status == 200 && reply->ended, "%d", reply->status);
     cr_assert(reply->body_len > 40u << 10, "%zu", reply->body_len);
     cr_assert(reply->body_len < REPLY_BODY_MAX);
     cr_expect(strcmp(reply->body + reply->body_len - strlen(FAKE_METRICS), FAKE_METRICS) == 0);

@@ -72,7 +72,7 @@ Test(staged, a_body_may_have_16_mib_and_its_memory_is_given_back)
 {
     expect(send_bytes(put_of(REQUEST_LARGE_BYTES_MAX, "HTTP_IDEMPOTENCY_KEY=k")), 404);
     cr_expect_eq(fake_node_record(&stage->node).writes, 3);
-    expect(send_bytes(put_of(REQUEST_LARGE_BYTES_MAX + 1, NULL)), 413);
+    expect(send_bytes(put_of(REQUEST_LARGE_BYTES_MAX + 1, nullptr)), 413);
 #ifndef __SANITIZE_ADDRESS__
     WAIT_UNTIL(process_kib(stage_worker(stage), "VmRSS") < 16 << 10, 5000);
 #endif
@@ -80,7 +80,7 @@ Test(staged, a_body_may_have_16_mib_and_its_memory_is_given_back)
 
 Test(staged, bodies_are_loaded_in_turn_also_if_a_sender_goes_away)
 {
-    struct bytes request = put_of(1u << 20, NULL), first = bytes_of(request.at, 100000);
+    struct bytes request = put_of(1u << 20, nullptr), first = bytes_of(request.at, 100000);
     int fds[3];
     for (unsigned i = 0; i < ARRAY_LEN(fds); i++) {
         fds[i] = send_bytes(first);
@@ -96,13 +96,13 @@ Test(staged, bodies_are_loaded_in_turn_also_if_a_sender_goes_away)
 Test(staged, a_denied_request_is_answered_before_its_body_has_arrived)
 {
     fake_node_play(&stage->node, (struct fake_script){.denial = DENIAL_TOKEN});
-    expect(send_bytes(bytes_of(put_of(1u << 20, NULL).at, 100000)), 401);
+    expect(send_bytes(bytes_of(put_of(1u << 20, nullptr).at, 100000)), 401);
 }
 
 Test(staged, a_failure_before_the_finish_is_a_503)
 {
     fake_node_play(&stage->node, (struct fake_script){.refuse = CALL_NO_LEADER});
-    expect(send_bytes(put_of(1u << 20, NULL)), 503);
+    expect(send_bytes(put_of(1u << 20, nullptr)), 503);
     fake_node_play(&stage->node, (struct fake_script){.lose_writes = 1});
     expect(send_bytes(put_of(1u << 20, "REQUEST_ELSEWHERE=1")), 503);
 }
@@ -113,7 +113,7 @@ Test(staged, a_finish_in_doubt_is_sent_again_and_is_never_a_503)
     script.unknown = true;
     fake_node_play(&stage->node, script);
     expect(send_bytes(put_of(1u << 20, "REQUEST_ELSEWHERE=1")), 0);
-    int fd = send_bytes(put_of(1u << 20, NULL));
+    int fd = send_bytes(put_of(1u << 20, nullptr));
     WAIT_UNTIL(fake_node_record(&stage->node).writes >= 3 + 4 + 8, 5000);
     script.refuse = CALL_NO_LEADER;
     fake_node_play(&stage->node, script);
@@ -138,7 +138,7 @@ Test(staged, a_write_of_any_size_waits_while_a_long_entry_is_applied)
 
 Test(staged, a_large_body_is_compiled_beside_the_loop_and_its_sender_may_go_away)
 {
-    struct bytes request = put_of(REQUEST_LARGE_BYTES_MAX, NULL);
+    struct bytes request = put_of(REQUEST_LARGE_BYTES_MAX, nullptr);
     char path[64];
     close(send_bytes(request));
     expect(send_bytes(request), 404);

@@ -105,7 +105,7 @@ Test(writes, take_no_part_of_a_user)
     for (size_t i = 0; i < ARRAY_LEN(asks); i++) {
         struct reply *reply = fcgi_ask(stage, &asks[i]);
         cr_expect(eq(int, reply->status, 400), "row %zu: %s", i, reply->body);
-        cr_expect(strstr(reply->body, "Content-Range") != NULL, "%s", reply->body);
+        cr_expect(strstr(reply->body, "Content-Range") != nullptr, "%s", reply->body);
         free(reply);
     }
     cr_assert(eq(uint, fake_node_record(&stage->node).frames, 0));
@@ -121,8 +121,8 @@ Test(writes, bring_their_conditions_and_their_key_to_the_node)
         struct fcgi_ask ask = {
             .method = methods[i],
             .uri = i == 0 ? "/users" : "/users/1",
-            .content_type = i == 2 ? MERGE : NULL,
-            .body = i == 3 ? bytes_of(NULL, 0) : bytes_of_text(ALICE),
+            .content_type = i == 2 ? MERGE : nullptr,
+            .body = i == 3 ? bytes_of(nullptr, 0) : bytes_of_text(ALICE),
             .headers = {"HTTP_IF_MATCH=\"4\"", "HTTP_IF_NONE_MATCH=*", "HTTP_IDEMPOTENCY_KEY=k"}};
         free(fcgi_ask(stage, &ask));
         struct fake_record record = fake_node_record(&stage->node);
@@ -148,7 +148,7 @@ Test(writes, and_reads_have_no_longer_body_than_all)
         struct reply *reply =
             fcgi_ask(stage, &(struct fcgi_ask){.method = methods[i],
                                                .uri = "/users/1",
-                                               .content_type = i == 3 ? MERGE : NULL,
+                                               .content_type = i == 3 ? MERGE : nullptr,
                                                .body = bytes_of(big, sizeof(big))});
         cr_expect(eq(int, reply->status, 413), "%s: %s", methods[i], reply->body);
         free(reply);

@@ -11,7 +11,7 @@
 
 static struct counts *counts_of(unsigned slots)
 {
-    struct counts *counts = NULL;
+    struct counts *counts = nullptr;
     cr_assert(eq(int, counts_new(slots, &counts), 0));
     return counts;
 }
@@ -26,7 +26,7 @@ static void request(struct counts_slot *slot, unsigned route, unsigned status, u
 /* Of route and method 1. */
 static uint64_t requests_of(const struct counts *counts, unsigned route, const char *status)
 {
-    for (unsigned i = 0; counts_status_text(i) != NULL; i++)
+    for (unsigned i = 0; counts_status_text(i) != nullptr; i++)
         if (strcmp(counts_status_text(i), status) == 0)
             return counts_requests(counts, route, 1, i);
     return UINT64_MAX;
@@ -105,7 +105,7 @@ Test(counts, have_a_place_for_whatever_status_there_is)
     cr_expect(eq(u64, requests_of(counts, 1, "cut"), 1));
     uint64_t all = 0;
     unsigned places = 0;
-    for (; counts_status_text(places) != NULL; places++)
+    for (; counts_status_text(places) != nullptr; places++)
         all += counts_requests(counts, 1, 1, places);
     cr_expect(eq(u64, all, 501));
     cr_expect(eq(u64, requests_of(counts, 1, "other"), 501 - (places - 1)));

@@ -23,7 +23,7 @@ static enum fcgi_request_state scan(const struct writer *out)
 
 static void put_stdin_end(struct writer *out)
 {
-    put_record(out, RECORD_STDIN, 1, bytes_of(NULL, 0), 0);
+    put_record(out, RECORD_STDIN, 1, bytes_of(nullptr, 0), 0);
 }
 
 Test(fcgi_request, finds_a_request_whole_and_partial_at_every_cut)
@@ -48,7 +48,7 @@ Test(fcgi_request, follows_pairs_that_records_split_anywhere)
     memset(value, 'v', sizeof(value));
     struct writer pairs = writer_of(pairs_store, sizeof(pairs_store));
     put_pair(&pairs, "A", bytes_of(value, 300)); /* one length in a byte, one in four */
-    put_pair(&pairs, "", bytes_of(NULL, 0));
+    put_pair(&pairs, "", bytes_of(nullptr, 0));
     put_pair(&pairs, "B", bytes_of_text("b"));
     struct bytes all = writer_bytes(&pairs);
     for (size_t at = 1; at < all.len; at++) {
@@ -56,7 +56,7 @@ Test(fcgi_request, follows_pairs_that_records_split_anywhere)
         put_begin(&out, 1, true);
         put_record(&out, RECORD_PARAMS, 1, bytes_of(all.at, at), 1);
         put_record(&out, RECORD_PARAMS, 1, bytes_of(all.at + at, all.len - at), 0);
-        put_record(&out, RECORD_PARAMS, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_PARAMS, 1, bytes_of(nullptr, 0), 0);
         put_stdin_end(&out);
         cr_expect(eq(int, scan(&out), FCGI_REQUEST_WHOLE), "split at %zu", at);
         /* Without its last byte the pairs end in the middle of one. */
@@ -64,7 +64,7 @@ Test(fcgi_request, follows_pairs_that_records_split_anywhere)
         put_begin(&out, 1, true);
         put_record(&out, RECORD_PARAMS, 1, bytes_of(all.at, at), 1);
         put_record(&out, RECORD_PARAMS, 1, bytes_of(all.at + at, all.len - at - 1), 0);
-        put_record(&out, RECORD_PARAMS, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_PARAMS, 1, bytes_of(nullptr, 0), 0);
         put_stdin_end(&out);
         cr_expect(eq(int, scan(&out), FCGI_REQUEST_BROKEN), "split at %zu", at);
     }
@@ -99,7 +99,7 @@ Test(fcgi_request, refuses_parameters_over_the_limit)
         put_record(&out, RECORD_PARAMS, 1, bytes_of(all.at + 60000, all.len - 60000), 0);
         if (over > 0)
             put_record(&out, RECORD_PARAMS, 1, bytes_of_text("\1"), 0);
-        put_record(&out, RECORD_PARAMS, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_PARAMS, 1, bytes_of(nullptr, 0), 0);
         put_stdin_end(&out);
         cr_expect(eq(int, scan(&out), over > 0 ? FCGI_REQUEST_BROKEN : FCGI_REQUEST_WHOLE));
     }
@@ -124,26 +124,26 @@ static struct writer request_but(unsigned what)
     struct writer out = empty();
     static const uint8_t filter[8] = {0, 3, 1}, responder[8] = {0, 1, 1};
     if (what == 0)
-        put_record(&out, RECORD_GET_VALUES, 0, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_GET_VALUES, 0, bytes_of(nullptr, 0), 0);
     else if (what == 1)
         put_record(&out, RECORD_BEGIN, 1, bytes_of(filter, 8), 0);
     else if (what == 2)
         put_record(&out, RECORD_BEGIN, 1, bytes_of(responder, 7), 0);
     else if (what == 3)
-        put_record(&out, RECORD_PARAMS, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_PARAMS, 1, bytes_of(nullptr, 0), 0);
     else
         put_begin(&out, 1, true);
     if (what == 4)
         put_begin(&out, 1, true);
     if (what == 5)
-        put_record(&out, RECORD_STDIN, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_STDIN, 1, bytes_of(nullptr, 0), 0);
     if (what == 6)
-        put_record(&out, RECORD_PARAMS, 2, bytes_of(NULL, 0), 0);
-    put_record(&out, RECORD_PARAMS, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_PARAMS, 2, bytes_of(nullptr, 0), 0);
+    put_record(&out, RECORD_PARAMS, 1, bytes_of(nullptr, 0), 0);
     if (what == 7)
-        put_record(&out, RECORD_ABORT, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_ABORT, 1, bytes_of(nullptr, 0), 0);
     if (what == 8)
-        put_record(&out, RECORD_PARAMS, 1, bytes_of(NULL, 0), 0);
+        put_record(&out, RECORD_PARAMS, 1, bytes_of(nullptr, 0), 0);
     put_stdin_end(&out);
     if (what == 9)
         put_u8(&out, 1); /* the next request, in a hurry */

@@ -100,7 +100,7 @@ Test(supervisor, takes_its_workers_with_it_however_it_dies)
     pid_t pids[2];
     stage_pids(stage, pids, 2);
     kill(stage->app, SIGKILL);
-    waitpid(stage->app, NULL, 0);
+    waitpid(stage->app, nullptr, 0);
     stage->app = 0;
     WAIT_UNTIL(!lives(pids[0]) && !lives(pids[1]), 5000);
     stage_stop(stage);
@@ -189,9 +189,9 @@ static bool has_line(pid_t pid, const char *file, const char *name, const char *
     char path[64], line[256];
     snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
     FILE *lines = fopen(path, "re");
-    cr_assert(lines != NULL);
+    cr_assert(lines != nullptr);
     bool found = false;
-    while (!found && fgets(line, sizeof(line), lines) != NULL) {
+    while (!found && fgets(line, sizeof(line), lines) != nullptr) {
         size_t len = strlen(name);
         found = strncmp(line, name, len) == 0 &&
                 strncmp(line + len + strspn(line + len, " \t"), value, strlen(value)) == 0;
@@ -251,7 +251,7 @@ Test(supervisor, runs_under_a_spawn_fcgi_that_leaves)
              "--pid-file %s/app.pid --node %s/raft.sock >/dev/null 2>%s/app.log </dev/null",
              stage->app_sock, stage->app_sock, master, stage->dir, stage->dir, stage->dir);
     FILE *shell = popen(command, "r");
-    cr_assert(shell != NULL && pclose(shell) == 0);
+    cr_assert(shell != nullptr && pclose(shell) == 0);
     char pids[128];
     snprintf(pids, sizeof(pids), "%s/app.pid", stage->dir);
     WAIT_UNTIL(access(pids, F_OK) == 0, 5000);
@@ -259,7 +259,7 @@ Test(supervisor, runs_under_a_spawn_fcgi_that_leaves)
     cr_expect(eq(int, post_status(stage), 201));
     int pid = 0;
     FILE *file = fopen(master, "r");
-    cr_assert(file != NULL && fscanf(file, "%d", &pid) == 1);
+    cr_assert(file != nullptr && fscanf(file, "%d", &pid) == 1);
     fclose(file);
     kill(pid, SIGTERM);
     WAIT_UNTIL(!lives(pid), 10000);
@@ -284,28 +284,28 @@ static void *client_main(void *argument)
     atomic_uint *asked = &load->asked[atomic_fetch_add(&load->clients, 1)];
     while (!atomic_load(&load->stop)) {
         struct reply *reply = http_ask(load->stage, "POST", "/users", ALICE);
-        if (reply != NULL && reply->status == 201 && reply->ended)
+        if (reply != nullptr && reply->status == 201 && reply->ended)
             atomic_fetch_add(&load->created, 1);
         else
             atomic_fetch_add(&load->failed, 1);
         atomic_fetch_add(asked, 1);
         free(reply);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void load_start(struct load *load, const struct stage *stage)
 {
     *load = (struct load){.stage = stage};
     for (int i = 0; i < CLIENTS; i++)
-        cr_assert(eq(int, pthread_create(&load->threads[i], NULL, client_main, load), 0));
+        cr_assert(eq(int, pthread_create(&load->threads[i], nullptr, client_main, load), 0));
 }
 
 static void load_stop(struct load *load)
 {
     atomic_store(&load->stop, true);
     for (int i = 0; i < CLIENTS; i++)
-        pthread_join(load->threads[i], NULL);
+        pthread_join(load->threads[i], nullptr);
 }
 
 /* Waits for each client, so that no request meets two deaths: then its outcome would be unknown. */
@@ -360,10 +360,10 @@ Test(supervisor, lets_no_request_starve_behind_those_that_wait)
         fds[i] = fcgi_connect(stage);
         fcgi_send(fds[i], &(struct fcgi_ask){.method = "POST", .body = bytes_of_text(ALICE)});
     }
-    free(http_ask(stage, "GET", "/users", NULL)); /* nginx's processes are there */
+    free(http_ask(stage, "GET", "/users", nullptr)); /* nginx's processes are there */
     for (int i = 0; i < 50; i++) {
-        struct reply *reply = http_ask(stage, "GET", "/users", NULL);
-        cr_assert(reply != NULL && reply->status == 200);
+        struct reply *reply = http_ask(stage, "GET", "/users", nullptr);
+        cr_assert(reply != nullptr && reply->status == 200);
         free(reply);
     }
     for (size_t i = 0; i < ARRAY_LEN(fds); i++)

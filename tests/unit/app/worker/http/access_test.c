@@ -44,7 +44,7 @@ static struct access access_of_three(void)
 {
     struct access access;
     struct token_file_fault fault;
-    access_init(&access, NULL, false);
+    access_init(&access, nullptr, false);
     cr_assert(eq(int, load(&access, bytes_of_text(file_of_three), &fault), 0), "%s", fault.what);
     cr_assert(eq(sz, access.count, 3));
     return access;
@@ -70,13 +70,13 @@ Test(access, file_that_is_no_good_is_refused_by_line_and_the_old_one_stays)
         struct token_file_fault fault;
         cr_expect(eq(int, load(&access, bytes_of_text(rows[i].text), &fault), -EBADMSG));
         cr_expect(eq(uint, fault.line, rows[i].line), "row %zu", i);
-        cr_expect(strstr(fault.what, rows[i].what) != NULL, "row %zu: %s", i, fault.what);
+        cr_expect(strstr(fault.what, rows[i].what) != nullptr, "row %zu: %s", i, fault.what);
         cr_expect(eq(sz, access.count, 3));
     }
     struct token_file_fault fault;
     access.path = "/nowhere/tokens";
     cr_expect(eq(int, access_load(&access, &fault), -ENOENT));
-    cr_expect(strstr(fault.what, "No such file") != NULL);
+    cr_expect(strstr(fault.what, "No such file") != nullptr);
     access_done(&access);
 }
 
@@ -101,7 +101,7 @@ Test(access, file_has_room_for_so_many_tokens_and_no_more)
             len += (size_t)snprintf(text + len, sizeof(text) - len, "%064x read n%u\n", i, i);
         struct access access;
         struct token_file_fault fault;
-        access_init(&access, NULL, false);
+        access_init(&access, nullptr, false);
         cr_expect(eq(int, load(&access, bytes_of(text, len), &fault), more == 0 ? 0 : -EBADMSG));
         cr_expect(more == 0 || fault.line == TOKEN_FILE_TOKENS_MAX + 1);
         access_done(&access);
@@ -110,9 +110,9 @@ Test(access, file_has_room_for_so_many_tokens_and_no_more)
     struct token_file_fault fault;
     char *long_one = calloc(1, 1 << 20);
     memset(long_one, '\n', 1 << 20);
-    access_init(&access, NULL, false);
+    access_init(&access, nullptr, false);
     cr_expect(eq(int, load(&access, bytes_of(long_one, 1 << 20), &fault), -EBADMSG));
-    cr_expect(strstr(fault.what, "1 MiB") != NULL, "%s", fault.what);
+    cr_expect(strstr(fault.what, "1 MiB") != nullptr, "%s", fault.what);
     free(long_one);
     access_done(&access);
 }
@@ -214,7 +214,7 @@ Test(access, scim_takes_a_token_in_further_forms_and_says_which_came)
         request.route.scim = true;
         cr_expect(eq(int, access_authorize(&access, TOKEN_READ, &request, &scope), rows[i].verdict),
                   "%s", rows[i].authorization);
-        cr_expect(strstr(access_describe(&request), rows[i].form) != NULL, "%s",
+        cr_expect(strstr(access_describe(&request), rows[i].form) != nullptr, "%s",
                   rows[i].authorization);
     }
     access_done(&access);
@@ -250,7 +250,7 @@ Test(access, scope_is_the_tokens_own_and_zeros_without_one)
     cr_expect(memcmp(&scope, &none, sizeof(scope)) == 0);
     access_done(&access);
 
-    access_init(&access, NULL, true);
+    access_init(&access, nullptr, true);
     memset(&scope, 1, sizeof(scope));
     request = ask("Bearer reader");
     cr_assert(eq(int, access_authorize(&access, TOKEN_READ, &request, &scope), ACCESS_GRANTED));
@@ -279,8 +279,8 @@ Test(access, without_tokens_is_for_a_trial_on_loopback_alone)
         {"", ACCESS_UNSET},
     };
     struct access closed, trial = {.trial = true}, open;
-    access_init(&closed, NULL, false);
-    access_init(&open, NULL, true);
+    access_init(&closed, nullptr, false);
+    access_init(&open, nullptr, true);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct access_scope scope;
         struct request request = ask("");
@@ -310,7 +310,7 @@ static void expect_denied(const struct stage *stage, struct fcgi_ask ask, int st
     cr_expect(eq(int, reply->status, status));
     cr_expect(eq(str, (char *)reply_header(reply, "WWW-Authenticate"), (char *)challenge));
     cr_expect(eq(str, (char *)reply_header(reply, "Content-Type"), "application/problem+json"));
-    cr_expect(strstr(reply->body, detail) != NULL, "%s", reply->body);
+    cr_expect(strstr(reply->body, detail) != nullptr, "%s", reply->body);
     free(reply);
 }
 
@@ -415,7 +415,7 @@ Test(access, a_trial_serves_no_proxy_no_foreign_name_and_no_foreign_page)
                                more[0],
                                more[1],
                                more[2],
-                               NULL};
+                               nullptr};
         struct request request;
         struct access_scope scope;
         enum access_verdict verdict = rows[i].verdict;
@@ -485,7 +485,7 @@ static bool says_refused(const struct stage *stage, const char *value)
 {
     struct reply *reply =
         fcgi_ask(stage, &(struct fcgi_ask){.uri = "/metrics", .authorization = "Bearer admin"});
-    bool said = strstr(reply->body, value) != NULL;
+    bool said = strstr(reply->body, value) != nullptr;
     free(reply);
     return said;
 }

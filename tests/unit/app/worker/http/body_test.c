@@ -36,7 +36,7 @@ static void check(const struct row *row)
     if (bad != 0) {
         cr_expect(eq(uint, fault.malformed ? 400 : 422, row->status), "%s: %s", row->body,
                   fault.what);
-        cr_expect(strstr(fault.what, row->text) != NULL, "%s: %s", row->body, fault.what);
+        cr_expect(strstr(fault.what, row->text) != nullptr, "%s: %s", row->body, fault.what);
     }
 }
 
@@ -212,7 +212,7 @@ static void check_long(size_t characters, const char *character, unsigned status
     } else {
         cr_assert(eq(int, bad, -EBADMSG));
         cr_assert(not(fault.malformed));
-        cr_assert(strstr(fault.what, "longer than 1024 bytes") != NULL, "%s", fault.what);
+        cr_assert(strstr(fault.what, "longer than 1024 bytes") != nullptr, "%s", fault.what);
     }
 }
 
@@ -296,14 +296,14 @@ Test(body, says_what_is_wrong_with_an_email)
     };
     struct body_user user;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-        cr_expect(strstr(read_user(rows[i].body, false, &user), rows[i].says) != NULL, "%s: %s",
+        cr_expect(strstr(read_user(rows[i].body, false, &user), rows[i].says) != nullptr, "%s: %s",
                   rows[i].body, read_user(rows[i].body, false, &user));
     char body[400] = "{\"name\":\"A\",\"email\":\"@";
     size_t len = strlen(body);
     memset(body + len, 'x', 300);
     memcpy(body + len + 254, "\"}", 3); /* 255 bytes */
     body[len] = 'a';
-    cr_expect(strstr(read_user(body, false, &user), "longer than 254 bytes") != NULL);
+    cr_expect(strstr(read_user(body, false, &user), "longer than 254 bytes") != nullptr);
 }
 
 Test(body, a_patch_sets_what_it_has)
@@ -334,8 +334,8 @@ Test(body, a_patch_may_not_take_the_name_or_be_no_object)
 {
     struct body_user user;
     cr_expect(strstr(read_user("{\"name\":null}", true, &user),
-                     "name: it must be a string, not null") != NULL);
-    cr_expect(strstr(read_user("[]", true, &user), "object, not an array") != NULL);
-    cr_expect(strstr(read_user("\"x\"", true, &user), "object, not a string") != NULL);
-    cr_expect(strstr(read_user("{", true, &user), "not valid JSON") != NULL);
+                     "name: it must be a string, not null") != nullptr);
+    cr_expect(strstr(read_user("[]", true, &user), "object, not an array") != nullptr);
+    cr_expect(strstr(read_user("\"x\"", true, &user), "object, not a string") != nullptr);
+    cr_expect(strstr(read_user("{", true, &user), "not valid JSON") != nullptr);
 }

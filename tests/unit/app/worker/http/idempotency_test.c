@@ -23,7 +23,7 @@ static struct users_key key_of(const struct request *request, const uint8_t *sco
 {
     struct users_key key;
     const char *fault = idempotency_read(request, scope, &key);
-    cr_assert(fault == NULL, "%s: %s", request->idempotency_key, fault);
+    cr_assert(fault == nullptr, "%s: %s", request->idempotency_key, fault);
     return key;
 }
 
@@ -65,7 +65,7 @@ Test(idempotency, what_is_no_key_is_refused)
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         struct request request = request_with(bad[i]);
         struct users_key key;
-        cr_expect(idempotency_read(&request, nobody, &key) != NULL, "took: %s", bad[i]);
+        cr_expect(idempotency_read(&request, nobody, &key) != nullptr, "took: %s", bad[i]);
     }
 }
 

@@ -24,7 +24,7 @@ static uint64_t add(uint64_t home, bool is_refusal)
 {
     now_us++;
     struct waiting_note like = {home, now_us, now_us, .is_listed = is_refusal};
-    cr_assert(note_queue_place(&queue, &like, bytes_of_text("note")) != NULL);
+    cr_assert(note_queue_place(&queue, &like, bytes_of_text("note")) != nullptr);
     return like.kind;
 }
 
@@ -78,6 +78,6 @@ Test(note_queue, a_flood_drops_its_oldest_refusal_and_no_pass)
         (void)add(1, true);
     (void)add(1, false);
     cr_assert(eq(sz, queue.count, NOTE_REFUSALS_MAX + 2));
-    cr_assert(note_queue_find_cached(&queue, pass) != NULL);
-    cr_assert(note_queue_find_cached(&queue, oldest) == NULL);
+    cr_assert(note_queue_find_cached(&queue, pass) != nullptr);
+    cr_assert(note_queue_find_cached(&queue, oldest) == nullptr);
 }

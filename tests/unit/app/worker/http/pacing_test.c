@@ -117,5 +117,5 @@ Test(pacing_bodies, of_one_directory_wait_for_each_other_and_hold_up_nothing_els
     cr_assert(steps[false] == 3 && steps[true] == 1);
     pacing_leave(&pacing, &large[0]);
     (void)uv_run(uv_default_loop(), UV_RUN_NOWAIT);
-    cr_assert(steps[false] == 4 && large[1].blocked != NULL);
+    cr_assert(steps[false] == 4 && large[1].blocked != nullptr);
 }

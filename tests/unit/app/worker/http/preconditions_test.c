@@ -16,7 +16,7 @@ static bool read_line(const char *line, struct preconditions *ret_conditions)
         .if_match = {.count = 1, .line = {line}},
         .if_none_match = {.count = 1, .line = {line}},
     };
-    return preconditions_read(&request, store, ret_conditions) == NULL;
+    return preconditions_read(&request, store, ret_conditions) == nullptr;
 }
 
 /* The tags of a condition, as text. */
@@ -88,7 +88,7 @@ Test(preconditions, that_are_not_there_are_none)
 {
     struct request request = {.if_match = {.count = 0}};
     struct preconditions found;
-    cr_assert(preconditions_read(&request, store, &found) == NULL);
+    cr_assert(preconditions_read(&request, store, &found) == nullptr);
     cr_assert(eq(int, found.if_match.kind, CONDITION_NONE));
     cr_assert(eq(int, found.if_none_match.kind, CONDITION_NONE));
 }
@@ -100,12 +100,12 @@ Test(preconditions, go_on_from_line_to_line_and_do_not_mix)
         .if_none_match = {.count = 1, .line = {"W/\"4\""}},
     };
     struct preconditions found;
-    cr_assert(preconditions_read(&request, store, &found) == NULL);
+    cr_assert(preconditions_read(&request, store, &found) == nullptr);
     cr_assert(eq(str, (char *)tags_of(&found.if_match), "1 2 3 "));
     cr_assert(eq(str, (char *)tags_of(&found.if_none_match), "4 "));
     request.if_match.line[1] = "*";
     const char *fault = preconditions_read(&request, store, &found);
-    cr_assert(fault != NULL && strstr(fault, "If-Match") != NULL);
+    cr_assert(fault != nullptr && strstr(fault, "If-Match") != nullptr);
 }
 
 Test(preconditions, may_have_64_tags_and_no_more)
@@ -120,5 +120,5 @@ Test(preconditions, may_have_64_tags_and_no_more)
     cr_assert(not(read_line(line, &found)));
     struct request request = {.if_none_match = {.count = 1, .line = {line}}};
     const char *fault = preconditions_read(&request, store, &found);
-    cr_assert(fault != NULL && strstr(fault, "64") != NULL);
+    cr_assert(fault != nullptr && strstr(fault, "64") != nullptr);
 }

@@ -35,11 +35,11 @@ Test(problems, have_a_page_each_and_an_index_of_all)
         snprintf(status, sizeof status, "Status %u,", rows[i].status);
         cr_expect(eq(int, page->status, 200), "%s", rows[i].path);
         cr_expect(eq(str, (char *)reply_header(page, "Content-Type"), "text/html; charset=utf-8"));
-        cr_expect(strstr(page->body, rows[i].title) != NULL, "%s", page->body);
-        cr_expect(strstr(page->body, status) != NULL, "%s", page->body);
-        cr_expect(strstr(page->body, "<script") == NULL);
-        cr_expect(strstr(index->body, rows[i].path) != NULL, "%s", rows[i].path);
-        bool perhaps = strstr(page->body, "<p>Perhaps.") != NULL;
+        cr_expect(strstr(page->body, rows[i].title) != nullptr, "%s", page->body);
+        cr_expect(strstr(page->body, status) != nullptr, "%s", page->body);
+        cr_expect(strstr(page->body, "<script") == nullptr);
+        cr_expect(strstr(index->body, rows[i].path) != nullptr, "%s", rows[i].path);
+        bool perhaps = strstr(page->body, "<p>Perhaps.") != nullptr;
         cr_expect(eq(int, perhaps, rows[i].problem == PROBLEM_OUTCOME_UNKNOWN));
         free(page);
     }
@@ -61,7 +61,7 @@ Test(problems, that_are_kept_under_a_key_say_so)
             rows[i].problem == PROBLEM_OVER_QUOTA || rows[i].problem == PROBLEM_NOT_FOUND ||
             rows[i].problem == PROBLEM_OTHER_APPLICATION ||
             rows[i].problem == PROBLEM_LIST_CHANGED || rows[i].problem == PROBLEM_CREATION_REFUSED;
-        cr_expect(eq(int, strstr(page->body, advice) != NULL, kept), "%s", page->body);
+        cr_expect(eq(int, strstr(page->body, advice) != nullptr, kept), "%s", page->body);
         free(page);
     }
     stage_stop(stage);
@@ -87,7 +87,7 @@ Test(problems, and_all_else_are_in_the_document_that_the_worker_has_with_it)
     static char text[REPLY_BODY_MAX];
     struct json_error error;
     FILE *file = fopen("app/openapi.json", "re");
-    cr_assert(file != NULL);
+    cr_assert(file != nullptr);
     size_t len = fread(text, 1, sizeof(text) - 1, file);
     fclose(file);
     cr_assert(len < sizeof(text) - 1);
@@ -95,19 +95,19 @@ Test(problems, and_all_else_are_in_the_document_that_the_worker_has_with_it)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         char slug[64];
         snprintf(slug, sizeof slug, "\"%s\"", strrchr(rows[i].path, '/') + 1);
-        cr_expect(strstr(text, slug) != NULL, "%s", slug);
+        cr_expect(strstr(text, slug) != nullptr, "%s", slug);
     }
-    for (unsigned i = ROUTE_ELSEWHERE + 1; route_template(&routes, i) != NULL; i++) {
+    for (unsigned i = ROUTE_ELSEWHERE + 1; route_template(&routes, i) != nullptr; i++) {
         char path[64];
         if (strncmp(route_template(&routes, i), "/scim/", 6) == 0)
             continue; /* SCIM describes itself, at /Schemas and /ResourceTypes. */
         snprintf(path, sizeof path, "\n    \"%s\": {", route_template(&routes, i));
-        cr_expect(strstr(text, path) != NULL, "no path %s", route_template(&routes, i));
+        cr_expect(strstr(text, path) != nullptr, "no path %s", route_template(&routes, i));
     }
 
     struct stage *stage = stage_start((struct stage_options){.nginx = true});
-    struct reply *reply = http_ask(stage, "GET", "/openapi.json", NULL);
-    cr_assert(reply != NULL && reply->status == 200 && reply->ended);
+    struct reply *reply = http_ask(stage, "GET", "/openapi.json", nullptr);
+    cr_assert(reply != nullptr && reply->status == 200 && reply->ended);
     cr_expect(eq(sz, reply->body_len, len));
     cr_expect(memcmp(reply->body, text, len) == 0);
     cr_expect(eq(str, (char *)reply_header(reply, "Cache-Control"), "no-cache"));

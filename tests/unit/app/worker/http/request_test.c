@@ -9,10 +9,10 @@
 
 static int read_from(char **environment, struct bytes body, struct request *ret_request)
 {
-    return request_read(environment, body, false, ret_request) == NULL ? 0 : -EBADMSG;
+    return request_read(environment, body, false, ret_request) == nullptr ? 0 : -EBADMSG;
 }
 
-#define ENVIRONMENT(...) ((char *[]){__VA_ARGS__, NULL})
+#define ENVIRONMENT(...) ((char *[]){__VA_ARGS__, nullptr})
 
 Test(request, is_read_from_its_environment)
 {
@@ -40,7 +40,7 @@ Test(request, is_crowded_only_if_nginx_says_so)
     for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
         struct request request;
         char **environment = ENVIRONMENT("REQUEST_METHOD=GET", "REQUEST_URI=/users", marks[i]);
-        cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &request), 0));
+        cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &request), 0));
         cr_expect(eq(int, request.crowded, i == 0), "%s", marks[i]);
     }
 }
@@ -55,7 +55,7 @@ Test(request, keeps_its_path_raw)
         snprintf(uri, sizeof(uri), "REQUEST_URI=%s", paths[i]);
         struct request request;
         char **environment = ENVIRONMENT("REQUEST_METHOD=GET", uri);
-        cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &request), 0));
+        cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &request), 0));
         cr_expect(bytes_equal(request.path, bytes_of_text(paths[i])));
         cr_expect(eq(sz, request.query.len, 0));
     }
@@ -77,7 +77,7 @@ Test(request, has_methods_of_exactly_these_names)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct request request;
         char **environment = ENVIRONMENT(rows[i].entry, "REQUEST_URI=/users");
-        cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &request), 0));
+        cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &request), 0));
         cr_expect(eq(int, request.method, rows[i].method), "%s", rows[i].entry);
     }
 }
@@ -85,9 +85,9 @@ Test(request, has_methods_of_exactly_these_names)
 Test(request, without_method_or_uri_is_refused)
 {
     struct request request;
-    cr_assert(eq(int, read_from(ENVIRONMENT("REQUEST_METHOD=GET"), bytes_of(NULL, 0), &request),
+    cr_assert(eq(int, read_from(ENVIRONMENT("REQUEST_METHOD=GET"), bytes_of(nullptr, 0), &request),
                  -EBADMSG));
-    cr_assert(eq(int, read_from(ENVIRONMENT("REQUEST_URI=/users"), bytes_of(NULL, 0), &request),
+    cr_assert(eq(int, read_from(ENVIRONMENT("REQUEST_URI=/users"), bytes_of(nullptr, 0), &request),
                  -EBADMSG));
 }
 
@@ -96,7 +96,7 @@ Test(request, with_two_authorizations_is_refused)
     struct request request;
     char **environment = ENVIRONMENT("REQUEST_METHOD=GET", "REQUEST_URI=/users",
                                      "HTTP_AUTHORIZATION=Bearer a", "HTTP_AUTHORIZATION=Bearer a");
-    cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &request), -EBADMSG));
+    cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &request), -EBADMSG));
 }
 
 Test(request, with_a_doubled_parameter_is_refused)
@@ -108,13 +108,13 @@ Test(request, with_a_doubled_parameter_is_refused)
         char **environment =
             ENVIRONMENT("REQUEST_METHOD=GET", "REQUEST_URI=/users",
                         "CONTENT_TYPE=", "CONTENT_LENGTH=", "REQUEST_ID=", doubles[i]);
-        cr_expect(eq(int, read_from(environment, bytes_of(NULL, 0), &request), -EBADMSG));
+        cr_expect(eq(int, read_from(environment, bytes_of(nullptr, 0), &request), -EBADMSG));
     }
     /* Others may come twice: they are not looked at. */
     struct request request;
     char **environment =
         ENVIRONMENT("HTTP_X=1", "HTTP_X=2", "REQUEST_METHOD=GET", "REQUEST_URI=/users");
-    cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &request), 0));
+    cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &request), 0));
 }
 
 Test(request, whose_length_lies_is_refused)
@@ -148,7 +148,7 @@ Test(request, with_too_big_a_body_is_read_all_the_same)
     struct request request;
     char **environment =
         ENVIRONMENT("REQUEST_METHOD=PUT", "REQUEST_URI=/users", "CONTENT_LENGTH=9999999");
-    cr_assert(request_read(environment, bytes_of(NULL, 0), true, &request) == NULL);
+    cr_assert(request_read(environment, bytes_of(nullptr, 0), true, &request) == nullptr);
     cr_assert(request.too_big);
 }
 
@@ -160,8 +160,8 @@ Test(request, without_a_good_id_gets_one_of_its_own)
     for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
         struct request first, second;
         char **environment = ENVIRONMENT("REQUEST_METHOD=GET", "REQUEST_URI=/", ids[i]);
-        cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &first), 0));
-        cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &second), 0));
+        cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &first), 0));
+        cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &second), 0));
         cr_expect(not(request_id_equal(&first.id, &second.id)));
     }
 }
@@ -288,7 +288,7 @@ Test(content_encoding, is_any_that_would_have_to_be_decoded)
         const char *line[2];
         bool coded;
     } rows[] = {
-        {{NULL}, false},
+        {{nullptr}, false},
         {{""}, false},
         {{" \t"}, false},
         {{"identity"}, false},
@@ -309,7 +309,7 @@ Test(content_encoding, is_any_that_would_have_to_be_decoded)
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct request request = {.content_encoding = {.count = 0}};
-        for (size_t j = 0; j < ARRAY_LEN(rows[i].line) && rows[i].line[j] != NULL; j++)
+        for (size_t j = 0; j < ARRAY_LEN(rows[i].line) && rows[i].line[j] != nullptr; j++)
             request.content_encoding.line[request.content_encoding.count++] = rows[i].line[j];
         cr_expect(eq(int, request_is_coded(&request), rows[i].coded), "row %zu", i);
     }
@@ -339,7 +339,7 @@ Test(accept, is_a_type_by_its_name_unless_it_is_worth_nothing)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct request request;
         char **environment = ENVIRONMENT("REQUEST_METHOD=GET", "REQUEST_URI=/users", rows[i].entry);
-        cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &request), 0));
+        cr_assert(eq(int, read_from(environment, bytes_of(nullptr, 0), &request), 0));
         cr_expect(request_prefers(&request, "text/csv", "application/json") == rows[i].csv, "%s",
                   rows[i].entry);
     }

@@ -47,10 +47,10 @@ Test(route, has_an_index_for_each_resource_and_one_for_all_else)
     cr_expect(eq(uint, find(METHOD_GET, "/nope").index, ROUTE_ELSEWHERE));
     cr_expect(eq(str, (char *)route_template(&routes, ROUTE_ELSEWHERE), "elsewhere"));
     unsigned indexes = 0;
-    while (route_template(&routes, indexes) != NULL)
+    while (route_template(&routes, indexes) != nullptr)
         indexes++;
     cr_expect(indexes > ARRAY_LEN(paths) && indexes <= COUNTS_ROUTES);
-    cr_expect(route_template(&routes, UINT32_MAX) == NULL);
+    cr_expect(route_template(&routes, UINT32_MAX) == nullptr);
 }
 
 Test(route, allows_on_users_exactly_what_the_reference_says)

@@ -82,8 +82,8 @@ Test(unknown_parameters, that_would_mislead_are_refused_with_what_to_use_instead
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct reply *reply = ask(stage, rows[i].method, rows[i].path, rows[i].query);
         cr_expect(eq(int, reply->status, 400), "%s", rows[i].query);
-        cr_expect(strstr(reply->body, "invalid-parameter") != NULL, "%s", reply->body);
-        cr_expect(strstr(reply->body, rows[i].advice) != NULL, "%s", reply->body);
+        cr_expect(strstr(reply->body, "invalid-parameter") != nullptr, "%s", reply->body);
+        cr_expect(strstr(reply->body, rows[i].advice) != nullptr, "%s", reply->body);
         free(reply);
     }
     cr_expect(eq(uint, fake_node_record(&stage->node).frames, 0));

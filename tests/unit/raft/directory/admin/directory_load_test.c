@@ -154,7 +154,7 @@ Test(directory_load, a_directory_appears_at_once_with_its_token)
     must(!exists() && directory_count_users(s.view) == 0 && rows_in(&s, TABLE_TOKENS) == 0);
     must(finish_load() == USERS_SCIM_DONE && directory_count_users(s.view) == 3);
     must(rows_in(&s, TABLE_GARBAGE) + rows_in(&s, TABLE_LOADS) + rows_in(&s, TABLE_GUESTS) == 0);
-    struct follower all = {.name = NULL};
+    struct follower all = {.name = nullptr};
     struct event event;
     must(next_event(&all, &event) && event.type == EVENT_DIRECTORY_LOADED && event.sequence > 6);
     must(!next_event(&all, &event));

@@ -131,7 +131,7 @@ Test(objects, an_unknown_type_or_tag_is_not_decoded)
 
 Test(objects, the_largest_object_of_each_type_fits_its_answer_or_list)
 {
-    for (unsigned type = 1; admin_resource(type) != NULL; type++) {
+    for (unsigned type = 1; admin_resource(type) != nullptr; type++) {
         const struct admin_resource *resource = admin_resource(type);
         uint64_t bytes = 19;
         for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++)

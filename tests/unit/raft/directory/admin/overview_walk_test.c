@@ -75,7 +75,7 @@ Test(overview_walk, the_last_page_of_3000_costs_as_much_as_that_of_30)
     uint64_t of_few = work_meter - before;
     add_directories(30, 3000);
     before = work_meter;
-    must(strstr(PAGE(25, .offset = 2975), "e2999 3000") != NULL);
+    must(strstr(PAGE(25, .offset = 2975), "e2999 3000") != nullptr);
     cr_assert(lt(u64, work_meter - before, 2 * of_few));
     cr_assert(eq(str, PAGE(1, .offset = 2998, .only_marked = true), "e2999 2999"));
 }

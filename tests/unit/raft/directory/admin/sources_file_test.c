@@ -55,8 +55,8 @@ static bool is_overdue(void)
 static bool warning_says(const char *words)
 {
     struct writer out = room(1024);
-    warning_json_add(&out, NULL, shown(WARNING_SOURCE), false);
-    return memmem(out.start, writer_len(&out), words, strlen(words)) != NULL;
+    warning_json_add(&out, nullptr, shown(WARNING_SOURCE), false);
+    return memmem(out.start, writer_len(&out), words, strlen(words)) != nullptr;
 }
 
 static struct bytes text_of(size_t len)

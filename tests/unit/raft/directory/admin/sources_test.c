@@ -77,7 +77,7 @@ static bool is_warned(uint64_t later_ms)
     struct profile_row profile = directory_profile(s.view, directory_of(&s, s.directory).number);
     bool stands = WARNING_STANDS(profile, WARNING_SOURCE, now_ms);
     must(warnings_count(s.view, WARNING_SOURCE, now_ms) == stands);
-    must(warnings_next(s.view, &walk, NULL) == stands);
+    must(warnings_next(s.view, &walk, nullptr) == stands);
     return stands;
 }
 

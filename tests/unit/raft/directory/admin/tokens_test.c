@@ -8,13 +8,13 @@ static struct users_answer issue(struct script *s, uint8_t secret, enum token_ro
                                                  .hash = hash_of(secret)});
 }
 
-/* `directory` is NULL for a global need. */
+/* `directory` is nullptr for a global need. */
 static enum denial ask(const struct script *s, uint8_t secret, enum token_role role,
                        const char *directory)
 {
     struct grant grant;
-    struct scope scope = {T(directory != NULL ? directory : ""), hash_of(secret)};
-    return tokens_authorize(s->view, scope, (struct need){role, directory == NULL}, 0, &grant);
+    struct scope scope = {T(directory != nullptr ? directory : ""), hash_of(secret)};
+    return tokens_authorize(s->view, scope, (struct need){role, directory == nullptr}, 0, &grant);
 }
 
 static struct script with_two_directories(void)
@@ -32,7 +32,8 @@ Test(tokens, a_bound_token_reaches_its_directory_alone)
     issue(&s, 2, TOKEN_READ, "default");
     must(issue(&s, 3, TOKEN_READ, "nowhere").kind == USERS_NOT_FOUND);
     must(ask(&s, 1, TOKEN_WRITE, "acme") == DENIAL_NONE);
-    must(ask(&s, 1, TOKEN_READ, NULL) == DENIAL_ROLE && ask(&s, 3, TOKEN_READ, "") == DENIAL_TOKEN);
+    must(ask(&s, 1, TOKEN_READ, nullptr) == DENIAL_ROLE &&
+         ask(&s, 3, TOKEN_READ, "") == DENIAL_TOKEN);
     must(ask(&s, 2, TOKEN_READ, "") == DENIAL_NONE && ask(&s, 2, TOKEN_WRITE, "") == DENIAL_ROLE);
     must(ask(&s, 2, TOKEN_WRITE, "acme") == DENIAL_DIRECTORY);
     s.token = 1;
@@ -56,7 +57,7 @@ Test(tokens, each_command_needs_its_role)
         s.token = role;
         must(is_denied(add_user(&s, "Alice", ""), DENIAL_ROLE) == (role < TOKEN_WRITE));
         must(is_denied(add_directory(&s, "new"), DENIAL_ROLE) == (role < TOKEN_ADMIN));
-        must(ask(&s, role, TOKEN_READ, NULL) == DENIAL_NONE);
+        must(ask(&s, role, TOKEN_READ, nullptr) == DENIAL_NONE);
     }
     script_end(&s);
 }
@@ -216,7 +217,7 @@ Test(tokens, a_link_is_denied_every_other_command)
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         must(kinds[i] == USERS_ADMIN || is_denied(run(&s, (struct users_command){.kind = kinds[i]}),
                                                   DENIAL_ROLE) == (kinds[i] != USERS_REVOKE_TOKEN));
-    for (enum admin_type type = ADMIN_DIRECTORY; admin_resource(type) != NULL; type++)
+    for (enum admin_type type = ADMIN_DIRECTORY; admin_resource(type) != nullptr; type++)
         for (unsigned verb = ADMIN_CREATE; verb < ADMIN_VERBS; verb++)
             must(is_denied(RUN(&s, USERS_ADMIN, admin, (uint8_t)verb, admin_empty(type)),
                            DENIAL_ROLE) == ((open[type] >> verb & 1) == 0));

@@ -12,7 +12,7 @@ static uint64_t tables_with(const char *text)
     uint64_t tables = 0;
     map_seek(&cursor, &s.view->rows, (struct map_range){0, s.view->rows.count});
     for (struct map_row row; map_next(&cursor, &row);)
-        if (row.value.len > 0 && memmem(row.value.at, row.value.len, text, strlen(text)) != NULL)
+        if (row.value.len > 0 && memmem(row.value.at, row.value.len, text, strlen(text)) != nullptr)
             tables |= UINT64_C(1) << row.key.at[0];
     return tables;
 }
@@ -143,7 +143,7 @@ Test(erasure, the_tables_that_hold_a_deleted_user_are_those_that_declare_a_trace
     begin(FORMAT_MENTIONS, 0);
     write_people();
     (void)delete_user(&s, 1);
-    for (enum table table = TABLE_COUNTERS; table_name(table) != NULL; table++)
+    for (enum table table = TABLE_COUNTERS; table_name(table) != nullptr; table++)
         cr_assert(
             eq(u64, tables_with("zora") >> table & 1, table_erasure(table) == ERASURE_BY_TRACE),
             "%s", table_name(table));

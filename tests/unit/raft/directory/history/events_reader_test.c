@@ -38,7 +38,7 @@ static struct seen seen_of(const struct event *event)
 static bool is_chosen(const struct follower *f, struct seen seen)
 {
     struct event_choice choice = f->reader.choice;
-    return (f->name == NULL || f->name == names[seen.name]) &&
+    return (f->name == nullptr || f->name == names[seen.name]) &&
            (choice.types == 0 || (choice.types >> seen.type & 1) != 0) &&
            (choice.user == 0 || choice.user == seen.ref) &&
            (choice.group == 0 || choice.group == seen.ref || choice.group == seen.group);
@@ -48,7 +48,7 @@ Test(events_reader, a_selection_is_the_same_in_both_orders_and_with_any_size_of_
 {
     static struct seen all[EVENTS_MAX];
     struct chance chance = {1};
-    struct follower whole = {.name = NULL};
+    struct follower whole = {.name = nullptr};
     struct event event;
     uint64_t count = 0, chosen = 0;
     begin(FORMAT_BOUNDS, 0);
@@ -59,15 +59,15 @@ Test(events_reader, a_selection_is_the_same_in_both_orders_and_with_any_size_of_
             all[count++] = seen_of(&event);
     }
     for (unsigned round = 0; round < 600; round++) {
-        struct follower f = {round % 4 < 3 ? names[round % 4] : NULL,
+        struct follower f = {round % 4 < 3 ? names[round % 4] : nullptr,
                              .reader.limit = (uint32_t)chance_below(&chance, 6)};
         struct event_choice *choice = &f.reader.choice;
         bool descends = chance_below(&chance, 2) == 0;
         choice->order = descends ? EVENTS_DESCENDING : EVENTS_ASCENDING;
         choice->types = chance_below(&chance, 2) * chance_below(&chance, 1u << 11);
-        if (f.name != NULL && chance_below(&chance, 2) == 0)
+        if (f.name != nullptr && chance_below(&chance, 2) == 0)
             choice->user = USER(1 + chance_below(&chance, 8));
-        if (f.name != NULL && chance_below(&chance, 2) == 0)
+        if (f.name != nullptr && chance_below(&chance, 2) == 0)
             choice->group = GROUP(1 + chance_below(&chance, 3));
         for (uint64_t i = 0; i < count; i++) {
             struct seen expected = all[descends ? count - 1 - i : i];
@@ -88,7 +88,7 @@ Test(events_reader, the_end_is_followed_only_by_later_events)
     begin(FORMAT_BOUNDS, 0);
     (void)add_user(&s, "", "");
     struct follower one = {"acme", .reader.choice.order = EVENTS_END}, all = one;
-    all.name = NULL;
+    all.name = nullptr;
     expect_told(&one, "");
     expect_told(&all, "");
     (void)add_user(&s, "", "");
@@ -142,7 +142,7 @@ Test(events_reader, events_last_for_the_days_of_their_directory)
     must(!is_due("default") && rows_in(&s, TABLE_EVENTS) == 1002);
     s.time_ms++;
     (void)expire("default");
-    expect_told(&(struct follower){.name = NULL},
+    expect_told(&(struct follower){.name = nullptr},
                 "acme 1 user.created u1, default 1001 user.updated u1");
     must(!is_due("acme"));
     keep_days("acme", 30);
@@ -292,7 +292,7 @@ Test(events_reader, any_cursor_ends)
         for (size_t k = 0; k < ARRAY_LEN(n); k++)
             n[k] = numbers[chance_below(&chance, ARRAY_LEN(numbers))];
         struct directory_row directory = directory_of(&s, "acme");
-        struct events_reader reader = {i % 2 == 0 ? &directory : NULL,
+        struct events_reader reader = {i % 2 == 0 ? &directory : nullptr,
                                        {chance_below(&chance, 5), .user = i % 2 == 0 ? n[3] : 0,
                                         .group = i % 4 == 0 ? n[4] : 0},
                                        {n[0], {chance_below(&chance, FEED_EVENT + 2), n[1], n[2]}},

@@ -136,7 +136,7 @@ Test(events_skip, a_search_finds_the_same_events_as_a_reader_of_all)
     s.time_ms += 20 * DAY_MS; /* The first 600 writes expire. */
     write_history(&chance, 600);
     for (unsigned i = 0; i < 3 * (ARRAY_LEN(names) + 1); i++) {
-        struct follower f = {.name = i / 3 < ARRAY_LEN(names) ? names[i / 3] : NULL};
+        struct follower f = {.name = i / 3 < ARRAY_LEN(names) ? names[i / 3] : nullptr};
         f.reader.choice.order = i % 3 == 0 ? EVENTS_DESCENDING : EVENTS_ASCENDING;
         f.reader.cursor.after = i % 3 == 2 ? early : 0;
         chosen += compare_searches(&chance, f);
@@ -151,13 +151,13 @@ Test(events_skip, a_search_costs_little_for_each_event_that_it_rejects)
     for (uint64_t i = 0; i < events; i++)
         (void)add_user(&s, "", "");
     for (unsigned i = 0; i < 12; i++) {
-        struct follower f = {.name = i % 2 == 0 ? "acme" : NULL};
+        struct follower f = {.name = i % 2 == 0 ? "acme" : nullptr};
         struct event_choice *choice = &f.reader.choice;
         choice->order = i / 2 % 2 == 0 ? EVENTS_ASCENDING : EVENTS_DESCENDING;
         choice->types = i / 4 == 0 ? 1u << EVENT_USER_DELETED : 0;
         choice->filter.from_ms = i / 4 == 1 ? s.time_ms + 1 : 0;
         set_actor(choice, i / 4 == 2 ? "okta" : "");
-        uint64_t before = work_meter, each = f.name == NULL ? 120 : choice->types == 0 ? 60 : 2;
+        uint64_t before = work_meter, each = f.name == nullptr ? 120 : choice->types == 0 ? 60 : 2;
         must(count_events(f) == 0);
         cr_assert(lt(u64, work_meter - before, each * events), "search %u", i);
     }

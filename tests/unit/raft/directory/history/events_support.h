@@ -85,14 +85,14 @@ static inline bool next_event(struct follower *f, struct event *ret_event)
     static uint8_t page[EVENT_BYTES_MAX];
     while (reader_left(&f->page) == 0) {
         struct writer out = writer_of(page, sizeof(page));
-        struct directory_row directory = directory_of(&s, f->name != NULL ? f->name : "");
+        struct directory_row directory = directory_of(&s, f->name != nullptr ? f->name : "");
         struct feed_cursor cursor = f->reader.cursor;
         uint64_t before = work_meter;
-        f->reader.directory = f->name != NULL ? &directory : NULL;
+        f->reader.directory = f->name != nullptr ? &directory : nullptr;
         if (f->reader.choice.order == 0)
             f->reader.choice.order = EVENTS_ASCENDING;
         must(events_next(s.view, &f->reader, &out) && work_meter - before < 2 * EVENTS_WORK);
-        f->reader.directory = NULL;
+        f->reader.directory = nullptr;
         f->page = reader_of(writer_bytes(&out));
         if (writer_len(&out) == 0 && f->reader.last)
             return false;
@@ -135,8 +135,8 @@ static inline char *told(struct follower *f, unsigned most)
     struct writer out = room(4096);
     for (struct event event; most-- > 0 && next_event(f, &event);) {
         put_text(&out, writer_len(&out) > 0 ? ", " : "");
-        put_raw(&out, f->name == NULL ? event.directory : T(""));
-        put_text(&out, f->name == NULL ? " " : "");
+        put_raw(&out, f->name == nullptr ? event.directory : T(""));
+        put_text(&out, f->name == nullptr ? " " : "");
         if (event.type == EVENT_LOST) {
             put_decimal(&out, event.first);
             put_text(&out, "-");

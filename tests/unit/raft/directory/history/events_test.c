@@ -10,7 +10,7 @@ TestSuite(events, .fini = end, .timeout = 300);
 static bool has(struct bytes document, const char *part)
 {
     struct bytes sought = quoted(part);
-    return document.len > 0 && memmem(document.at, document.len, sought.at, sought.len) != NULL;
+    return document.len > 0 && memmem(document.at, document.len, sought.at, sought.len) != nullptr;
 }
 
 Test(events, a_user_has_one_event_for_each_change_with_its_documents_of_that_time)
@@ -122,7 +122,7 @@ Test(events, they_begin_with_format_5_and_an_earlier_cursor_is_refused)
     (void)delete_user(&s, 1);
     expect_told(&(struct follower){.reader.cursor.after = last},
                 "acme 1 group.member_removed g1 u1, acme 2 user.deleted u1");
-    must(count_events((struct follower){.name = NULL}) == 2);
+    must(count_events((struct follower){.name = nullptr}) == 2);
     struct writer out = room(EVENT_BYTES_MAX);
     struct events_reader reader = {.choice.order = EVENTS_ASCENDING, .cursor.after = early};
     must(!events_next(s.view, &reader, &out));
@@ -135,7 +135,7 @@ Test(events, sequence_numbers_continue_in_a_successor_and_rise_with_a_restore)
     (void)remove_directory(&s, "acme");
     (void)add_directory(&s, "acme");
     (void)add_user(&s, "Bob", "");
-    expect_told(&(struct follower){.name = NULL},
+    expect_told(&(struct follower){.name = nullptr},
                 "acme 2 directory.deleted, acme 3 user.created u2");
     expect_told(&(struct follower){.name = "acme"}, "3 user.created u2");
     must(state_begin_life(s.state, 1));
@@ -165,7 +165,7 @@ Test(events, two_largest_documents_fit_in_one_event)
     event = event_at(5);
     must(event.subject.document.len + event.other.len > 2 * RESOURCE_DOCUMENT_BYTES_MAX - 20);
     (void)delete_user(&s, 1);
-    must(count_events((struct follower){.name = NULL}) == 7);
+    must(count_events((struct follower){.name = nullptr}) == 7);
 }
 
 static void expect_slices(struct users_command command, uint64_t events)

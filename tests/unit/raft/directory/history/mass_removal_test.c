@@ -127,7 +127,7 @@ Test(mass_removal, stores_nothing_in_format_5_whose_seats_are_counted_and_listed
     struct search search = {.directory = profile().directory, .activity = ACTIVITY_INACTIVE};
     bool last;
     must(search_count_by(s.view, search.directory, ACTIVITY_ACTIVE) == 1500);
-    must(search_next(s.view, &search, 1, NULL, &last) == 1 && search.id == 1501);
+    must(search_next(s.view, &search, 1, nullptr, &last) == 1 && search.id == 1501);
     search.activity = ACTIVITY_ACTIVE; /* One step passes only some of the inactive users. */
-    must(search_next(s.view, &search, 1, NULL, &last) == 0 && !last);
+    must(search_next(s.view, &search, 1, nullptr, &last) == 0 && !last);
 }

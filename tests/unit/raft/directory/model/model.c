@@ -9,13 +9,13 @@ static struct model_directory *named(const struct model *m, struct bytes name)
     for (uint64_t i = 0; i < m->directories.next; i++)
         if (name.len == 0 || bytes_equal(m->directories.at[i].name, name))
             return &m->directories.at[i];
-    return NULL;
+    return nullptr;
 }
 
 struct model_directory *model_directory(const struct model *m, struct bytes name)
 {
     struct model_directory *d = named(m, name);
-    return d != NULL && d->exists ? d : NULL;
+    return d != nullptr && d->exists ? d : nullptr;
 }
 
 static void empty(struct model_directory *d)
@@ -36,11 +36,11 @@ static struct users_answer configure(struct model *m, struct users_configure wis
 {
     struct model_directory fresh = {.name = wish.name}, *d = model_directory(m, wish.name);
     bool creates = (wish.sets & CONFIGURE_CREATE) != 0;
-    if (creates && d != NULL)
+    if (creates && d != nullptr)
         return RESULT(USERS_DIRECTORY_EXISTS, directory_exists, d->created_ms);
-    if (!creates && d == NULL)
+    if (!creates && d == nullptr)
         return RESULT(USERS_NOT_FOUND, not_found, 0);
-    if (named(m, wish.name) == NULL)
+    if (named(m, wish.name) == nullptr)
         APPEND(m->directories, fresh);
     d = named(m, wish.name);
     if (creates) {
@@ -69,7 +69,7 @@ static struct users_answer configure(struct model *m, struct users_configure wis
 static struct users_answer remove_directory(struct model *m, struct bytes name)
 {
     struct model_directory *d = model_directory(m, name);
-    if (d == NULL)
+    if (d == nullptr)
         return RESULT(USERS_NOT_FOUND, not_found, 0);
     empty(d);
     for (uint64_t i = 0; i < m->secrets.next; i++)
@@ -84,7 +84,7 @@ static const struct token_info *token_of(const struct model *m, struct bytes has
     for (uint64_t i = 0; i < m->secrets.next; i++)
         if (!m->secrets.at[i].revoked && bytes_equal(m->secrets.at[i].hash, hash))
             return &m->secrets.at[i].token;
-    return NULL;
+    return nullptr;
 }
 
 enum denial model_authorize(const struct model *m, struct scope scope, enum token_role role,
@@ -92,20 +92,20 @@ enum denial model_authorize(const struct model *m, struct scope scope, enum toke
 {
     static const struct token_info worker = {.role = TOKEN_ADMIN};
     const struct token_info *token = scope.token.len > 0 ? token_of(m, scope.token) : &worker;
-    if (token == NULL || (token->expires_ms != 0 && token->expires_ms <= m->time_ms))
+    if (token == nullptr || (token->expires_ms != 0 && token->expires_ms <= m->time_ms))
         return DENIAL_TOKEN;
     const struct model_directory *d = model_directory(m, scope.directory);
     bool bound = token->directory.len > 0;
-    if (!global && (d == NULL || (bound && !bytes_equal(token->directory, d->name))))
+    if (!global && (d == nullptr || (bound && !bytes_equal(token->directory, d->name))))
         return DENIAL_DIRECTORY;
     return token->role < role || (bound && global) ? DENIAL_ROLE : DENIAL_NONE;
 }
 
 static struct users_answer add_token(struct model *m, const struct users_add_token *add)
 {
-    if (token_of(m, add->hash) != NULL)
+    if (token_of(m, add->hash) != nullptr)
         return RESULT(USERS_REJECTED, rejected, 0);
-    if (model_directory(m, add->directory) == NULL)
+    if (model_directory(m, add->directory) == nullptr)
         return RESULT(USERS_NOT_FOUND, not_found, 0);
     m->last_token = id_after(m, m->last_token);
     struct model_secret secret = {
@@ -126,11 +126,11 @@ static struct users_answer add_secret(struct model *m, struct model_secret secre
     const struct token_info *holder = token_of(m, secret.hash);
     if (count == 0)
         return RESULT(USERS_NOT_FOUND, not_found, secret.token.id);
-    if (holder != NULL && holder->id != secret.token.id)
+    if (holder != nullptr && holder->id != secret.token.id)
         return RESULT(USERS_REJECTED, rejected, 0);
-    if (holder == NULL && count >= STATE_SECRETS_MAX)
+    if (holder == nullptr && count >= STATE_SECRETS_MAX)
         return RESULT(USERS_OVER_LIMIT, over_limit, count, STATE_SECRETS_MAX);
-    if (holder == NULL)
+    if (holder == nullptr)
         APPEND(m->secrets, secret);
     return RESULT(USERS_TOKEN, token, secret.token);
 }
@@ -273,7 +273,7 @@ static struct model_reply *find(model_replies *table, const struct request_id *i
     for (uint64_t i = table->first; i < table->next; i++)
         if (!table->at[i].forgotten && request_id_equal(&table->at[i].id, id))
             return &table->at[i];
-    return NULL;
+    return nullptr;
 }
 
 static uint64_t text_bytes(const model_replies *table)
@@ -302,11 +302,11 @@ static struct users_answer under_key(struct model *m, struct bytes home,
 {
     struct model_reply *reply = find(&named(m, home)->by_key, &command->key.id);
     struct users_answer answer;
-    if (reply != NULL && reply->time_ms + STATE_KEYS_MS <= m->time_ms) {
+    if (reply != nullptr && reply->time_ms + STATE_KEYS_MS <= m->time_ms) {
         reply->forgotten = true;
-        reply = NULL;
+        reply = nullptr;
     }
-    if (reply == NULL) {
+    if (reply == nullptr) {
         answer = carry_out(m, named(m, home), command);
         answer.index = m->index;
         if (answer.kind == USERS_SCIM_REFUSED && answer.scim_refused.refusal == SCIM_PARTS_MISSING)
@@ -450,7 +450,7 @@ static struct users_answer recall(const struct model *m, const struct model_dire
             : texts->name.len + texts->email.len > 0)
         return answer;
     const struct user *now = model_user(d, answer.patched.id);
-    if (now == NULL)
+    if (now == nullptr)
         return (struct users_answer){answer.index, .kind = USERS_NOT_FOUND,
                                      .not_found = {answer.patched.id}};
     answer.patched = (struct users_patched){now->id, now->index, now->texts, now->inactive};
@@ -482,14 +482,14 @@ struct users_answer model_apply(struct model *m, uint64_t index,
     struct users_answer answer;
     if (denial != DENIAL_NONE)
         answer = RESULT(USERS_DENIED, denied, (uint8_t)denial);
-    else if (reply == NULL)
+    else if (reply == nullptr)
         answer = answer_new(m, home, command);
     else if (reply->command != digest)
         answer = RESULT(USERS_ID_REUSED, id_reused, reply->answer.index);
     else
         return recall(m, named(m, home), reply);
     answer.index = index;
-    if (reply == NULL)
+    if (reply == nullptr)
         remember(&m->by_request, m->answers_max,
                  (struct model_reply){.id = request->id,
                                       .has_own_texts = m->format >= FORMAT_BOUNDS,

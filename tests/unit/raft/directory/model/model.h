@@ -97,7 +97,7 @@ struct users_answer model_apply(struct model *model, uint64_t index,
                                 const struct users_request *request);
 void model_skip(struct model *model, uint64_t index, uint32_t format);
 
-/* These return NULL if there is none. The empty name is `default`. */
+/* These return nullptr if there is none. The empty name is `default`. */
 struct model_directory *model_directory(const struct model *model, struct bytes name);
 struct user *model_user(const struct model_directory *directory, uint64_t id);
 struct model_group *model_group(const struct model_directory *directory, uint64_t id);
@@ -130,8 +130,8 @@ bool model_same_email(struct bytes a, struct bytes b);
 bool model_same_user(const struct user *a, const struct user *b);
 
 /*
- * Both return NULL, or the name of what differs from the model. The first compares the counters of
- * the state and of each directory. The second also compares all users, tombstones and secrets.
+ * Both return nullptr, or the name of what differs from the model. The first compares the counters
+ * of the state and of each directory. The second also compares all users, tombstones and secrets.
  */
 const char *model_compare_counters(const struct model *model, const struct state_view *view);
 const char *model_compare(const struct model *model, const struct state_view *view);

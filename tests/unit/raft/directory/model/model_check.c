@@ -69,7 +69,7 @@ const char *model_compare_counters(const struct model *m, const struct state_vie
     }
     if (directory_count(view) != directories || directory_count_users(view) != users)
         return "the number of directories or users";
-    return NULL;
+    return nullptr;
 }
 
 static const char *compare_directory(const struct model_directory *d, const struct state_view *view,
@@ -83,7 +83,7 @@ static const char *compare_directory(const struct model_directory *d, const stru
         bool last;
         if (!search_get(view, number, expected->id, &user) || !model_same_user(&user, expected))
             return "a user";
-        if (search_next(view, &search, 0, NULL, &last) != (user.email.len > 0 ? 1 : 0))
+        if (search_next(view, &search, 0, nullptr, &last) != (user.email.len > 0 ? 1 : 0))
             return "the index of emails";
     }
     struct row row = {.table = TABLE_TOMBSTONES, .tombstone.directory = number};
@@ -96,26 +96,26 @@ static const char *compare_directory(const struct model_directory *d, const stru
         if (!view_get(view, &row) || row.tombstone.time_ms != expected->time_ms)
             return "a tombstone";
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *model_compare(const struct model *m, const struct state_view *view)
 {
     const char *differs = model_compare_counters(m, view);
-    for (uint64_t i = 0; differs == NULL && i < m->directories.next; i++) {
+    for (uint64_t i = 0; differs == nullptr && i < m->directories.next; i++) {
         struct directory_row row;
         if (directory_find(view, m->directories.at[i].name, &row))
             differs = compare_directory(&m->directories.at[i], view, row.number);
     }
     uint64_t secrets = 0;
-    for (uint64_t i = 0; differs == NULL && i < m->secrets.next; i++) {
+    for (uint64_t i = 0; differs == nullptr && i < m->secrets.next; i++) {
         const struct model_secret *secret = &m->secrets.at[i];
         struct row row = {.table = TABLE_SECRETS, .secret.hash = secret->hash};
         if (!secret->revoked && (!view_get(view, &row) || row.secret.token != secret->token.id))
             differs = "a secret";
         secrets += !secret->revoked;
     }
-    if (differs == NULL && rows_like(view, (struct row){.table = TABLE_SECRETS}, 0) != secrets)
+    if (differs == nullptr && rows_like(view, (struct row){.table = TABLE_SECRETS}, 0) != secrets)
         differs = "the number of secrets";
     return differs;
 }

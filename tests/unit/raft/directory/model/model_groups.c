@@ -6,7 +6,7 @@ struct model_group *model_group(const struct model_directory *d, uint64_t id)
     for (uint64_t i = 0; i < d->groups.next; i++)
         if (d->groups.at[i].id == id)
             return &d->groups.at[i];
-    return NULL;
+    return nullptr;
 }
 
 const struct model_member *model_member(const struct model_group *group, uint64_t ref)
@@ -14,7 +14,7 @@ const struct model_member *model_member(const struct model_group *group, uint64_
     for (uint64_t i = 0; i < group->members.next; i++)
         if (group->members.at[i].ref == ref)
             return &group->members.at[i];
-    return NULL;
+    return nullptr;
 }
 
 struct model_group model_group_copy(const struct model_group *group)
@@ -31,7 +31,7 @@ static uint64_t bytes_of_group(const struct model_group *group)
 
 static void remove_member(struct model_group *group, const struct model_member *member)
 {
-    assert(group->members.at != NULL);
+    assert(group->members.at != nullptr);
     uint64_t position = (uint64_t)(member - group->members.at);
     REMOVE(group->members, position);
 }
@@ -41,7 +41,7 @@ void model_leave(const struct model *m, struct model_directory *d, uint64_t ref)
     for (uint64_t i = 0; i < d->groups.next; i++) {
         struct model_group *group = &d->groups.at[i];
         const struct model_member *member = model_member(group, ref);
-        if (member == NULL)
+        if (member == nullptr)
             continue;
         d->bytes -= bytes_of_group(group);
         remove_member(group, member);
@@ -52,8 +52,8 @@ void model_leave(const struct model *m, struct model_directory *d, uint64_t ref)
 
 static bool exists(const struct model_directory *d, uint64_t ref)
 {
-    return ref_type(ref) == ITEM_USER ? model_user(d, ref_id(ref)) != NULL
-                                      : model_group(d, ref_id(ref)) != NULL;
+    return ref_type(ref) == ITEM_USER ? model_user(d, ref_id(ref)) != nullptr
+                                      : model_group(d, ref_id(ref)) != nullptr;
 }
 
 /* Gives `now` its members, and returns how many were skipped. */
@@ -69,12 +69,12 @@ static uint32_t change_members(const struct model *m, const struct model_directo
         struct member_change wish = member_change_get(&in, &previous);
         const struct model_member *present = model_member(now, wish.ref);
         const struct model_member *former = model_member(old, wish.ref);
-        struct model_member member = {wish.ref, former != NULL ? former->index : m->index};
-        if (wish.remove && present != NULL)
+        struct model_member member = {wish.ref, former != nullptr ? former->index : m->index};
+        if (wish.remove && present != nullptr)
             remove_member(now, present);
         else if (!wish.remove && !exists(d, wish.ref))
             skipped++;
-        else if (!wish.remove && present == NULL)
+        else if (!wish.remove && present == nullptr)
             APPEND(now->members, member);
     }
     return skipped;
@@ -84,7 +84,7 @@ static bool same_group(const struct model_group *a, const struct model_group *b)
 {
     bool same = bytes_equal(a->name, b->name) && a->members.next == b->members.next;
     for (uint64_t i = 0; same && i < a->members.next; i++)
-        same = model_member(b, a->members.at[i].ref) != NULL;
+        same = model_member(b, a->members.at[i].ref) != nullptr;
     return same;
 }
 
@@ -106,7 +106,7 @@ static struct users_answer store_group(const struct model *m, struct model_direc
     uint64_t bytes = d->bytes + bytes_of_group(&now) - (old->index != 0 ? bytes_of_group(old) : 0);
     bool removes = false;
     for (uint64_t i = 0; i < old->members.next; i++)
-        removes |= model_member(&now, old->members.at[i].ref) == NULL;
+        removes |= model_member(&now, old->members.at[i].ref) == nullptr;
     bool is_spared = m->format >= FORMAT_WARNINGS && removes && 8 * bytes <= 9 * d->quota_bytes;
     if (is_over_quota(d, bytes) && !is_spared) {
         free(now.members.at);
@@ -134,7 +134,7 @@ struct users_answer model_write_group(const struct model *m, struct model_direct
     if (scim->verb == SCIM_CREATE)
         return store_group(m, d, &(struct model_group){.id = id_after(m, d->last_group)}, scim);
     struct model_group *group = model_group(d, scim->id);
-    if (group == NULL)
+    if (group == nullptr)
         return RESULT(USERS_NOT_FOUND, not_found, scim->id);
     if (!holds(command, group->index))
         return RESULT(USERS_CONDITION_FAILED, condition_failed, scim->id, group->index);

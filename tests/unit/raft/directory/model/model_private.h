@@ -21,13 +21,13 @@ static inline size_t capacity_for(uint64_t count)
 static inline void *resized(void *at, uint64_t count, size_t size)
 {
     void *more = realloc(at, capacity_for(count) * size);
-    assert(more != NULL);
+    assert(more != nullptr);
     return more;
 }
 
 static inline void *duplicated(const void *at, uint64_t count, size_t size)
 {
-    return count > 0 ? memcpy(resized(NULL, count, size), at, count * size) : NULL;
+    return count > 0 ? memcpy(resized(nullptr, count, size), at, count * size) : nullptr;
 }
 
 #define APPEND(list, item)                                                 \

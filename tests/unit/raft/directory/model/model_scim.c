@@ -11,7 +11,7 @@ static void set(struct model_document *document, struct bytes name, struct bytes
         return;
     }
     const uint8_t *end = memchr(value.at + 1, '"', value.len - 1);
-    assert(end != NULL);
+    assert(end != nullptr);
     *(bytes_begin(name, "userName") ? &document->login : &document->name) =
         bytes_of(value.at + 1, (size_t)(end - value.at - 1));
 }

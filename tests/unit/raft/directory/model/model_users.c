@@ -11,7 +11,7 @@ struct user *model_user(const struct model_directory *d, uint64_t id)
     for (uint64_t i = 0; i < d->users.next; i++)
         if (d->users.at[i].id == id)
             return &d->users.at[i];
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the id of the user other than `id` that has this userName, or 0. */
@@ -131,14 +131,15 @@ static struct users_answer create_user(const struct model *m, struct model_direc
     return RESULT(USERS_CREATED, created, user.id, m->index);
 }
 
-/* Returns NULL if the user does not exist or fails the conditions. */
+/* Returns nullptr if the user does not exist or fails the conditions. */
 static struct user *target(const struct model_directory *d, const struct users_command *command,
                            uint64_t id, struct users_answer *ret_answer)
 {
     struct user *user = model_user(d, id);
-    *ret_answer = user == NULL ? RESULT(USERS_NOT_FOUND, not_found, id)
-                               : RESULT(USERS_CONDITION_FAILED, condition_failed, id, user->index);
-    return user != NULL && holds(command, user->index) ? user : NULL;
+    *ret_answer = user == nullptr
+                      ? RESULT(USERS_NOT_FOUND, not_found, id)
+                      : RESULT(USERS_CONDITION_FAILED, condition_failed, id, user->index);
+    return user != nullptr && holds(command, user->index) ? user : nullptr;
 }
 
 static struct users_answer change_user(const struct model *m, struct model_directory *d,
@@ -148,7 +149,7 @@ static struct users_answer change_user(const struct model *m, struct model_direc
     if ((wish.sets & ~USERS_SETS_STATE) > USERS_SETS_ALL)
         return RESULT(USERS_REJECTED, rejected, wish.id);
     struct user *user = target(d, command, wish.id, &answer);
-    if (user == NULL)
+    if (user == nullptr)
         return answer;
     struct user now = *user;
     if ((wish.sets & 1) != 0)
@@ -183,7 +184,7 @@ static struct users_answer delete_user(const struct model *m, struct model_direc
     struct tombstone tombstone = {id, m->index, m->time_ms};
     struct users_answer answer;
     struct user *user = target(d, command, tombstone.id, &answer);
-    if (user == NULL)
+    if (user == nullptr)
         return answer;
     note_change(m, d, d->bytes - bytes_of_user(user, *model_person(d, user)));
     uint64_t position = (uint64_t)(user - d->users.at);
@@ -223,7 +224,7 @@ static bool is_exempt(const struct model *m, const struct user *old, struct byte
     return toggles && bytes_of_document(&now, login) <= bytes_of_document(old, old_login);
 }
 
-/* `old` is NULL for a new user. */
+/* `old` is nullptr for a new user. */
 static struct users_answer store_document(const struct model *m, struct model_directory *d,
                                           struct user *old, struct user now, struct bytes login)
 {
@@ -231,12 +232,12 @@ static struct users_answer store_document(const struct model *m, struct model_di
     if (owner != 0)
         return RESULT(USERS_SCIM_REFUSED, scim_refused, SCIM_NAME_TAKEN, 0,
                       ref_of(ITEM_USER, owner));
-    struct model_person before = old != NULL ? *model_person(d, old) : (struct model_person){0};
+    struct model_person before = old != nullptr ? *model_person(d, old) : (struct model_person){0};
     struct model_person person = {login, true};
-    bytes -= old != NULL ? bytes_of_user(old, before) : 0;
-    if (old == NULL || !model_same_user(old, &now) || !bytes_equal(before.login, login)) {
+    bytes -= old != nullptr ? bytes_of_user(old, before) : 0;
+    if (old == nullptr || !model_same_user(old, &now) || !bytes_equal(before.login, login)) {
         if (is_over_quota(d, bytes) &&
-            (old == NULL || !is_exempt(m, old, before.login, now, login)))
+            (old == nullptr || !is_exempt(m, old, before.login, now, login)))
             return RESULT(USERS_OVER_LIMIT, over_limit, d->bytes, d->quota_bytes);
         note_change(m, d, bytes);
         now.index = m->index;
@@ -244,7 +245,7 @@ static struct users_answer store_document(const struct model *m, struct model_di
         return RESULT(USERS_OVER_LIMIT, over_limit, d->bytes, d->quota_bytes);
     }
     d->bytes = bytes;
-    if (old == NULL) {
+    if (old == nullptr) {
         add_user(d, now, person);
     } else {
         *old = now;
@@ -257,12 +258,12 @@ struct users_answer model_write_user(const struct model *m, struct model_directo
                                      const struct users_command *command)
 {
     const struct users_scim *scim = &command->scim;
-    struct user *old = NULL, now = {.id = id_after(m, d->last_id)};
+    struct user *old = nullptr, now = {.id = id_after(m, d->last_id)};
     struct model_document document = {.inactive = false};
     struct users_answer answer;
     if (scim->verb != SCIM_CREATE) {
         old = target(d, command, scim->id, &answer);
-        if (old == NULL)
+        if (old == nullptr)
             return answer;
         now = *old;
         document = (struct model_document){model_person(d, old)->login, now.name, now.inactive};

@@ -269,7 +269,7 @@ Test(command, users_follow_one_another_in_a_list)
 {
     static const struct user users[] = {
         {.id = 1, .index = 5, .name = {(const uint8_t *)"Alice", 5}},
-        {.id = USER_ID_MAX, .index = 6, .name = {NULL, 0}, .email = {(const uint8_t *)"a@b", 3}},
+        {.id = USER_ID_MAX, .index = 6, .name = {nullptr, 0}, .email = {(const uint8_t *)"a@b", 3}},
     };
     uint8_t at[128];
     struct writer out = writer_of(at, sizeof(at));
@@ -300,7 +300,7 @@ Test(command, what_no_user_can_be_is_not_proposed)
 {
     static uint8_t name[USER_NAME_BYTES_MAX + 1];
     memset(name, 'n', sizeof(name));
-    const struct bytes good = bytes_of_text("Zo\xc3\xab"), none = bytes_of(NULL, 0);
+    const struct bytes good = bytes_of_text("Zo\xc3\xab"), none = bytes_of(nullptr, 0);
     const struct bytes bad_names[] = {bytes_of_text("\xff"), bytes_of_text("a\xc3"),
                                       bytes_of(name, sizeof(name))};
     const struct bytes bad_emails[] = {bytes_of_text("a"), bytes_of_text("a\xff@b")};

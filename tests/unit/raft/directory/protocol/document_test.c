@@ -26,7 +26,7 @@ Test(document, accepts_every_escape_that_the_writer_makes)
 {
     for (uint8_t byte = 0; byte < 0x80; byte++) {
         struct writer out = room(32), texts = room(1);
-        json_begin(&out, NULL, '{');
+        json_begin(&out, nullptr, '{');
         json_add_string(&out, "a", bytes_of(&byte, 1));
         json_end(&out, '}');
         must(document_valid(writer_bytes(&out)));

@@ -282,7 +282,7 @@ Test(role_rules, a_role_stays_while_a_group_or_a_rule_gives_it)
         if (*step == '1')
             (void)run(&s, linking(1, USER(1), USER(1), (state & 1) == 0));
         else if (*step == '2')
-            (void)patch_user(&s, 1, "title", (state & 2) != 0 ? "\"0\"" : NULL);
+            (void)patch_user(&s, 1, "title", (state & 2) != 0 ? "\"0\"" : nullptr);
         else
             (void)run(&s, ruling("title", state / 4, "admin"));
         must(holds(1, (state & 1) != 0 || state == 6 ? "admin" : ""));

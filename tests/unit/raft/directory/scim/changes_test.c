@@ -80,9 +80,9 @@ static void consume(const struct state_view *view, struct consumer *consumer, st
         begin_again(consumer);
     consumer->created = directory.created;
     struct feed_cursor cursor = consumer->feed.cursor;
-    consumer->feed.directory = all ? NULL : &directory;
+    consumer->feed.directory = all ? nullptr : &directory;
     bool continues = scim_changes_next(view, &consumer->feed, &out);
-    consumer->feed.directory = NULL;
+    consumer->feed.directory = nullptr;
     if (!continues) {
         begin_again(consumer);
         return;

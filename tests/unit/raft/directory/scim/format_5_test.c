@@ -50,11 +50,11 @@ Test(scim_format_5, active_cannot_be_removed)
 {
     (void)post_user(&s, "{'userName':'u','active':false}");
     (void)post_user(&s, "{'userName':'v','active':false}");
-    (void)patch_user(&s, 1, "active", NULL);
+    (void)patch_user(&s, 1, "active", nullptr);
     must(user_is(1, "{'userName':'u'}"));
     rise();
     (void)patch_user(&s, 1, "title", "'t'");
-    (void)patch_user(&s, 2, "active", NULL);
+    (void)patch_user(&s, 2, "active", nullptr);
     (void)patch_user(&s, 2, "active", "null");
     must(user_is(1, "{'userName':'u','title':'t','active':true}"));
     must(user_is(2, "{'userName':'v','active':false}"));
@@ -87,9 +87,9 @@ Test(scim_format_5, groups_share_a_name_if_their_external_ids_differ)
 /* The node has no schema, so it lists these attributes itself. */
 Test(scim_format_5, the_node_compares_values_as_the_attribute_table_says)
 {
-    for (const struct attribute *a = scim_schemas[ITEM_USER].attributes; a->name != NULL; a++) {
+    for (const struct attribute *a = scim_schemas[ITEM_USER].attributes; a->name != nullptr; a++) {
         const struct attribute *value = attribute_find(a->sub, T("value"));
-        bool has = value != NULL &&
+        bool has = value != nullptr &&
                    (a->flags & (ATTRIBUTE_PLURAL | ATTRIBUTE_READ_ONLY)) == ATTRIBUTE_PLURAL;
         cr_expect(element_rule_of(T(""), T(a->name)) == (!has ? ELEMENTS_CUSTOM
                                                          : value->flags & ATTRIBUTE_CASE_EXACT

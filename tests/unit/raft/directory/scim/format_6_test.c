@@ -64,7 +64,7 @@ Test(scim_format_6, a_row_keeps_its_email_until_a_scim_write)
     must(bytes_equal(stored().email, T("h@x")));
     (void)set_email(&s, 1, "i@x");
     must(bytes_equal(stored().email, T("i@x")));
-    (void)patch_user(&s, 1, "title", NULL);
+    (void)patch_user(&s, 1, "title", nullptr);
     must(bytes_equal(stored().email, T("w@x")));
     (void)set_email(&s, 1, "g#EXT#@x");
     must(bytes_equal(stored().email, T("i@x")));
@@ -98,9 +98,9 @@ Test(scim_format_6, adoption_needs_room)
     (void)add_user(&s, "Ann", "a@x");
     (void)add_user(&s, "Bo", "b@x");
     (void)RUN(&s, USERS_SET_QUOTA, set_quota, T("default"), 10);
-    must(patch_user(&s, 1, "title", NULL).kind == USERS_SCIM_DONE);
+    must(patch_user(&s, 1, "title", nullptr).kind == USERS_SCIM_DONE);
     rise();
-    must(patch_user(&s, 2, "title", NULL).kind == USERS_OVER_LIMIT);
+    must(patch_user(&s, 2, "title", nullptr).kind == USERS_OVER_LIMIT);
 }
 
 Test(scim_format_6, the_principal_name_of_a_guest_is_no_email)

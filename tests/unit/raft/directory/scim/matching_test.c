@@ -127,12 +127,12 @@ Test(matching, a_key_is_required_unique_and_kept)
     must(refusal_of(post_user(&s, "{'userName':'a','externalId':''}")) == SCIM_KEY_MISSING);
     post_user(&s, "{'userName':'a','externalId':'A'}");
     must(refusal_of(post_user(&s, "{'userName':'b','externalId':'A'}")) == SCIM_KEY_TAKEN);
-    must(refusal_of(patch_user(&s, 1, "externalId", NULL)) == SCIM_KEY_CHANGED);
+    must(refusal_of(patch_user(&s, 1, "externalId", nullptr)) == SCIM_KEY_CHANGED);
     must(id_of(put_user(&s, 1, "{'userName':'b'}")) == 1 && has(1, "externalId", "'A'"));
     patch_user(&s, 1, "active", "false");
     must(refusal_of(patch_user(&s, 1, "externalId", "'B'")) == SCIM_KEY_CHANGED);
     s.token = VENDOR;
-    must(id_of(patch_user(&s, 1, "externalId", NULL)) == 1);
+    must(id_of(patch_user(&s, 1, "externalId", nullptr)) == 1);
 }
 
 Test(matching, no_rule_refuses_a_deactivation_or_its_repetition)

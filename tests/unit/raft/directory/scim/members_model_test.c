@@ -26,12 +26,12 @@ static void expect_untouched(const struct members_model *m, const struct fsm_req
     const struct state_view *view = state_view(state_of(m->sliced)), *old = state_view(m->whole);
     uint8_t buffer[FSM_ANSWER_BYTES_MAX];
     struct writer out = writer_of(buffer, sizeof(buffer));
-    struct fsm_status expected = fsm_status(state_fsm(m->whole, NULL)), status = fsm_status(fsm);
+    struct fsm_status expected = fsm_status(state_fsm(m->whole, nullptr)), status = fsm_status(fsm);
     struct fsm_version version = fsm->ops->pin(fsm);
     must(status.index == expected.index && status.digest == expected.digest);
     must(version.index == expected.index && version.rows.digest == expected.digest);
     must(map_equal(&view->indexes, &old->indexes));
-    must(request == NULL || fsm->ops->answered(fsm, request, &out) == FSM_UNANSWERED);
+    must(request == nullptr || fsm->ops->answered(fsm, request, &out) == FSM_UNANSWERED);
     map_drop(&version.rows);
 }
 
@@ -54,7 +54,7 @@ static struct users_answer apply(struct members_model *m, struct users_command c
         answer = state_apply(m->whole, m->index,
                              &(struct users_request){request.id, request.time_ms, command, 0});
     must(users_answer_decode(writer_bytes(&out), &other) == 0 && answers_equal(&answer, &other));
-    expect_untouched(m, NULL);
+    expect_untouched(m, nullptr);
     return answer;
 }
 
@@ -224,7 +224,7 @@ Test(scim_members_model, whole_and_sliced_entries_agree_with_the_model, .timeout
     uint64_t slices = 0, refusals = 0;
     for (uint64_t seed = 1; seed <= 12; seed++) {
         m = (struct members_model){
-            {seed}, state_new(KEPT), state_fsm(state_new(KEPT), NULL), .index = 1};
+            {seed}, state_new(KEPT), state_fsm(state_new(KEPT), nullptr), .index = 1};
         state_skip(m.whole, 1, FORMAT_ROWS);
         state_skip(state_of(m.sliced), 1, FORMAT_ROWS);
         for (unsigned i = 1; i <= 400; i++) {

@@ -52,12 +52,12 @@ static size_t count_of(json_object *array)
 static bool is_empty(json_object *value)
 {
     return is_object(value) ? json_object_object_length(value) == 0
-                            : value == NULL || (is_array(value) && count_of(value) == 0);
+                            : value == nullptr || (is_array(value) && count_of(value) == 0);
 }
 
 static json_object *member(json_object *object, const char *name)
 {
-    return is_object(object) ? json_object_object_get(object, name) : NULL;
+    return is_object(object) ? json_object_object_get(object, name) : nullptr;
 }
 
 static json_object *with(json_object *object, const char *name, json_object *value)
@@ -84,35 +84,36 @@ static const char *text_of(json_object *value)
 {
     bool is_text =
         json_object_is_type(value, json_type_string) || json_object_is_type(value, json_type_int);
-    return is_text ? json_object_get_string(value) : NULL;
+    return is_text ? json_object_get_string(value) : nullptr;
 }
 
-/* Returns the `value` that identifies an element, or NULL. "" is the only unusual name here. */
+/* Returns the `value` that identifies an element, or nullptr. "" is the only unusual name here. */
 static const char *id_of(json_object *element)
 {
-    if (!merges || (is_object(element) && !is_core && json_object_object_get_ex(element, "", NULL)))
-        return NULL;
+    if (!merges ||
+        (is_object(element) && !is_core && json_object_object_get_ex(element, "", nullptr)))
+        return nullptr;
     return text_of(is_object(element) ? member(element, "value") : element);
 }
 
 static bool is_same(json_object *a, json_object *b)
 {
     const char *types[] = {text_of(member(a, "type")), text_of(member(b, "type"))};
-    return id_of(a) != NULL && id_of(b) != NULL && strcmp(id_of(a), id_of(b)) == 0 &&
-           (types[0] == NULL || types[1] == NULL || strcmp(types[0], types[1]) == 0);
+    return id_of(a) != nullptr && id_of(b) != nullptr && strcmp(id_of(a), id_of(b)) == 0 &&
+           (types[0] == nullptr || types[1] == nullptr || strcmp(types[0], types[1]) == 0);
 }
 
 static json_object *merged(json_object *old, json_object *given, uint8_t verb, bool top)
 {
-    bool extends = verb == PATCH_ADD && is_array(old) && given != NULL;
+    bool extends = verb == PATCH_ADD && is_array(old) && given != nullptr;
     if (extends || is_array(given)) {
         json_object *array = extends ? old : pooled(json_object_new_array());
         for (size_t i = 0; i < (is_array(given) ? count_of(given) : 1); i++) {
             json_object *element = is_array(given) ? json_object_array_get_idx(given, i) : given;
-            element = merged(NULL, element, PATCH_REPLACE, false);
-            bool merges_later = top && is_object(element) && id_of(element) != NULL;
+            element = merged(nullptr, element, PATCH_REPLACE, false);
+            bool merges_later = top && is_object(element) && id_of(element) != nullptr;
             for (size_t k = 0; verb == PATCH_ADD && !merges_later && k < count_of(array); k++)
-                element = json_object_equal(json_object_array_get_idx(array, k), element) ? NULL
+                element = json_object_equal(json_object_array_get_idx(array, k), element) ? nullptr
                                                                                           : element;
             if (push(array, element) && top && is_primary(element))
                 chosen = element;
@@ -121,7 +122,7 @@ static json_object *merged(json_object *old, json_object *given, uint8_t verb, b
     }
     if (!is_object(given))
         return given;
-    old = is_object(old) ? old : NULL;
+    old = is_object(old) ? old : nullptr;
     json_object_object_foreach(given, name, value) old =
         with(old, name, merged(member(old, name), value, verb, false));
     return old;
@@ -131,13 +132,13 @@ static json_object *without_repeats(json_object *old, uint8_t verb)
 {
     json_object *array = pooled(json_object_new_array());
     for (size_t i = 0; i < count_of(old); i++) {
-        json_object *element = json_object_array_get_idx(old, i), *first = NULL;
+        json_object *element = json_object_array_get_idx(old, i), *first = nullptr;
         for (size_t k = count_of(array); k-- > 0;) {
             json_object *other = json_object_array_get_idx(array, k);
             first =
                 is_object(element) && is_object(other) && is_same(other, element) ? other : first;
         }
-        if (first == NULL) {
+        if (first == nullptr) {
             (void)push(array, element);
             continue;
         }
@@ -146,7 +147,7 @@ static json_object *without_repeats(json_object *old, uint8_t verb)
             bool demotes =
                 strcmp(name, "primary") == 0 && json_object_equal(value, parsed(quoted("false")));
             if (strcmp(name, "value") == 0 || strcmp(name, "type") == 0
-                    ? member(first, name) == NULL
+                    ? member(first, name) == nullptr
                     : !demotes || (verb == PATCH_ADD && is_primary(first)))
                 (void)with(first, name, merged(member(first, name), value, PATCH_REPLACE, false));
         }
@@ -157,13 +158,13 @@ static json_object *without_repeats(json_object *old, uint8_t verb)
 static bool describes(json_object *given, json_object *element)
 {
     if (!is_object(given))
-        return given != NULL &&
+        return given != nullptr &&
                json_object_equal(given, is_object(element) ? member(element, "value") : element);
     size_t asked = 0, same = 0;
     json_object_object_foreach(given, name, value)
     {
-        asked += value != NULL;
-        same += value != NULL && json_object_equal(value, member(element, name));
+        asked += value != nullptr;
+        same += value != nullptr && json_object_equal(value, member(element, name));
     }
     return asked > 0 && asked == same;
 }
@@ -173,14 +174,14 @@ static json_object *changed(json_object *old, json_object *given, uint8_t verb, 
     if (verb != PATCH_REMOVE)
         return merged(old, given, verb, top);
     json_object *kept = pooled(json_object_new_array());
-    for (size_t i = 0; given != NULL && i < count_of(old); i++) {
+    for (size_t i = 0; given != nullptr && i < count_of(old); i++) {
         json_object *element = json_object_array_get_idx(old, i);
         bool listed =
             !is_array(given) && (describes(given, element) || (top && is_same(given, element)));
         for (size_t k = 0; k < count_of(given); k++)
             listed |= describes(json_object_array_get_idx(given, k), element) ||
                       (top && is_same(json_object_array_get_idx(given, k), element));
-        (void)push(kept, listed ? NULL : element);
+        (void)push(kept, listed ? nullptr : element);
     }
     return kept;
 }
@@ -191,7 +192,7 @@ static json_object *changed_element(json_object *old, const struct edit *edit, c
     if (*sub != 0)
         return with(old, sub, changed(member(old, sub), given, edit->verb, false));
     old = edit->verb == PATCH_REPLACE ? parsed(quoted(edit->template)) : old;
-    return edit->verb == PATCH_REMOVE ? NULL : merged(old, given, edit->verb, false);
+    return edit->verb == PATCH_REMOVE ? nullptr : merged(old, given, edit->verb, false);
 }
 
 /* Returns false if there is no target. The only filter is `type eq "work"`. */
@@ -213,8 +214,8 @@ static bool change_elements(json_object **array, const struct edit *edit, const 
     if (found || edit->verb == PATCH_REMOVE)
         return true;
     json_object *element = changed_element(parsed(quoted(edit->template)), edit, sub);
-    chosen = push(*array, element) && is_primary(element) ? element : NULL;
-    return edit->filter.len == 0 || edit->template != NULL;
+    chosen = push(*array, element) && is_primary(element) ? element : nullptr;
+    return edit->filter.len == 0 || edit->template != nullptr;
 }
 
 static bool model_apply(json_object *document, struct edit edit)
@@ -224,8 +225,8 @@ static bool model_apply(json_object *document, struct edit edit)
                *sub = lowered(path.sub);
     json_object *schema = *extension != 0 ? member(document, extension) : document;
     json_object *value = member(schema, name), *given = parsed(quoted(edit.value));
-    edit.verb = given == NULL ? PATCH_REMOVE : edit.verb;
-    chosen = NULL;
+    edit.verb = given == nullptr ? PATCH_REMOVE : edit.verb;
+    chosen = nullptr;
     is_core = *extension == 0 && strcmp(name, "emails") == 0;
     if (*sub == 0 && edit.filter.len == 0)
         value = changed(value, given, edit.verb, true);
@@ -233,7 +234,7 @@ static bool model_apply(json_object *document, struct edit edit)
         value = changed_element(value, &edit, sub);
     else if (!change_elements(&value, &edit, sub))
         return false;
-    for (size_t i = 0; chosen != NULL && i < count_of(value); i++) {
+    for (size_t i = 0; chosen != nullptr && i < count_of(value); i++) {
         json_object *element = json_object_array_get_idx(value, i);
         if (element != chosen && is_primary(element))
             (void)with(element, "primary", parsed(quoted("false")));
@@ -281,13 +282,13 @@ static struct edit random_edit(void)
     };
     struct edit edit = kinds[chance_below(&chance, ARRAY_LEN(kinds))];
     edit.verb = "\1\1\1\2\3"[chance_below(&chance, 5)];
-    edit.template = edit.filter.len > 0 ? PICK("{'type':'work'}", NULL) : NULL;
+    edit.template = edit.filter.len > 0 ? PICK("{'type':'work'}", nullptr) : nullptr;
     struct writer out = room(1024);
     put_value(&out, edit.value);
     put_u8(&out, 0);
     must(!out.bad);
     edit.value =
-        edit.verb == PATCH_REMOVE && chance_below(&chance, 3) == 0 ? NULL : (char *)out.start;
+        edit.verb == PATCH_REMOVE && chance_below(&chance, 3) == 0 ? nullptr : (char *)out.start;
     return edit;
 }
 

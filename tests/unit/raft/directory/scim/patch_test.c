@@ -64,8 +64,8 @@ Test(patch, creates_parents_and_removes_empty_ones)
     BECOMES(full, "{}", {REMOVE, "urn/e"});
     BECOMES("{'emails':[{'value':'a'}]}", "{}", {REPLACE, "emails", LIST, "[]"});
     BECOMES("{}", "{'emails':[{'value':'a'}]}", {ADD, "emails.value", LIST, "'a'"});
-    STAYS("{'a':1}", {REMOVE, "urn:e/b.c"}, {REMOVE, "a.c"}, {REMOVE, "emails", LIST, NULL, WORK},
-          {ADD, "emails.value", LIST, "null", WORK});
+    STAYS("{'a':1}", {REMOVE, "urn:e/b.c"}, {REMOVE, "a.c"},
+          {REMOVE, "emails", LIST, nullptr, WORK}, {ADD, "emails.value", LIST, "null", WORK});
 }
 
 Test(patch, edits_the_elements_that_a_filter_selects)
@@ -77,7 +77,8 @@ Test(patch, edits_the_elements_that_a_filter_selects)
             {ADD, "emails", LIST, "{'value':'c'}", WORK});
     BECOMES(two, "{'emails':[{'type':'home','value':'a'},{'type':'work','value':'c'}]}",
             {REPLACE, "emails", LIST, "[{'value':'c'}]", WORK});
-    BECOMES(two, "{'emails':[{'type':'home','value':'a'}]}", {REMOVE, "emails", LIST, NULL, WORK});
+    BECOMES(two, "{'emails':[{'type':'home','value':'a'}]}",
+            {REMOVE, "emails", LIST, nullptr, WORK});
     BECOMES("{'addresses':[{'type':'home'}]}",
             "{'addresses':[{'type':'home'},{'type':'work','street':'a','postalCode':'1'}]}",
             {ADD, "addresses.street", LIST, "'a'", WORK},
@@ -85,7 +86,8 @@ Test(patch, edits_the_elements_that_a_filter_selects)
     BECOMES("{'roles':[{'value':'a','primary':true}]}", "{'roles':[{'value':'b','primary':true}]}",
             {REPLACE, "roles.value", LIST, "'b'",
              term("primary", FILTER_EQ, FILTER_BOOLEAN, quoted("true"))});
-    BECOMES("{'tags':['a','b']}", "{'tags':['c']}", {REMOVE, "tags", 0, NULL, equals("value", "a")},
+    BECOMES("{'tags':['a','b']}", "{'tags':['c']}",
+            {REMOVE, "tags", 0, nullptr, equals("value", "a")},
             {REPLACE, "tags.value", 0, "'c'", equals("value", "b")});
     BECOMES("{'m':{'type':'work','a':1}}", "{'m':{'type':'work','a':2}}",
             {REPLACE, "m.a", 0, "2", WORK});

@@ -16,7 +16,7 @@ static inline struct users_answer put_user(struct script *script, uint64_t id, c
     return RUN(script, USERS_SCIM, scim, SCIM_REPLACE, ITEM_USER, id, .change = quoted(document));
 }
 
-/* Replaces an attribute, or removes it if `value` is NULL. */
+/* Replaces an attribute, or removes it if `value` is nullptr. */
 static inline struct users_answer patch_user(struct script *script, uint64_t id, const char *path,
                                              const char *value)
 {

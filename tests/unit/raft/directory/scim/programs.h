@@ -13,10 +13,10 @@ static inline struct writer room(size_t len)
     return writer_of(ring + used - len, len);
 }
 
-/* Returns the text with double quotes in the place of single ones. NULL is the empty text. */
+/* Returns the text with double quotes in the place of single ones. nullptr is the empty text. */
 static inline struct bytes quoted(const char *text)
 {
-    text = text != NULL ? text : "";
+    text = text != nullptr ? text : "";
     struct writer out = room(strlen(text));
     while (writer_room(&out) > 0)
         put_u8(&out, text[writer_len(&out)] == '\'' ? '"' : (uint8_t)text[writer_len(&out)]);
@@ -35,9 +35,9 @@ static inline struct bytes compiled(struct filter_node node)
 /* Splits "EXTENSION/name.sub". */
 static inline struct filter_node path_of(const char *path)
 {
-    const char *slash = strchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    const char *slash = strchr(path, '/'), *name = slash != nullptr ? slash + 1 : path;
     size_t len = strcspn(name, ".");
-    return (struct filter_node){.extension = bytes_of(path, slash != NULL ? slash - path : 0),
+    return (struct filter_node){.extension = bytes_of(path, slash != nullptr ? slash - path : 0),
                                 .name = bytes_of(name, len),
                                 .sub = bytes_of_text(name + len + (name[len] == '.'))};
 }

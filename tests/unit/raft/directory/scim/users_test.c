@@ -22,7 +22,7 @@ Test(users, get_ids_that_count_up_from_1)
     must(has(s.view, 1, 2, "Alice") && has(s.view, 2, 3, "Alice") && has(s.view, 3, 4, ""));
     must(search_count(s.view, 0) == 3 && directory_of(&s, "").changed == 4);
     script_end(&s);
-    state_free(NULL);
+    state_free(nullptr);
 }
 
 Test(users, a_request_tried_again_happens_once_and_has_its_first_answer)
@@ -30,14 +30,14 @@ Test(users, a_request_tried_again_happens_once_and_has_its_first_answer)
     struct script s = script_begin(64, FORMAT_ROWS);
     struct users_answer answer;
     struct request_id id = request_id_of(7);
-    must(!state_answered(s.state, &id, NULL, &answer));
+    must(!state_answered(s.state, &id, nullptr, &answer));
     s.id = 7;
     add_user(&s, "Alice", "");
     uint64_t digest = s.view->rows.digest;
     s.id = 7;
     answer = add_user(&s, "Alice", "");
     must(is_created(answer, 1) && answer.index == 2 && s.view->rows.digest == digest);
-    must(state_answered(s.state, &id, NULL, &answer) && is_created(answer, 1));
+    must(state_answered(s.state, &id, nullptr, &answer) && is_created(answer, 1));
     must(is_created(add_user(&s, "Bob", ""), 2));
     script_end(&s);
 }

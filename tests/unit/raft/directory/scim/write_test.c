@@ -65,7 +65,8 @@ static bool is_refused(struct users_answer answer, enum scim_refusal why)
 static uint32_t found(enum search_kind kind, const char *text)
 {
     bool last;
-    return search_next(s.view, &(struct search){.kind = kind, .sought = T(text)}, 0, NULL, &last);
+    return search_next(s.view, &(struct search){.kind = kind, .sought = T(text)}, 0, nullptr,
+                       &last);
 }
 
 /* Returns `before`, so many bytes `x`, and `after`. */
@@ -85,7 +86,7 @@ Test(scim_write, a_user_name_is_required_and_unique_after_folding)
     cr_assert(is_done(post_user(&s, "{'userName':'Ren\u00e9'}")));
     cr_assert(is_refused(post_user(&s, "{'userName':'RENE\u0301'}"), SCIM_NAME_TAKEN));
     cr_assert(is_refused(post_user(&s, "{'userName':''}"), SCIM_NAME_MISSING));
-    cr_assert(is_refused(patch_user(&s, 1, "userName", NULL), SCIM_NAME_MISSING));
+    cr_assert(is_refused(patch_user(&s, 1, "userName", nullptr), SCIM_NAME_MISSING));
     cr_assert(is_done(post_user(&s, padded("{'userName':'", 2000, "a'}"))));
     cr_assert(is_done(post_user(&s, padded("{'userName':'", 2000, "b'}"))));
     cr_assert(is_refused(post_user(&s, padded("{'userName':'", 2000, "B'}")), SCIM_NAME_TAKEN));
@@ -292,7 +293,7 @@ Test(scim_write, invalid_commands_are_neither_proposed_nor_applied)
         {SCIM_CREATE, ITEM_GROUP, 0, good, T("\x01\x01\x02")},
         {SCIM_CREATE, ITEM_GROUP, 0, good, T("\x01\x02\x04")},
     };
-    const struct fsm *fsm = state_fsm(s.state, NULL);
+    const struct fsm *fsm = state_fsm(s.state, nullptr);
     for (size_t i = 0; i < ARRAY_LEN(commands); i++) {
         struct users_command command = {.kind = USERS_SCIM, .scim = commands[i]};
         struct writer out = room(256);

@@ -55,7 +55,7 @@ Test(audit, no_secret_of_an_endpoint_is_stored)
         add_endpoint(urls[i][0], "Key: hush\n");
         struct bytes after = newest().after;
         struct reader in = reader_of(after);
-        must(memmem(after.at, after.len, "hush", 4) == NULL);
+        must(memmem(after.at, after.len, "hush", 4) == nullptr);
         must(bytes_equal(get_admin_object(&in).webhook.url, T(urls[i][1])));
     }
 }

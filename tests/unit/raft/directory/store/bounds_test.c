@@ -200,7 +200,7 @@ Test(bounds, a_search_by_email_takes_steps_over_large_users)
     uint64_t found = 0;
     for (bool last = false; !last;) {
         uint64_t before = work_meter;
-        found += search_next(s.view, &search, 0, NULL, &last);
+        found += search_next(s.view, &search, 0, nullptr, &last);
         must(work_meter - before < 2 * SEARCH_WORK);
     }
     cr_assert(eq(u64, found, 100));

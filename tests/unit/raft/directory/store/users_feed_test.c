@@ -108,10 +108,10 @@ Test(search, passes_over_many_other_spellings_step_by_step)
     struct search search = {.kind = SEARCH_NAME, .sought = bytes_of_text("NAME")};
     bool last;
     for (uint64_t call = 1; call <= 2; call++) {
-        must(search_next(state_view(state), &search, 1, NULL, &last) == 0);
+        must(search_next(state_view(state), &search, 1, nullptr, &last) == 0);
         must(!last && search.id == call * SEARCH_ROWS_MAX);
     }
-    must(search_next(state_view(state), &search, 1, NULL, &last) == 1);
+    must(search_next(state_view(state), &search, 1, nullptr, &last) == 1);
     must(last && search.id == others + 1);
     state_free(state);
 }
@@ -126,7 +126,7 @@ Test(search, tells_apart_names_that_differ_beyond_their_keys)
     (void)create(state, 3, 3, name);
     struct search search = {.kind = SEARCH_NAME, .sought = bytes_of_text(name)};
     bool last;
-    must(search_next(state_view(state), &search, 1, NULL, &last) == 1 && search.id == 2);
+    must(search_next(state_view(state), &search, 1, nullptr, &last) == 1 && search.id == 2);
     state_free(state);
 }
 
@@ -139,7 +139,7 @@ Test(search, stays_within_the_prefix_wherever_it_is_told_to_go_on)
     struct search before = {SEARCH_PREFIX, 0, bytes_of_text("N"), 1, .text = bytes_of_text("a")};
     struct search behind = {SEARCH_PREFIX, 0, bytes_of_text("N"), 1, .text = bytes_of_text("\xff")};
     bool last;
-    must(search_next(state_view(state), &before, 0, NULL, &last) == 2 && last);
-    must(search_next(state_view(state), &behind, 0, NULL, &last) == 0 && last);
+    must(search_next(state_view(state), &before, 0, nullptr, &last) == 2 && last);
+    must(search_next(state_view(state), &behind, 0, nullptr, &last) == 0 && last);
     state_free(state);
 }

@@ -138,8 +138,8 @@ Test(backlog, headers_stay_until_they_are_set_and_their_values_are_not_shown, IN
     struct writer out = room(1024);
     users_command_print(&out, &hook);
     put_u8(&out, 0);
-    must(strstr((char *)out.start, "headers") != NULL &&
-         strstr((char *)out.start, "sesame") == NULL);
+    must(strstr((char *)out.start, "headers") != nullptr &&
+         strstr((char *)out.start, "sesame") == nullptr);
     (void)run(&s, hook);
     DO(WEBHOOK_ROTATE);
     must(bytes_equal(listed().endpoint.headers, hook.admin.wanted.webhook.headers));
@@ -150,7 +150,7 @@ Test(backlog, headers_stay_until_they_are_set_and_their_values_are_not_shown, IN
 
 static void expect_format(struct users_command command, uint32_t format, size_t bytes)
 {
-    const struct fsm_ops *ops = state_fsm(s.state, NULL)->ops;
+    const struct fsm_ops *ops = state_fsm(s.state, nullptr)->ops;
     struct writer out = room(256);
     users_command_put(&out, &command);
     cr_assert(eq(sz, writer_len(&out), bytes));

@@ -223,7 +223,7 @@ Test(backlog_5, a_restore_is_each_directorys_next_event_however_old_the_backup_i
     struct follower quiet = {.name = "quiet"};
     struct event other;
     must(next_event(&quiet, &other) && other.nonce != event.nonce);
-    must(listed().waiting == 3 && strstr(sent("quiet", 0, 0), "directory.restored") != NULL);
+    must(listed().waiting == 3 && strstr(sent("quiet", 0, 0), "directory.restored") != nullptr);
 }
 
 Test(backlog_5, a_deletion_is_sent_whatever_the_types_once_the_format_rises, IN_FORMAT_5)

@@ -214,7 +214,7 @@ Test(ghosts, format_5_asks_for_no_sync_when_a_restored_endpoint_is_resumed)
 
 static bool pauses_in(uint32_t format, const char *before, enum admin_verb verb, const char *after)
 {
-    if (s.state != NULL)
+    if (s.state != nullptr)
         end();
     begin(FORMAT_WEBHOOKS, 0);
     ACME(ADMIN_CHANGE, .customer_id = T(before), .history_days = 1);

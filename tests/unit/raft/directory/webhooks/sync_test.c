@@ -41,7 +41,7 @@ static char *deliver(bool is_linearizable)
     sender.scan = reader.scan;
     for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
         struct event item = get_event(&in);
-        bool is_sync = sync_type_name(item.type) != NULL;
+        bool is_sync = sync_type_name(item.type) != nullptr;
         put_text(&text, writer_len(&text) > 0 ? ", " : "");
         put_text(&text, is_sync ? sync_type_name(item.type) : event_type_name(item.type));
         put_ref(&text, item.subject.ref);
@@ -191,7 +191,7 @@ static void restore_and_send_names(void)
 Test(sync, after_a_restore_the_names_come_first)
 {
     restore_and_send_names();
-    cr_assert(strstr(deliver(true), "sync.page u1") != NULL);
+    cr_assert(strstr(deliver(true), "sync.page u1") != nullptr);
 }
 
 static void dismiss_after_the_sync_of_a_restore(void)

@@ -116,7 +116,7 @@ static bool has_metric(const char *line)
 {
     worker_send(&admin, (struct call){.kind = CALL_METRICS, .metrics = {1}});
     struct bytes text = worker_expect(&admin, CALL_METRICS_RESPONSE).metrics_response.text;
-    return memmem(text.at, text.len, line, strlen(line)) != NULL;
+    return memmem(text.at, text.len, line, strlen(line)) != nullptr;
 }
 
 /* Returns the call 3, which lists the objects that match. It is valid until the test ends. */
@@ -424,7 +424,7 @@ Test(workers_directories, take_turns_at_the_budget)
     fill((struct scope){0}, 70);
     for (uint64_t i = 0; i <= LISTS; i++) {
         struct call_list ask = {.call = i, .consistency = CALL_STALE};
-        ask.scope.directory = i == LISTS ? ACME : bytes_of(NULL, 0);
+        ask.scope.directory = i == LISTS ? ACME : bytes_of(nullptr, 0);
         call_put(&out, &(struct call){.kind = CALL_LIST, .list = ask});
     }
     must(!out.bad && worker_send_bytes(&worker, writer_bytes(&out)));

@@ -11,7 +11,7 @@
 /* Diagnostics of connections that are dropped on purpose, by the dozen. */
 static void be_silent(void)
 {
-    must(freopen("/dev/null", "w", stderr) != NULL);
+    must(freopen("/dev/null", "w", stderr) != nullptr);
 }
 
 static struct call list_call(uint64_t call, bool stale, uint64_t after, uint32_t limit)
@@ -84,7 +84,7 @@ Test(workers, are_welcomed_and_answered)
 
 static bool holds(struct bytes text, const char *wanted)
 {
-    return memmem(text.at, text.len, wanted, strlen(wanted)) != NULL;
+    return memmem(text.at, text.len, wanted, strlen(wanted)) != nullptr;
 }
 
 Test(workers, are_told_the_metrics)
@@ -469,7 +469,7 @@ Test(workers, find_a_node_that_replaced_a_stale_socket_but_never_a_living_one)
     char other[160];
     snprintf(other, sizeof(other), "%s/file", rig->directory);
     FILE *file = fopen(other, "w");
-    must(file != NULL && fclose(file) == 0);
+    must(file != nullptr && fclose(file) == 0);
     cr_assert(eq(int, workers_socket_listen(&second, other), -ENOTSOCK));
     cr_assert(eq(int, unlink(other), 0));
     must(symlink(stale, other) == 0);

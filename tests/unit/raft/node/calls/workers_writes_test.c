@@ -77,7 +77,7 @@ static void expect_name(void)
 
 static bool shows(struct call_users users, const char *text)
 {
-    return users.last && memmem(users.users.at, users.users.len, text, strlen(text)) != NULL;
+    return users.last && memmem(users.users.at, users.users.len, text, strlen(text)) != nullptr;
 }
 
 Test(workers_writes, a_write_shows_its_own_version_with_or_without_budget)

@@ -63,10 +63,10 @@ static void change(struct folder folder, int node, void (*edit)(X509 *certificat
     struct host_files host;
     files_of(folder, node, &host);
     FILE *file = fopen(host.text[0], "r+e"), *ca = fopen(path_in(folder, "ca.key"), "re");
-    must(file != NULL && ca != NULL);
-    X509 *certificate = PEM_read_X509(file, NULL, NULL, NULL);
-    EVP_PKEY *key = PEM_read_PrivateKey(ca, NULL, NULL, NULL);
-    must(certificate != NULL && key != NULL);
+    must(file != nullptr && ca != nullptr);
+    X509 *certificate = PEM_read_X509(file, nullptr, nullptr, nullptr);
+    EVP_PKEY *key = PEM_read_PrivateKey(ca, nullptr, nullptr, nullptr);
+    must(certificate != nullptr && key != nullptr);
     edit(certificate);
     must(X509_sign(certificate, key, EVP_sha256()) > 0);
     rewind(file);
@@ -78,8 +78,8 @@ static void change(struct folder folder, int node, void (*edit)(X509 *certificat
 
 static void set_dates(X509 *certificate, long from_s, long to_s)
 {
-    must(X509_gmtime_adj(X509_getm_notBefore(certificate), from_s) != NULL);
-    must(X509_gmtime_adj(X509_getm_notAfter(certificate), to_s) != NULL);
+    must(X509_gmtime_adj(X509_getm_notBefore(certificate), from_s) != nullptr);
+    must(X509_gmtime_adj(X509_getm_notAfter(certificate), to_s) != nullptr);
 }
 
 static void expire(X509 *certificate)
@@ -96,9 +96,9 @@ static void postpone(X509 *certificate)
 static void make_one_sided(X509 *certificate)
 {
     int at = X509_get_ext_by_NID(certificate, NID_ext_key_usage, -1);
-    X509_EXTENSION *usage = X509V3_EXT_conf_nid(NULL, NULL, NID_ext_key_usage, "serverAuth");
+    X509_EXTENSION *usage = X509V3_EXT_conf_nid(nullptr, nullptr, NID_ext_key_usage, "serverAuth");
     X509_EXTENSION_free(X509_delete_ext(certificate, at));
-    must(usage != NULL && X509_add_ext(certificate, usage, -1) == 1);
+    must(usage != nullptr && X509_add_ext(certificate, usage, -1) == 1);
     X509_EXTENSION_free(usage);
 }
 
@@ -124,12 +124,12 @@ Test(tls, refuses_certificates_of_others_and_of_other_days)
         shake_hands(caller, callee);
         cr_expect(not(tls_is_ready(callee)), "%s", expected[i]);
         if (i != OTHER_AUTHORITY) {
-            cr_expect(strstr(tls_why(callee), expected[i]) != NULL, "%s", tls_why(callee));
+            cr_expect(strstr(tls_why(callee), expected[i]) != nullptr, "%s", tls_why(callee));
             cr_expect(eq(i64, tls_read(caller, &byte, 1), -EPROTO), "it is told");
-            cr_expect(strstr(tls_why(caller), "it refuses this node's certificate") != NULL, "%s",
-                      tls_why(caller));
+            cr_expect(strstr(tls_why(caller), "it refuses this node's certificate") != nullptr,
+                      "%s", tls_why(caller));
         } else {
-            cr_expect(strstr(tls_why(caller), expected[i]) != NULL, "%s", tls_why(caller));
+            cr_expect(strstr(tls_why(caller), expected[i]) != nullptr, "%s", tls_why(caller));
         }
         tls_free(caller);
         tls_free(callee);
@@ -163,7 +163,7 @@ Test(tls, refuses_who_shows_no_certificate)
         tls_sent(callee);
     }
     cr_assert(not(tls_is_ready(callee)));
-    cr_assert(strstr(tls_why(callee), "peer did not return a certificate") != NULL, "%s",
+    cr_assert(strstr(tls_why(callee), "peer did not return a certificate") != nullptr, "%s",
               tls_why(callee));
     SSL_free(caller);
     SSL_CTX_free(context);
@@ -179,10 +179,10 @@ enum damage { NONE, CUT, GONE, OPEN_TO_ALL, REPLACED, ENCRYPTED, ONE_SIDED };
 static void encrypt(const char *path)
 {
     FILE *file = fopen(path, "r+e");
-    must(file != NULL);
-    EVP_PKEY *key = PEM_read_PrivateKey(file, NULL, NULL, NULL);
+    must(file != nullptr);
+    EVP_PKEY *key = PEM_read_PrivateKey(file, nullptr, nullptr, nullptr);
     rewind(file);
-    must(PEM_write_PKCS8PrivateKey(file, key, EVP_aes_128_cbc(), "x", 1, NULL, NULL) == 1);
+    must(PEM_write_PKCS8PrivateKey(file, key, EVP_aes_128_cbc(), "x", 1, nullptr, nullptr) == 1);
     must(fclose(file) == 0);
     EVP_PKEY_free(key);
 }
@@ -239,13 +239,13 @@ Test(tls, refuses_files_that_do_not_fit_and_says_which)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct folder folder = folder_new();
         struct host_files host;
-        struct tls_keys *keys = NULL;
+        struct tls_keys *keys = nullptr;
         char why[TLS_TEXT_BYTES] = "";
         files_of(folder, 1, &host);
         do_damage(folder, rows[i].damage, rows[i].name, rows[i].by);
         int result = tls_keys_load(&host.files, rows[i].cluster, rows[i].node, &keys, why);
-        cr_expect(result == -EBADMSG && keys == NULL, "row %zu", i);
-        cr_expect(strstr(why, rows[i].why) != NULL, "row %zu: %s", i, why);
+        cr_expect(result == -EBADMSG && keys == nullptr, "row %zu", i);
+        cr_expect(strstr(why, rows[i].why) != nullptr, "row %zu: %s", i, why);
         folder_free(folder);
     }
 }

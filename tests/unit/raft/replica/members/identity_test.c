@@ -148,7 +148,7 @@ Test(replica_identity, a_log_that_was_founded_by_another_cluster_is_refused)
     struct rig *rig = rig_new();
     mix(rig, 1);
     must(rig_start(rig) != 0);
-    cr_assert(strstr(rig->text, "another cluster") != NULL, "%s", rig->text);
+    cr_assert(strstr(rig->text, "another cluster") != nullptr, "%s", rig->text);
     rig_free(rig);
 }
 
@@ -157,7 +157,7 @@ Test(replica_identity, a_segment_of_another_cluster_is_refused)
     struct rig *rig = rig_new();
     mix(rig, 200); /* segments that were made when the cluster was known */
     must(rig_start(rig) != 0);
-    cr_assert(strstr(rig->text, ".wal belongs to cluster ") != NULL, "%s", rig->text);
+    cr_assert(strstr(rig->text, ".wal belongs to cluster ") != nullptr, "%s", rig->text);
     rig_free(rig);
 }
 
@@ -177,7 +177,7 @@ Test(replica_identity, a_committed_entry_that_cannot_be_read_ends_the_process)
         rig_settle(rig);
     }
     cr_assert(rig->failed);
-    cr_assert(strstr(rig->failed_what, "newer version") != NULL, "%s", rig->failed_what);
+    cr_assert(strstr(rig->failed_what, "newer version") != nullptr, "%s", rig->failed_what);
     cr_assert(eq(int, rig->failed_error, -EPROTONOSUPPORT));
     cr_assert(eq(u64, directory_count_users(replica_view(rig->replica)), 1));
     rig_kill(rig);

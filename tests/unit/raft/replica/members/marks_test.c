@@ -43,7 +43,7 @@ Test(replica_marks, leader_lists_and_logs_the_peer_that_it_has_found)
     };
     must(member_hear(member, claim) == 0);
     const char *line = "entry 99 is committed at node 2, but the log of its leader, node 1, ended";
-    cr_assert(strstr(member->logged, line) != NULL, "%s", member->logged);
+    cr_assert(strstr(member->logged, line) != nullptr, "%s", member->logged);
     cr_assert(eq(u32, listed_diverged(member), 1u << 2));
     member_free(member);
 }
@@ -69,7 +69,7 @@ Test(replica_marks, marked_node_logs_lists_and_reports_itself)
     told.divergence = (struct raft_divergence){{1}, UINT64_MAX};
     must(member_hear(member, told) == 0);
     const char *line = "entry 2 is committed at node 1, but the log of its leader, node 2, ended";
-    cr_assert(strstr(member->logged, line) != NULL, "%s", member->logged);
+    cr_assert(strstr(member->logged, line) != nullptr, "%s", member->logged);
     cr_assert(eq(u32, listed_diverged(member), 1u << 1));
     cr_assert(eq(u8, member->reported_disk, PEER_DISK_DIVERGED));
     member_free(member);
@@ -83,6 +83,6 @@ Test(replica_marks, contradicted_node_logs_both_terms)
     append.append_entries = (struct raft_append_entries){.prev = {2}, .prev_term = {2}};
     must(member_hear(member, append) == 0);
     const char *line = "at node 1 (term 1), but node 3 has another entry there (term 2)";
-    cr_assert(strstr(member->logged, line) != NULL, "%s", member->logged);
+    cr_assert(strstr(member->logged, line) != nullptr, "%s", member->logged);
     member_free(member);
 }

@@ -65,12 +65,12 @@ static uint8_t *find_entry(struct counter_node *node, uint8_t amount)
         uint64_t size = 0;
         const char *name = node->disk.name[i].name;
         uint8_t *bytes = fake_disk_bytes(&node->disk, name, &size);
-        uint8_t *found = bytes != NULL ? memmem(bytes, size, &id, sizeof(id)) : NULL;
-        if (found != NULL && strstr(name, ".wal") != NULL)
+        uint8_t *found = bytes != nullptr ? memmem(bytes, size, &id, sizeof(id)) : nullptr;
+        if (found != nullptr && strstr(name, ".wal") != nullptr)
             return found;
     }
     cr_fatal("the log lacks the entry");
-    return NULL;
+    return nullptr;
 }
 
 Test(replica_counter, the_next_scrub_repairs_what_rots_between_two_passes)
@@ -87,7 +87,7 @@ Test(replica_counter, the_next_scrub_repairs_what_rots_between_two_passes)
     counter_run(PASS_MS);
     cr_assert(eq(u64, replica_measures(node->replica).damage, 1));
     cr_assert(eq(u64, replica_measures(node->replica).repaired, 1));
-    cr_assert(find_entry(node, 201) != NULL);
+    cr_assert(find_entry(node, 201) != nullptr);
 }
 
 Test(replica_counter, reports_a_gap_in_its_log_and_scrubs_until_that_segment_is_gone)

@@ -8,7 +8,7 @@
 static void erase(uint8_t amount)
 {
     for (struct counter_node *node = trio.nodes; node < trio.nodes + NODES; node++)
-        if (node->replica != NULL)
+        if (node->replica != nullptr)
             node->replica->driver.options.snapshot_entries = UINT32_MAX;
     cr_assert(counter_add(&trio.nodes[0], amount) != 0);
     counter_erased = replica_status(trio.nodes[0].replica).applied;

@@ -18,7 +18,7 @@ static void expect(const struct stage *stage, struct fcgi_ask ask, int status, c
 {
     struct reply *reply = fcgi_ask(stage, &ask);
     cr_expect(reply->status == status &&
-                  (strstr(reply->body, text) != NULL || strstr(reply->head, text) != NULL),
+                  (strstr(reply->body, text) != nullptr || strstr(reply->head, text) != nullptr),
               "%s %.*s: %s%s", ask.uri, (int)ask.body.len, ask.body.at, reply->head, reply->body);
     free(reply);
 }
@@ -149,10 +149,10 @@ Test(admin, the_node_decides_about_a_replicated_token_before_any_other_error)
 Test(admin, a_write_carries_its_scope_and_its_request_id_depends_on_it)
 {
     static const char *const rows[][3] = {
-        {"/users", NULL, ""},
+        {"/users", nullptr, ""},
         {"/users", TOKEN, ""},
-        {"/directories/a/users", NULL, "a"},
-        {"/directories/b/users", NULL, "b"},
+        {"/directories/a/users", nullptr, "a"},
+        {"/directories/b/users", nullptr, "b"},
         {"/directories/b/users", TOKEN, "b"},
     };
     struct stage *stage = stage_start((struct stage_options){0});
@@ -163,7 +163,7 @@ Test(admin, a_write_carries_its_scope_and_its_request_id_depends_on_it)
         struct fake_record record = fake_node_record(&stage->node);
         struct scope scope = command_in(&record).scope;
         cr_expect(bytes_equal(scope.directory, bytes_of_text(rows[i][2])));
-        cr_expect_eq(scope.token.len, rows[i][1] != NULL ? TOKEN_HASH_BYTES : 0);
+        cr_expect_eq(scope.token.len, rows[i][1] != nullptr ? TOKEN_HASH_BYTES : 0);
         cr_expect_eq(record.created, i + 1);
     }
     expect(stage, post("/directories/default/users", "{\"name\":\"Ann\"}"), 201, "\"id\":1,");
@@ -180,7 +180,7 @@ Test(admin, tries_of_a_new_token_share_their_key_and_send_only_the_hash_of_their
         struct fcgi_ask ask = post("/tokens", bodies[i]);
         struct reply *reply = fcgi_ask(stage, &ask);
         const char *secret = strstr(reply->body, TOKEN_PREFIX);
-        cr_assert(secret != NULL, "%s", reply->body);
+        cr_assert(secret != nullptr, "%s", reply->body);
         cr_expect_str_eq(reply_header(reply, "Cache-Control"), "no-store");
         uint8_t hash[DIGEST_BYTES];
         digest_sha256(bytes_of(secret, strcspn(secret, "\"")), hash);

@@ -16,7 +16,7 @@ Test(webhooks_url, that_can_work_is_taken)
                                        "http://[::1]",
                                        "https://[::ffff:192.0.2.1]:8443/hook"};
     for (size_t i = 0; i < ARRAY_LEN(good); i++)
-        cr_assert(webhooks_url_fault(bytes_of_text(good[i])) == NULL, "%s", good[i]);
+        cr_assert(webhooks_url_fault(bytes_of_text(good[i])) == nullptr, "%s", good[i]);
 }
 
 Test(webhooks_url, that_cannot_work_is_refused_with_the_reason)
@@ -47,19 +47,19 @@ Test(webhooks_url, that_cannot_work_is_refused_with_the_reason)
                                          {"http://[::1]:8o/", "port"}};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         const char *fault = webhooks_url_fault(bytes_of_text(bad[i][0]));
-        cr_assert(fault != NULL && strstr(fault, bad[i][1]) != NULL, "%s", bad[i][0]);
+        cr_assert(fault != nullptr && strstr(fault, bad[i][1]) != nullptr, "%s", bad[i][0]);
     }
-    cr_assert(webhooks_url_fault(bytes_of("http://a\0b", 10)) != NULL);
+    cr_assert(webhooks_url_fault(bytes_of("http://a\0b", 10)) != nullptr);
 }
 
 Test(webhooks_url, has_at_most_1024_bytes_and_its_host_253)
 {
     char url[WEBHOOK_URL_BYTES_MAX + 1] = "http://";
     memset(url + 7, 'a', sizeof(url) - 7);
-    cr_assert(webhooks_url_fault(bytes_of(url, 7 + 254)) != NULL);
+    cr_assert(webhooks_url_fault(bytes_of(url, 7 + 254)) != nullptr);
     url[8] = '/';
-    cr_assert(webhooks_url_fault(bytes_of(url, sizeof(url) - 1)) == NULL);
-    cr_assert(webhooks_url_fault(bytes_of(url, sizeof(url))) != NULL);
+    cr_assert(webhooks_url_fault(bytes_of(url, sizeof(url) - 1)) == nullptr);
+    cr_assert(webhooks_url_fault(bytes_of(url, sizeof(url))) != nullptr);
 }
 
 /* Returns the lines, or the fault. */
@@ -104,7 +104,7 @@ Test(webhooks_headers, that_cannot_work_are_refused_without_being_quoted)
         {"{\"A\":\"\\u0085\"}", "control"}};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         const char *fault = read_headers(bad[i][0]);
-        cr_assert(strstr(fault, bad[i][1]) != NULL && strstr(fault, "sesame") == NULL, "%s",
+        cr_assert(strstr(fault, bad[i][1]) != nullptr && strstr(fault, "sesame") == nullptr, "%s",
                   bad[i][0]);
     }
 }
@@ -117,7 +117,7 @@ Test(webhooks_headers, are_at_most_8_with_4096_bytes)
     snprintf(json, sizeof(json), "%s,\"h\":\"%04081d\"}", seven, 0);
     cr_assert(strlen(read_headers(json)) == WEBHOOK_HEADERS_BYTES_MAX);
     snprintf(json, sizeof(json), "%s,\"h\":\"%04082d\"}", seven, 0);
-    cr_assert(strstr(read_headers(json), "header 8: an endpoint has at most") != NULL);
+    cr_assert(strstr(read_headers(json), "header 8: an endpoint has at most") != nullptr);
     snprintf(json, sizeof(json), "%s,\"h\":\"1\",\"i\":\"1\"}", seven);
-    cr_assert(strstr(read_headers(json), "header 9: an endpoint has at most") != NULL);
+    cr_assert(strstr(read_headers(json), "header 9: an endpoint has at most") != nullptr);
 }

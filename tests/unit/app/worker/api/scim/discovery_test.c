@@ -20,10 +20,10 @@ static void expect_values(enum discovery_kind kind, const char *name, const char
     cr_assert(scim_discover(&out, kind, bytes_of_text(name), bytes_of_text(BASE)));
     cr_assert(json_check(writer_bytes(&out), &error) == 0, "%s", text);
     json_object *document = json_tokener_parse(text);
-    for (; (*cases)[0] != NULL; cases++) {
-        json_object *value = NULL;
+    for (; (*cases)[0] != nullptr; cases++) {
+        json_object *value = nullptr;
         (void)json_pointer_get(document, (*cases)[0], &value);
-        const char *found = value != NULL ? json_object_get_string(value) : "null";
+        const char *found = value != nullptr ? json_object_get_string(value) : "null";
         cr_expect(strcmp(found, (*cases)[1]) == 0, "%s is %s", (*cases)[0], found);
     }
     json_object_put(document);
@@ -37,7 +37,7 @@ Test(scim_discovery, the_configuration_says_what_is_supported)
                                            {"/bulk/maxOperations", "1000"},
                                            {"/sort/supported", "false"},
                                            {"/meta/location", BASE "/ServiceProviderConfig"},
-                                           {NULL}});
+                                           {nullptr}});
 }
 
 Test(scim_discovery, resource_types_name_their_schemas)
@@ -48,11 +48,11 @@ Test(scim_discovery, resource_types_name_their_schemas)
                                  {"/Resources/0/schemaExtensions/0/schema", URN_ENTERPRISE},
                                  {"/Resources/1/schema", URN_GROUP},
                                  {"/Resources/1/schemaExtensions", "null"},
-                                 {NULL}});
+                                 {nullptr}});
     expect_values(DISCOVERY_RESOURCE_TYPES, "Group",
                   (const char *const[][2]){{"/endpoint", "/Groups"},
                                            {"/meta/location", BASE "/ResourceTypes/Group"},
-                                           {NULL}});
+                                           {nullptr}});
 }
 
 Test(scim_discovery, schemas_list_the_table_without_common_attributes)
@@ -66,7 +66,7 @@ Test(scim_discovery, schemas_list_the_table_without_common_attributes)
                                  {"/attributes/17/mutability", "readOnly"},
                                  {"/attributes/20/subAttributes/0/type", "binary"},
                                  {"/attributes/21", "null"},
-                                 {NULL}});
+                                 {nullptr}});
     expect_values(DISCOVERY_SCHEMAS, "",
                   (const char *const[][2]){
                       {"/totalResults", "3"},
@@ -74,7 +74,7 @@ Test(scim_discovery, schemas_list_the_table_without_common_attributes)
                       {"/Resources/1/attributes/0/uniqueness", "none"},
                       {"/Resources/2/attributes/5/name", "manager"},
                       {"/Resources/2/meta/location", BASE "/Schemas/" URN_ENTERPRISE},
-                      {NULL}});
+                      {nullptr}});
 }
 
 Test(scim_discovery, a_long_base_fits_and_an_unknown_name_is_not_found)

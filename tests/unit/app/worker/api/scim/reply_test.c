@@ -38,7 +38,7 @@ static struct reply *ask(const struct stage *stage, const char *method, const ch
 static void expect(struct reply *reply, int status, const char *text)
 {
     cr_expect(reply->ended && reply->status == status &&
-                  (strstr(reply->body, text) != NULL || strstr(reply->head, text) != NULL),
+                  (strstr(reply->body, text) != nullptr || strstr(reply->head, text) != nullptr),
               "not %d with %s, but %s%.500s", status, text, reply->head, reply->body);
     free(reply);
 }
