@@ -4,16 +4,13 @@ from email.utils import format_datetime
 
 import pytest
 
-from customer import EACH_LANGUAGE, Customer
+from customer import EACH_LANGUAGE, JAVA, Customer
 from scim import same
 from server import before, failing_requests, response
-from shop import DATABASES, SERVERS, pairs
 
-LANGUAGES = [language for language, _ in EACH_LANGUAGE]
-PAIRS = pairs(LANGUAGES, DATABASES) + pairs(["java"], SERVERS)
 pytestmark = [
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", PAIRS, scope="module"),
+    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]
 YEAR_S = 365 * 86400
 SKEWS_S = [60, 3000, -YEAR_S]

@@ -7,13 +7,12 @@ import pytest
 from customer import Customer, Install, by_the_guide
 from life import *  # noqa: F401, F403
 from scim import same
-from shop import Shop, pairs
+from shop import Shop
 
 pytestmark = [
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
-    pytest.mark.parametrize("language, database",
-                            pairs(["gorm"], ["postgresql", "mysql", "sqlite"]), scope="module"),
+    pytest.mark.parametrize("language, database", [("gorm", "postgresql")], scope="module"),
 ]
 
 
@@ -21,9 +20,8 @@ pytestmark = [
 def install(language: str) -> Install:
     """Adds the columns of `gorm.Model`."""
     def with_soft_delete(shop: Shop, folder: Path) -> list:
-        kind = "timestamptz" if shop.database == "postgresql" else "datetime"
         for table, column in product(["logins", "memberships"], ["created", "updated", "deleted"]):
-            shop.sql(f"ALTER TABLE {table} ADD {column}_at {kind}")
+            shop.sql(f"ALTER TABLE {table} ADD {column}_at timestamptz")
         shop.is_member = "memberships.deleted_at IS NULL"
         return by_the_guide(language)(shop, folder)
 

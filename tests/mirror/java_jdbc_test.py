@@ -1,4 +1,4 @@
-"""The Java library with plain JDBC and its own SQL files, on each database."""
+"""The Java library with plain JDBC and its own SQL files, on both kinds of server."""
 from contextlib import suppress
 
 import pytest
@@ -8,11 +8,12 @@ from jdbc import falling_silent
 from job import Refused, raises
 from scim import same
 from server import before, response
-from shop import SERVERS, pairs
+from shop import pairs
 
 pytestmark = [
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", pairs(["java"], SERVERS), scope="module"),
+    pytest.mark.parametrize("language, database", pairs(["java"], ["postgresql", "mariadb"]),
+                            scope="module"),
 ]
 
 

@@ -15,12 +15,12 @@ from job import JOBS, ROOT, Refused, guide_block, guide_section, raises
 from life import *  # noqa: F401, F403
 from scim import FRONT, request, same
 from server import new_token, url_of
-from shop import DATABASES, Shop, pairs
+from shop import Shop, pairs
 
 pytestmark = [
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
-    pytest.mark.parametrize("language, database", pairs(["laravel"], DATABASES), scope="module"),
+    pytest.mark.parametrize("language, database", pairs(["laravel"], ["mysql"]), scope="module"),
 ]
 
 
@@ -100,13 +100,9 @@ def test_a_failing_hook_does_not_hide_an_acceptance(c: Customer) -> None:
 
 
 def end_other_connections(shop: Shop) -> None:
-    if shop.database == "postgresql":
-        shop.sql("""SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity
-                    WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()""")
-    elif shop.database != "sqlite":
-        for [number] in shop.sql("""SELECT id FROM information_schema.processlist
-                                    WHERE db = 'shop' AND id <> connection_id()"""):
-            shop.sql("KILL %s", number)
+    for [number] in shop.sql("""SELECT id FROM information_schema.processlist
+                                WHERE db = 'shop' AND id <> connection_id()"""):
+        shop.sql("KILL %s", number)
 
 
 def test_a_worker_keeps_its_mirror_when_laravel_reconnects(c: Customer) -> None:
@@ -124,22 +120,21 @@ def test_a_worker_keeps_its_mirror_when_laravel_reconnects(c: Customer) -> None:
 def test_a_connection_lost_in_a_step_is_reported_as_such(c: Customer) -> None:
     c.begin("ann")
     c.leave("ann")
-    names_the_loss = partial(raises, Refused, "no connection to the server|server has gone away")
+    names_the_loss = partial(raises, Refused, "server has gone away")
 
     def cut_off(callback: str, **_: object) -> None:
         if callback == "changed":
             end_other_connections(c.shop)
 
     c.run(watch=cut_off, without="report")
-    if c.shop.database != "sqlite":
-        c.reports(failing=["ann"])
-        with names_the_loss():
-            c.run()
-        c.jobs[0].close()
-        # A run with `report` reads its tables once more, so it fails at once and confirms nothing.
-        with names_the_loss():
-            c.run(watch=cut_off)
-        assert request("GET", f"{c.root}/report").json["unconfirmed_since"]
+    c.reports(failing=["ann"])
+    with names_the_loss():
+        c.run()
+    c.jobs[0].close()
+    # A run with `report` reads its tables once more, so it fails at once and confirms nothing.
+    with names_the_loss():
+        c.run(watch=cut_off)
+    assert request("GET", f"{c.root}/report").json["unconfirmed_since"]
     c.jobs[0].close()
     c.ends_with("owner")
 

@@ -1,11 +1,13 @@
-"""The scripted life, with the guide's tables and store."""
+"""The scripted life, with the guide's tables and store.
+
+gorm_life_test.py, rails_life_test.py and laravel_test.py each add one pair of client and database.
+"""
 import pytest
 
 from life import *  # noqa: F401, F403
-from shop import DATABASES, SERVERS, pairs
+from shop import pairs
 
-PAIRS = pairs(["go", "ruby", "php"], DATABASES) + pairs(["pgx"], ["postgresql"])
-PAIRS += pairs(["java"], SERVERS)
+PAIRS = [*pairs(["go", "java"], ["postgresql", "mysql"]), ("ruby", "sqlite"), ("php", "mariadb")]
 
 pytestmark = [
     pytest.mark.needs("mirror"),

@@ -6,15 +6,12 @@ import pytest
 
 from customer import Customer
 from scim import same
-from shop import SERVERS, pairs
+from shop import pairs
 from web import PATIENCE_S
 
-pytestmark = [
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize(
-        "language, database", pairs(["go", "ruby", "php", "java"], SERVERS),
-        scope="module"),
-]
+pytestmark = pytest.mark.needs("mirror")
+#: MySQL limits a wait as MariaDB does.
+PAIRS = pairs(["php", "go", "ruby", "java"], ["postgresql", "mariadb"])
 LIMIT_S = 5
 
 
@@ -39,6 +36,7 @@ def _catch_up(c: Customer) -> dict:
     return c.jobs[0].call("catch_up", c.org)
 
 
+@pytest.mark.parametrize("language, database", PAIRS, scope="module")
 def test_locked_rows_use_up_one_limit_and_hold_up_no_other_leaver(c: Customer) -> None:
     locked = [f"locked{number}" for number in range(8)]
     before = c.begin(*locked, "free")
@@ -55,6 +53,7 @@ def test_locked_rows_use_up_one_limit_and_hold_up_no_other_leaver(c: Customer) -
     same(_limit(c), 3001)
 
 
+@pytest.mark.parametrize("language, database", PAIRS, scope="module")
 def test_disconnect_still_waits_when_the_job_has_given_up(c: Customer) -> None:
     login = c.begin("ann")["ann"].login
     c.leave("ann")
@@ -74,9 +73,9 @@ def test_disconnect_still_waits_when_the_job_has_given_up(c: Customer) -> None:
     same([_limit(c), _catch_up(c)["state"]], [1, "off"])
 
 
-def test_a_run_leaves_the_limit_of_the_callers_transaction(c: Customer, language: str) -> None:
-    if language != "php":
-        pytest.skip("Go and Java join no transaction, and rails_test.py has this test for Ruby")
+@pytest.mark.parametrize("language, database", PAIRS[:2], scope="module")
+def test_a_run_of_php_leaves_the_limit_of_the_callers_transaction(c: Customer) -> None:
+    """Go and Java join no transaction, and rails_test.py has this test for Ruby."""
     c.begin("ann")
     c.leave("ann")
     _set_limit(c, 3001)

@@ -11,21 +11,15 @@ from scim import same
 from server import api
 from shop import pairs
 
-PAIRS = pairs(["go", "ruby", "php"], ["postgresql"]) + JAVA
-pytestmark = [
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", PAIRS, scope="module"),
-]
+pytestmark = pytest.mark.needs("mirror")
+PAIRS = pairs(["go", "ruby", "php"], ["postgresql"])
+in_each_language = pytest.mark.parametrize("language, database", PAIRS + JAVA, scope="module")
+#: The JVM reads properties instead of variables, and JvmSettingsTest.java tests those.
+except_in_java = pytest.mark.parametrize("language, database", PAIRS, scope="module")
 
 
 def trust() -> dict[str, str]:
     return {"SSL_CERT_FILE": str(STACK / "authority.pem")}
-
-
-@pytest.fixture
-def reads_variables(language: str) -> None:
-    if language == "java":
-        pytest.skip("the JVM has properties instead, which JvmSettingsTest.java tests")
 
 
 @pytest.fixture
@@ -36,6 +30,7 @@ def left(c: Customer) -> Customer:
     return c
 
 
+@in_each_language
 def test_each_request_names_the_language_and_version(left: Customer, language: str) -> None:
     [version] = re.findall(r"^VERSION *:= (.*)", (ROOT / "Makefile").read_text(), re.M)
     with relay() as front:
@@ -43,19 +38,21 @@ def test_each_request_names_the_language_and_version(left: Customer, language: s
     assert set(front.agents) == {f"rollcall-mirror-{language}/{version}"}
 
 
+@in_each_language
 def test_a_run_uses_one_connection(left: Customer) -> None:
     with relay() as front:
         removes_ann(left, front)
     same(front.connections, 1)
 
 
+@in_each_language
 def test_a_connection_that_was_closed_without_notice_is_replaced(left: Customer) -> None:
     with relay() as front:
         front.drops_first = True
         removes_ann(left, front)
 
 
-@pytest.mark.usefixtures("reads_variables")
+@except_in_java
 def test_a_private_authority_is_trusted_only_with_ssl_cert_file(left: Customer) -> None:
     with relay("https") as front:
         with raises(Refused, "certificate"):
@@ -70,7 +67,7 @@ def uses_proxy(c: Customer, scheme: str, variable: str, **others: str) -> bool:
     return proxy.connections > 0
 
 
-@pytest.mark.usefixtures("reads_variables")
+@except_in_java
 def test_https_obeys_only_https_proxy(left: Customer) -> None:
     assert uses_proxy(left, "https", "https_proxy")
     assert uses_proxy(left, "https", "HTTPS_PROXY")
@@ -78,7 +75,7 @@ def test_https_obeys_only_https_proxy(left: Customer) -> None:
     assert not uses_proxy(left, "https", "https_proxy", no_proxy=HOST)
 
 
-@pytest.mark.usefixtures("reads_variables")
+@except_in_java
 def test_http_obeys_only_http_proxy(left: Customer) -> None:
     assert uses_proxy(left, "http", "http_proxy")
     assert not uses_proxy(left, "http", "https_proxy")
@@ -97,9 +94,11 @@ def announces_later(c: Customer, refusing: dict, accepting: dict) -> None:
     same(c.unassigned(), ["ann", "bob"])
 
 
+@in_each_language
 def test_a_frozen_directory_only_delays_announcements(c: Customer) -> None:
     announces_later(c, {"frozen": True}, {"frozen": False})
 
 
+@in_each_language
 def test_a_full_directory_only_delays_announcements(c: Customer) -> None:
     announces_later(c, {"quota_bytes": 1}, {"quota_bytes": None})

@@ -5,17 +5,17 @@ from time import sleep
 
 import pytest
 
-from customer import EACH_LANGUAGE, Customer
+from customer import Customer
 from job import Refused, raises
 from scim import same
 from shop import pairs
 from web import PATIENCE_S
 
-LANGUAGES = [language for language, _ in EACH_LANGUAGE] + ["java"]
+#: These servers have separate limits for rows and tables. PostgreSQL has one, as in locks_test.py.
+PAIRS = pairs(["go", "php"], ["mariadb"]) + pairs(["ruby", "java"], ["mysql"])
 pytestmark = [
     pytest.mark.needs("mirror"),
-    pytest.mark.parametrize(
-        "language, database", pairs(LANGUAGES, ["postgresql", "mariadb", "mysql"]), scope="module"),
+    pytest.mark.parametrize("language, database", PAIRS, scope="module"),
 ]
 LIMIT_S = 5
 LEAVERS = [f"leaver{number}" for number in range(8)]
@@ -62,8 +62,8 @@ def test_a_timeout_counts_inside_the_callbacks_own_error(c: Customer, verdict: s
         same(run.result(TOO_LONG_S)["failing"], logins)
 
 
-def test_a_locked_table_holds_the_steps_for_one_limit(c: Customer, database: str) -> None:
-    query = "SHOW lock_timeout" if database == "postgresql" else "SELECT @@lock_wait_timeout"
+def test_a_locked_table_holds_the_steps_for_one_limit(c: Customer) -> None:
+    query = "SELECT @@lock_wait_timeout"
     logins = _leave(c, *LEAVERS)
     with ThreadPoolExecutor() as threads, c.shop.locking_table("memberships", readable=True):
         run = threads.submit(c.jobs[0].call, "catch_up", c.org)

@@ -3,10 +3,9 @@ import pytest
 
 from life import *  # noqa: F401, F403
 from rails_test import install  # noqa: F401
-from shop import DATABASES, pairs
 
 pytestmark = [
     pytest.mark.needs("mirror", "rails"),
     pytest.mark.cluster(second=True),
-    pytest.mark.parametrize("language, database", pairs(["rails"], DATABASES), scope="module"),
+    pytest.mark.parametrize("language, database", [("rails", "mariadb")], scope="module"),
 ]

@@ -10,11 +10,10 @@ from job import Refused, raises
 from rails_app import TEST, install_rails, rails
 from scim import same
 from server import api, delete
-from shop import DATABASES, pairs
 
 pytestmark = [
     pytest.mark.needs("mirror", "rails"),
-    pytest.mark.parametrize("language, database", pairs(["rails"], DATABASES), scope="module"),
+    pytest.mark.parametrize("language, database", [("rails", "postgresql")], scope="module"),
 ]
 
 

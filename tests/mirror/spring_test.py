@@ -21,8 +21,7 @@ from waiting import wait_until
 
 pytestmark = [
     pytest.mark.needs("mirror", "java"),
-    pytest.mark.parametrize("boot, database",
-                            [(4, "postgresql"), (3, "postgresql"), (4, "mariadb")], scope="module"),
+    pytest.mark.parametrize("boot, database", [(3, "postgresql"), (4, "mariadb")], scope="module"),
 ]
 
 
