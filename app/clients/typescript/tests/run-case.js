@@ -1,5 +1,8 @@
 // Runs one case of cases.json. The README beside that file has the format.
+import { deepStrictEqual as equal } from 'node:assert';
 import { createHash } from 'node:crypto';
+import { decide } from '../dist/rules/decide.js';
+import * as rules from '../dist/rules/ties.js';
 
 /** Freezes a value recursively, so that `decide` throws if it tries to modify its arguments. */
 function freeze(value) {
@@ -18,11 +21,8 @@ function fieldsOf(record, expected = {}) {
   return Object.fromEntries(Object.keys(expected).map((name) => [name, record[name] ?? null]));
 }
 
-/**
- * Runs the steps of one case, and checks each outcome. `decide` and `equal` are parameters, because
- * the mutation tests pass a mutated `decide` and a faster `equal`.
- */
-export function runCase(decide, defaults, testCase, equal) {
+/** Runs the steps of one case, and checks each outcome. */
+export function runCase(defaults, testCase) {
   let customer = { ...defaults.customer, ...testCase.customer };
   let accounts = testCase.accounts.map((account) => ({ ...defaults.account, ...account }));
   for (const { expect, ...step } of testCase.steps) {
@@ -58,8 +58,8 @@ export function runCase(decide, defaults, testCase, equal) {
   }
 }
 
-/** Runs one case of the list `ties`. `rules` is the module rules/ties. */
-export function runTieCase(rules, defaults, testCase, equal) {
+/** Runs one case of the list `ties`. */
+export function runTieCase(defaults, testCase) {
   const { people, leavers = [], expect } = freeze(testCase);
   const customer = { ...defaults.customer, ...testCase.customer };
   const { has_user: hasUser, ...fields } = { ...defaults.member, ...testCase.member };
