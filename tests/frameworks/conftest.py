@@ -1,4 +1,5 @@
 """What the tests of the frameworks share."""
+import os
 import sys
 from pathlib import Path
 
@@ -10,3 +11,4 @@ FOLDERS = {HERE} | {test.parent for test in HERE.glob("*/*_test.py")}
 # A test imports the package `life`, and the modules of its own folder.
 sys.path[:0] = sorted(map(str, FOLDERS))
 pytest.register_assert_rewrite("life")
+os.environ["DO_NOT_TRACK"] = "1"  # Some frameworks would otherwise report their use.
