@@ -9,7 +9,7 @@ from rig import Application, signed
 from rig_sender import Endpoint
 from scim import events, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _give_up(company: Company) -> None:

@@ -9,7 +9,7 @@ from rig import claims, failing, signed
 from scim import ENTERPRISE, events, same
 from vendor import ask
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _under(manager):

@@ -11,6 +11,7 @@ from scim import refs, same
 from staff import Staff
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.application(members=True),
     pytest.mark.usefixtures("app"),

@@ -12,7 +12,7 @@ from scim import ENTERPRISE, FRONT, events, request, same
 from vendor import ask
 from web import PATIENCE_S
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from scim import request, same
 from waiting import wait_until
 from web import CLOSE
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 # The key of each "named" person is the email.
 STAYERS = ["ann", "named", "owner"]

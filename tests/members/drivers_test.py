@@ -16,7 +16,7 @@ from rollcall_client.testing import FakeServer
 from scim import same
 from small_store import ROLES, SmallStore
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 TABLES = """
     CREATE TABLE members (id text PRIMARY KEY);

@@ -5,7 +5,7 @@ from company import Company, Gateway, undone
 from rig import failing
 from scim import Directory, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def test_an_owed_removal_rests_in_a_pause_and_ends_with_a_release(app, company):

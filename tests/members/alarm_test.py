@@ -15,6 +15,7 @@ from waiting import wait_until
 from web import connections
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.application(members=True),
     pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk,backups_off"),

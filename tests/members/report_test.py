@@ -9,7 +9,7 @@ from rig import after, claims, failing
 from scim import same
 from vendor import ask
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _after_list(action: Callable[[], object]) -> Gateway:

@@ -8,7 +8,7 @@ from company import Company, Gateway, sql
 from rig import failing
 from scim import same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _listed(company: Company) -> list[list[str]]:

@@ -9,7 +9,7 @@ from rig import OKTA, Application, calls, claims, serve
 from scim import request, same
 from web import CLOSE
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def test_connecting_again_removes_a_member_who_was_deleted_meanwhile(app, company):

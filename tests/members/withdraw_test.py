@@ -9,7 +9,7 @@ from rig_sender import Endpoint
 from scim import events, request, same
 from waiting import wait_until
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from migration import FORMS, migrate, old_user, users_of_the_guide
 from rig import claims
 from scim import request, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def email(person: str) -> str:

@@ -7,7 +7,7 @@ from company import attempts, rows_with, sql
 from rig import calls, claims, failing, numbers
 from scim import same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def test_a_former_members_login_passes_on_only_by_invitation(app, company):

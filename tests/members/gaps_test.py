@@ -11,7 +11,7 @@ from scim import events, request, same
 from waiting import wait_until
 from web import CLOSE, PATIENCE_S
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 USER_TYPES = ["user.created", "user.updated", "user.deactivated", "user.reactivated"]
 

@@ -15,6 +15,7 @@ GUIDE = (DEPLOY.parent / "docs/guides/attributes.md").read_text()
 BLOCKS = dict(re.findall(r"```(\w+)\n(.*?)\n```", GUIDE, re.S))
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.application(members=True),
     pytest.mark.cluster(ROLLCALL_ATTRIBUTES=BLOCKS["ini"].removeprefix("ROLLCALL_ATTRIBUTES=")),

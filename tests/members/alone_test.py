@@ -11,7 +11,11 @@ from scim import Directory, events, refs, request, same
 from waiting import wait_until
 from web import CLOSE, PATIENCE_S
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True, secret=None)]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("clients"),
+    pytest.mark.application(members=True, secret=None),
+]
 
 
 def _begin(company, *people):

@@ -8,7 +8,7 @@ from rig import OKTA, Application, Customer, calls, claims
 from scim import request, same
 from staff import Staff
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 NAMES = {"long": "x" * 1025, "wide": "\u00e9" * 513, "huge": "x" * 100_000, "empty": "",
          "blank": " \t", "control": "a\x01\n\x7f", "nul": "a\0b", "high": "a\ud800",

@@ -10,7 +10,7 @@ from company import Gateway, sql, undone
 from scim import same
 from waiting import wait_until
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 YEAR_S = 365 * 24 * 3600
 

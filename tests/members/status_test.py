@@ -8,7 +8,7 @@ from rig import Application, cleanup, failing, numbers
 from scim import request, same
 from web import PATIENCE_S
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def test_a_warning_stands_after_the_last_owner_has_left(app, company):

@@ -9,7 +9,7 @@ from scim import same
 from staff import Staff
 from waiting import wait_until
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def test_catching_up_compares_in_a_stored_turn(app, company):

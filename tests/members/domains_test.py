@@ -7,7 +7,7 @@ from scim import same
 from staff import Staff
 from vendor import ask
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from rig import OKTA, Application, numbers, tokens
 from scim import request, same
 from vendor import ask
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _with_roles(*roles: str) -> Company:

@@ -11,7 +11,7 @@ from rig import Application, after, calls, failing, only_in
 from scim import same
 from staff import Staff
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 PEOPLE = int(os.environ.get("PEOPLE", 300))
 

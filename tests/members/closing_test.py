@@ -8,7 +8,7 @@ from harness import STACK
 from rig import OKTA, Application
 from scim import Directory, request, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def _close(company: Company) -> None:

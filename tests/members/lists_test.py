@@ -8,7 +8,7 @@ from rig import only_in
 from scim import same
 from vendor import ask
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 ARRAYS = [{}, None, "", {"items": []}, [None], [{}], [[]]]
 
@@ -150,7 +150,7 @@ def test_malformed_announcements_withdraw_nothing(company):
         same(company.listed(), ["owner"])
 
 
-@only_in("typescript")  # members_async_test.py has this case for Python.
+@only_in("typescript")  # async_test.py has this case for Python.
 def test_malformed_roles_fail_their_declaration(company):
     company.connect()
     for app in _forging("/roles", ARRAYS):

@@ -7,7 +7,7 @@ from company import Company, renaming, sql
 from rig import OKTA, claims, numbers
 from scim import request, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 def test_a_rehearsal_changes_nobody_but_leavers(app, company):
