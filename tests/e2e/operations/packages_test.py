@@ -25,6 +25,15 @@ class System:
         (self.folder / program).write_text(f"#!/bin/sh\n{script}\n")
         (self.folder / program).chmod(0o755)
 
+    def has_compiler(self, name, gnu, clang=None):
+        """It only tells its version. clang calls itself GCC 4."""
+        self.has(name, f"echo '#define __GNUC__ {gnu}'"
+                 + (f"; echo '#define __clang_major__ {clang}'" if clang else ""))
+
+    def compiler(self):
+        return subprocess.check_output(["deploy/packages", "--compiler"], env=self.variables,
+                                       cwd=ROOT, text=True).strip()
+
     def has_header(self, name, text):
         (self.folder / name).write_text(text)
         self.variables["CPPFLAGS"] = f"-I{self.folder}"
@@ -135,6 +144,36 @@ def test_the_printed_command_ignores_the_toolchains_of_root(system):
     system.has("node", "echo v18.20.4")
     system.variables["SUDO_COMMAND"] = f"{ROOT}/deploy/packages demo"
     assert system.check("demo") == ""
+
+
+@pytest.mark.parametrize("gcc, chosen", [(14, "gcc"), (13, "clang-22")])
+def test_clang_22_takes_the_place_of_an_old_gcc(system, gcc, chosen):
+    system.has_compiler("gcc", gcc)
+    system.has("gcc-14", "exit 127")
+    system.has_compiler("clang-22", 4, 22)
+    assert system.compiler() == chosen
+
+
+@pytest.mark.parametrize("version, package", [("12.11", "clang-22"), ("13.1", "gcc")])
+@pytest.mark.needs("mounts")
+def test_a_debian_without_a_compiler_gets_one_that_knows_c23(system, version, package):
+    for name in "gcc", "gcc-14", "clang-22", "clang":
+        system.has(name, "exit 127")
+    script = f"""mount -t tmpfs empty /etc && echo {version} >/etc/debian_version &&
+        deploy/packages --list build"""
+    system.has("awk", f'exec {os.path.realpath(shutil.which("awk"))} "$@"')  # Its link is in /etc.
+    listed = subprocess.check_output(["unshare", "-rm", "sh", "-c", script], env=system.variables,
+                                     cwd=ROOT, text=True)
+    assert {"gcc", "clang-22"}.intersection(listed.split()) == {package}
+
+
+@pytest.mark.parametrize("gnu, clang, is_fit", [(13, None, False), (14, None, True),
+                                                (4, 18, False), (4, 19, True)])
+def test_a_named_compiler_must_know_c23(system, gnu, clang, is_fit):
+    system.has_compiler("own-cc", gnu, clang)
+    system.variables["CC"] = "own-cc"
+    said = system.check("build")
+    assert said == "" if is_fit else "needs GCC 14 or clang 19 or later, but 'own-cc'" in said
 
 
 def test_the_compiler_is_the_one_that_cc_names(system):
