@@ -40,7 +40,7 @@ static struct ahead ahead_of(const struct state_view *view, const struct events_
     bool is_of_one = reader->directory != nullptr;
     const uint64_t key[] = {is_of_one ? reader->directory->number : cursor->after + 1,
                             cursor->step.first};
-    uint8_t index = is_of_one ? TABLE_EVENTS : INDEX_ALL_EVENTS;
+    uint8_t index = is_of_one ? (uint8_t)TABLE_EVENTS : (uint8_t)INDEX_ALL_EVENTS;
     struct ahead ahead = {is_of_one ? &view->rows : &view->indexes,
                           .backwards = reader->choice.order == EVENTS_DESCENDING};
     ahead.range = keys_with(ahead.map, index, key, is_of_one ? 1 : 0);
