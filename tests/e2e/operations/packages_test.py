@@ -73,7 +73,8 @@ def test_make_refuses_before_it_builds(system, target):
     system.has("uname", "echo Darwin")
     for name in [name for name in system.variables if name.startswith(("MAKE", "MFLAGS"))]:
         del system.variables[name]
-    said = system.run("make", target, f"B={system.folder}/build")
+    # `make test` prints its errors to standard output.
+    said = system.run("sh", "-c", f"make {target} B={system.folder}/build >&2")
     assert said.count(CONTAINER) == 1
     assert not (system.folder / "build").exists()
 
