@@ -54,7 +54,8 @@ def write_last_days(name: str) -> None:
     ids = [ask("POST", path + "/scim/v2/Users", {"userName": f"p{n}", "externalId": str(n)})["id"]
            for n in (1, 2, 3, 4)]
     run = ask("POST", path + "/source/runs", {"type": "file"})["run"]
-    days = [[int(ids[0]), 1], [int(ids[1]), 4_000_000_000]]
+    # The nodes that write a sample run a century ahead, and the second day must lie beyond that.
+    days = [[int(ids[0]), 1], [int(ids[1]), 9_000_000_000]]
     ask("PUT", path + "/source/last-days", {"run": run, "last_days": days})
     hold = {"id": "a", "users": 1, "items": [ids[2]], "others": 1, "questions": [ids[3]]}
     ask("PUT", f"{path}/source/runs/{run}", {"users": 3, "held": hold})
