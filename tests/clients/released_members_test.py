@@ -2,7 +2,8 @@
 
 Cy, Dee and Eve each have a second login, whose email is their userName. A comparison has seen Cy's.
 Dee is deactivated and Eve is deleted before any has seen theirs, and then the library changes.
-The last release keeps those two logins until its job runs, and this tree's webhook removes them."""
+Releases before 0.15.0 kept those two logins until their job ran, so their tables still have them.
+"""
 import pytest
 
 from needs import LAST_RELEASE
@@ -37,7 +38,7 @@ class _Customer:
         add_login(self.email(name), **{self.org: role})
 
     def connect(self):
-        request("POST", f"/orgs/{self.org}/provisioning", "provider=okta")
+        request("POST", f"/orgs/{self.org}/provisioning")
 
     def scim(self, code, method, path, body=None):
         return ask(code, method, f"{self.path}/scim/v2/{path}", body, self.provider)
@@ -54,7 +55,7 @@ class _Customer:
     def members(self):
         return _by_name(members(self.org))
 
-    def fill(self, library):
+    def fill(self):
         domain = f"{self.org}.example"
         self.invite("owner", "owner")
         for name in "ann", "bob", "forgotten":
@@ -83,7 +84,7 @@ class _Customer:
         self.invite("eve2")
         self.change("dee", "active", False)
         self.scim(204, "DELETE", f"Users/{self.users['eve']}")
-        same(self.members(), UNSETTLED if library == "old" else SETTLED)
+        same(self.members(), SETTLED)
 
 
 def _by_name(by_email):
@@ -117,7 +118,7 @@ def _hand_over(guide, org, first, second):
     customer = _Customer(org)
     with serving(guide, first):
         _deliver(True)
-        customer.fill(first)
+        customer.fill()
     with serving(guide, second):
         _settle(guide, org)
         customer.connect()
@@ -148,7 +149,7 @@ def the_released_library_continues_on_the_new_rows(guide):
 def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide):
     customer = _Customer("ash")
     with serving(guide, "new"):
-        customer.fill("new")
+        customer.fill()
         _settle(guide, "ash")
         _deliver(False)
         for name in "ann", "joiner":
@@ -188,7 +189,8 @@ def test_the_stored_tables_open_without_their_directory(own_cluster, framework: 
             for writer in "python", "typescript":
                 print("The tables of", release, "in", writer)
                 _restore(release, writer)
-                same(_by_name(roles("birch")), UNSETTLED)
+                is_early = [*map(int, release.split("."))] < [0, 15]
+                same(_by_name(roles("birch")), UNSETTLED if is_early else SETTLED)
                 if release == "0.9.0":  # No later release writes such rows.
                     assert query("SELECT id FROM rollcall_items WHERE kind = 'departure'")
                 _settle(guide, "birch")
@@ -201,7 +203,7 @@ def write_released_tables(own_cluster, framework: str) -> None:
     with deployed(guide, "old"):
         with serving(guide, "old"):
             _deliver(True)
-            _Customer("birch").fill("old")
+            _Customer("birch").fill()
         record_tables(guide.language, LAST_RELEASE)
         rows = "\n".join([*query(APPLICATION_ROWS), ""])
         (RELEASED / LAST_RELEASE / "members.sql").write_text(rows)

@@ -1,0 +1,16 @@
+INSERT INTO logins (id, email, name, verified) VALUES (1, 'owner@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (10, 'dee2@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (11, 'eve2@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (2, 'ann@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (3, 'bob@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (4, 'forgotten@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (5, 'joiner@birch.example', 'joiner@birch.example', true);
+INSERT INTO logins (id, email, name, verified) VALUES (6, 'cy@birch.example', 'cy2@birch.example', true);
+INSERT INTO logins (id, email, name, verified) VALUES (7, 'dee@birch.example', 'dee2@birch.example', true);
+INSERT INTO logins (id, email, name, verified) VALUES (8, 'eve@birch.example', 'eve2@birch.example', true);
+INSERT INTO logins (id, email, name, verified) VALUES (9, 'cy2@birch.example', 'Old', true);
+INSERT INTO memberships VALUES ('birch', 1, 'owner');
+INSERT INTO memberships VALUES ('birch', 2, 'admin');
+INSERT INTO memberships VALUES ('birch', 5, 'member');
+INSERT INTO memberships VALUES ('birch', 6, 'member');
+INSERT INTO memberships VALUES ('birch', 9, 'member');
