@@ -136,18 +136,4 @@ async function manyDoubts() {
   await lacks(page, 'You are done');
 }
 
-/** Below the newest cluster format, the server refuses `seen`. */
-async function unknownState() {
-  const scim = await newCustomer();
-  await scim('POST', '/Users', person('Ann'));
-  await announce('Bob');
-  const page = await newLink();
-  await page.route('**/connection', route => route.fulfill({status: 404}));
-  await askToGoLive(page);
-  const sent = page.waitForRequest(request => request.method() === 'PATCH');
-  await confirm(page, '1 account');
-  assert.deepEqual((await sent).postDataJSON(), {live: true});
-  await isAt(page, 'People and roles');
-}
-
-await run({refusedCreation, deactivatedAdministrator, growingList, manyDoubts, unknownState}[process.argv[2]]);
+await run({refusedCreation, deactivatedAdministrator, growingList, manyDoubts}[process.argv[2]]);

@@ -1,18 +1,7 @@
 // Both pages behind a balancer at the port BALANCER, whose hosts have two releases. tests/e2e/api/console_upgrade_test.py runs this.
 
-import {has, openLink, provider, rows, send} from './browser.js';
+import {has, openLink, rows, send} from './browser.js';
 import {openAs} from './warnings.js';
-
-/** Host 2 has this release, but the cluster's format has not risen. */
-async function claimsNoState() {
-  const directory = `birch-${Date.now()}`;
-  await send('POST', '/directories', {name: directory});
-  await (await provider(directory))('POST', '/Users', {userName: 'ann@birch.example'});
-  const {token} = await send('POST', '/tokens', {name: 'link', role: 'setup', directory});
-  const page = await openLink(`http://127.0.0.1:${Number(process.env.P) + 2}/setup/#${token}`);
-  await has(page.locator('#status.unknown'), 'The state of the connection is unknown');
-  await page.close();
-}
 
 export async function mixedReleases() {
   const base = `http://127.0.0.1:${process.env.BALANCER}`;
@@ -24,5 +13,4 @@ export async function mixedReleases() {
     await has(rows(staff), 'acme');
     await Promise.all([setup.close(), staff.close()]);
   }
-  await claimsNoState();
 }

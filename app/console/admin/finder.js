@@ -52,8 +52,6 @@ export function personFinder() {
       return void fill(element, make('div', {class: 'notice', role: 'alert'}, 'People could not be searched. ', ...failure(answer, () => load(text, earlier))));
     /** @type {Holder[]} */
     const holders = [...earlier, ...answer.body], total = Number(answer.headers.get('Rollcall-Total'));
-    if (holders.some(({people}) => !people))   // A host of the last release ignores `person`.
-      return void fill(element, make('p', {class: 'quiet'}, 'People can be searched once all of Rollcall’s hosts have been upgraded.'));
     fill(element, holders.length > 0 && make('section', {'aria-label': 'People'},
       make('h2', null, 'People', make('small', {role: 'status'}, `at ${counted(total, 'customer')}`)),
       make('ul', {class: 'plain people'}, ...holders.flatMap(holder => rowsOf(holder, key))),

@@ -13,7 +13,7 @@ import {maySupport} from '../session.js';
 
 /**
  * @typedef {import('../directory/misses.js').Miss} Miss
- * @typedef {import('../directory/connection.js').Refusal & {isKnown: boolean}} Listed `isKnown` is false while the server cannot tell which are open.
+ * @typedef {import('../directory/connection.js').Refusal} Refusal
  */
 
 /** Refusals and missed sign-ins have only a user's id. @param {string} directory @param {string} id */
@@ -26,10 +26,10 @@ const nameOfUser = (directory, id) => later(async () => {
 const linksIn = (directory, detail) => [...detail.matchAll(/\bthe (user|group) (g?\d+)\b/g)].flatMap(([, kind, id]) =>
   [' · ', link(href(directory, `${kind}s`, id), 'Open ', kind === 'user' ? nameOfUser(directory, id) : 'that group')]);
 
-/** @param {string} directory @param {Listed} refusal */
+/** @param {string} directory @param {Refusal} refusal */
 function refusalCell(directory, refusal) {
   const {method, path, status, scimType, detail, token, time, subject} = refusal, {what, advice} = inPlainWords(refusal);
-  return make('div', {class: 'refusal'}, make('b', null, what), refusal.isKnown && standingOf(refusal),
+  return make('div', {class: 'refusal'}, make('b', null, what), standingOf(refusal),
     make('p', null, detail.replaceAll('`', ''), ...linksIn(directory, detail)),
     refusal.clue && make('p', {class: 'marked'}, `The set-up page tells the customer: ${advice}`),
     make('small', null, when(time), refusal.count > 1 && `, ${count(refusal.count)} times`, ...subject && !what.includes(subject) ? [' · about ', named(subject)] : [],
@@ -48,8 +48,8 @@ export function refusalList(view) {
     notFound: text => ['No failed request has this name. The person may not be assigned in the provider, or may have been deleted. ', historyLink(directory, text)],
     async find(text, skip, limit) {
       const [answer, {body: {state}}] = await Promise.all([ask(`${pathOf(directory)}/refusals`), askConnection(directory)]);
-      /** @type {Listed[]} */
-      const all = (answer.ok ? answer.body : []).map((/** @type {Listed} */ it) => ({...it, isKnown: Boolean(state) && state !== 'unknown'}));
+      /** @type {Refusal[]} */
+      const all = answer.ok ? answer.body : [];
       const items = all.filter(refusal => hasWords(`${inPlainWords(refusal).what} ${refusal.subject ?? ''} ${refusal.detail}`, text));
       dismiss.hidden = !maySupport() || state === 'blocked' || !all.some(({open}) => open);
       return {answer, items: items.slice(skip, skip + limit), total: items.length};

@@ -43,14 +43,11 @@ export const expiresSoon = (token, now) => endOf(token) <= now + SOON_MS;
 /** Returns the expiry of a token's replacement, which has the same lifetime. @param {Token} token @param {number} now */
 export const renewedExpiry = (token, now) => token.expires && new Date(now + Math.max(endOf(token) - Date.parse(token.created), ENTRY_MS));
 
-/** @type {Connection} */
+/** This stands for a connection that has not been read. @type {Connection} */
 export const UNKNOWN = {state: 'unknown', causes: [], block: null, passed: null, wrote: null, token: null, people: [], people_total: 0};
 
-/** During an upgrade, a host of the last release answers 403 or 404, and the state is then unknown. @param {string} directory */
-export async function askConnection(directory) {
-  const answer = await ask(`/directories/${directory}/connection`);
-  return [403, 404].includes(answer.status) ? {...answer, ok: true, status: 200, body: UNKNOWN} : answer;
-}
+/** @param {string} directory */
+export const askConnection = directory => ask(`/directories/${directory}/connection`);
 
 /** @param {any} info */
 export const usersOf = ({users, active_users}) => active_users === users ? counted(users, 'user')
@@ -61,10 +58,8 @@ export const unclaimedOf = ({match, unclaimed_users}) => match === 'externalId' 
 /** Returns the number of active users without the unmatched. @param {any} info */
 export const arrivedOf = info => info.active_users - unclaimedOf(info);
 
-/** Returns true if people have arrived. While the state is unknown, any request stands for a write. @param {Facts} facts */
-export const hasSentPeople = ({info, connection = UNKNOWN}) =>
-  Boolean(connection.state === 'unknown' ? info.last_request : connection.wrote) && arrivedOf(info) > 0;
+/** Returns true if people have arrived. @param {Facts} facts */
+export const hasSentPeople = ({info, connection = UNKNOWN}) => Boolean(connection.wrote) && arrivedOf(info) > 0;
 
-/** Returns true if the provider gets through. While the state is unknown, any request stands for that. @param {Facts} facts */
-export const isConnected = ({info, connection: {state} = UNKNOWN}) =>
-  state === 'unknown' ? Boolean(info.last_request) : state === 'good' || state === 'attention';
+/** Returns true if the provider gets through. @param {Facts} facts */
+export const isConnected = ({connection: {state} = UNKNOWN}) => state === 'good' || state === 'attention';

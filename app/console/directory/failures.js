@@ -123,13 +123,13 @@ const isAftermath = ({cause = ''}, {state, block}) => BLOCKS.includes(cause) && 
 function adviceFor(refusal, connection) {
   if (refusal.open && isAftermath(refusal, connection))
     return 'Your provider has connected since, but has not made up for this request. Retry its failed tasks.';
-  return (refusal.open || refusal.clue || isPartial(refusal) || connection.state === 'unknown') && inPlainWords(refusal).advice;
+  return (refusal.open || refusal.clue || isPartial(refusal)) && inPlainWords(refusal).advice;
 }
 
 /** @param {Refusal} refusal @param {Connection} connection */
 function failureItem(refusal, connection) {
   const {what, isTechnical} = inPlainWords(refusal), {subject} = refusal, advice = adviceFor(refusal, connection);
-  return make('li', null, make('b', null, what), connection.state !== 'unknown' && !refusal.open && standingOf(refusal),
+  return make('li', null, make('b', null, what), !refusal.open && standingOf(refusal),
     isTechnical && make('p', null, `Reason: ${refusal.detail.replaceAll('`', '')}.`), advice && make('p', null, advice),
     make('small', null, when(refusal.time), refusal.count > 1 && `, ${count(refusal.count)} times`,
       subject && !what.includes(quoted(subject)) && ` · about ${quoted(subject)}`));
@@ -172,7 +172,7 @@ export function failuresIn(parent, host) {
     const all = merged(refusals.filter(({open}) => open || !source)), open = all.filter(it => it.open);
     parent.hidden = all.length === 0;
     current.show(`${counted(open.length, 'failed request needs', 'failed requests need')} attention`, open, connection);
-    earlier.show(connection.state === 'unknown' ? 'Failed requests' : 'Earlier failed requests', all.filter(it => !it.open), connection);
+    earlier.show('Earlier failed requests', all.filter(it => !it.open), connection);
     // The status says what keeps the provider out, and a notice names the people. The list is then only their detail.
     const isMainNews = !connection.block && open.some(it => connection.people_total === 0 || !isAftermath(it, connection));
     if (isMainNews !== unfolds)

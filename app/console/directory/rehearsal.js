@@ -225,7 +225,7 @@ function findingsOf(host, review, {warning, provider}) {
  * @param {{done: () => unknown, outdated: () => unknown}} on
  */
 function confirm(host, review, known, hasChanged, on) {
-  const {directory, explain, isForCustomer} = host, {choices, connection, total, index} = review;
+  const {directory, explain, isForCustomer} = host, {choices, total, index} = review;
   const isUnproven = lacksEvidence(choices.info), doubt = doubtOf(choices.info), sender = isFile(known.provider) ? 'your file' : 'the provider';
   const risks = make('input', {type: 'checkbox'}), agrees = make('input', {type: 'checkbox'});
   const lead = make('div', {tabindex: -1, class: 'lead'},
@@ -243,8 +243,7 @@ function confirm(host, review, known, hasChanged, on) {
         return 'Tick the box to confirm the deactivation.';
       if (isUnproven && !risks.checked)
         return doubt.reminder;
-      // During an upgrade from 0.14.0 the state is unknown, and the server refuses `seen`.
-      return {path: `/directories/${directory}`, method: 'PATCH', body: {live: true, seen: connection.state === 'unknown' ? undefined : index}};
+      return {path: `/directories/${directory}`, method: 'PATCH', body: {live: true, seen: index}};
     },
     recover(answer) {
       const isOutdated = OUTDATED.includes(problemOf(answer) ?? '');

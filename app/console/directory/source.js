@@ -103,9 +103,8 @@ const disconnect = (host, {type}) => sourceDialog(host, {
 }, 'Disconnected.');
 
 /** @param {Source} source */
-const scheduleOf = ({type, paused, running, requested, every, keeps_last_days: keepsLastDays}) => paused ? 'Reading is paused after a restore.' : running ? 'Reading …'
-  : type === 'file' ? keepsLastDays ? 'A leaver keeps access until the last day that a file has given, or else until the next file.'
-    : 'A leaver keeps access until the next file.'
+const scheduleOf = ({type, paused, running, requested, every}) => paused ? 'Reading is paused after a restore.' : running ? 'Reading …'
+  : type === 'file' ? 'A leaver keeps access until the last day that a file has given, or else until the next file.'
   : !every && type === 'ldap' ? 'It is read only when somebody starts the connector.' : requested ? 'A run is waiting to begin.'
     : every ? `It is read every ${every % 60 ? counted(every, 'second') : counted(every / 60, 'minute')}.` : '';
 

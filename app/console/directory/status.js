@@ -63,18 +63,14 @@ const OLD_IDS = {kind: 'warn', headline: 'No file is connected', remark: 'People
 
 /** Returns the words for what overrides every other cause. @param {Context} context @returns {Words | undefined} */
 function haltOf(context) {
-  const {info, connection: {state}} = context;
+  const {info} = context;
   if (info.closed)
     return {kind: 'unknown', headline: 'This connection is closed', remark: 'Nothing arrives any more. To open it again, connect your provider with a new token.',
       forStaff: 'The provider’s tokens and the set-up links were revoked, so nothing arrives any more. Users and groups stay. A new token for the provider reopens the directory.'};
   if (info.frozen)
     return {kind: 'warn', headline: 'Paused for maintenance', remark: 'For now, users, groups and tokens cannot be changed. ' +
       `${sendsFiles(context) ? 'Send your file later' : 'Your provider is told to try again later'}.`};
-  if (state !== 'unknown')
-    return undefined;
-  return {headline: 'The state of the connection is unknown',
-    remark: 'The service is being updated. Changes are accepted as usual, and this page shows the state again afterwards.',
-    forStaff: 'It is shown again once all hosts run this release.'};
+  return undefined;
 }
 
 /** Returns the words for a provider that is kept out. @param {Context} context @returns {Words | undefined} */

@@ -36,8 +36,7 @@ import {warns} from '../directory/warnings.js';
  * A directory can be live from its creation. Its page leads through the steps until the provider has sent people.
  * @param {import('../directory/connection.js').Facts} facts
  */
-export const isRunning = ({info, connection}) => info.live !== false && info.users > unclaimedOf(info) &&
-  Boolean(connection?.state === 'unknown' ? info.last_request : connection?.wrote);
+export const isRunning = ({info, connection}) => info.live !== false && info.users > unclaimedOf(info) && Boolean(connection?.wrote);
 /** The only person who has arrived may be the one with whom the customer has tested a removal. @param {Progress} progress */
 export const haveAllLeft = ({info, connection}) => Boolean(connection.wrote) && arrivedOf(info) === 0 && info.users > info.active_users;
 /** @param {any} info @param {Details} details */

@@ -16,7 +16,6 @@ GOING_LIVE = {
     "counts_no_deactivated_administrator": "deactivatedAdministrator",
     "deactivates_nobody_who_was_not_shown": "growingList",
     "shows_one_notice_and_folds_the_others": "manyDoubts",
-    "works_while_the_state_is_unknown": "unknownState",
 }
 STEPS = {
     "follow_a_corrected_provider": "correctedProvider",

@@ -42,8 +42,8 @@ export const effectOf = ({info}) => info.live === false ? rehearsalInWords(info)
 /** @param {Choices} choices */
 export const givesRoles = ({mapped, rules, defaultRole}) => mapped.length + rules.length > 0 || Boolean(defaultRole);
 
-/** A host that still runs 0.14.0 counts only the members. @param {Group} group */
-const hasActive = ({members, active_users = members, active_users_partial}) => active_users > 0 || Boolean(active_users_partial);
+/** @param {Group} group */
+const hasActive = ({active_users = 0, active_users_partial}) => active_users > 0 || Boolean(active_users_partial);
 
 /** Returns the groups and rules that give their roles to somebody. @param {Choices} choices */
 export const sourcesInUse = ({mapped, rules}) => [...mapped.filter(hasActive), ...rules.filter(({users}) => users)];

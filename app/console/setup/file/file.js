@@ -208,7 +208,6 @@ export function fileStep(host, progress, onChange, {mayMap, givers}) {
     $('file-start').hidden = !isIdle;
     $('file-first').hidden = $('file-trial').hidden = Boolean(own);
     $('file-again').hidden = !own;
-    $('file-last-days').hidden = !own?.keeps_last_days;
     $('nightly').hidden = !own && !hasNewToken;
     showLastFile(own);
     sample.check(own);

@@ -43,8 +43,6 @@ export function refusalInWords(host, answer, stored) {
   const {status, body: {reason, detail}} = answer;
   if (reason === 'other_ids')
     return [otherIdsInWords(host, answer, stored)];
-  if (reason === 'older_format')
-    return ['Access until the last day can be chosen once the update of the service has ended. Until then, choose another meaning.'];
   if (status === 413)
     return ['This file is too large for the server, or for a proxy on the way. Export fewer columns, or ask support.'];
   if (status === 414)
