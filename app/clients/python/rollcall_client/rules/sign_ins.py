@@ -41,8 +41,7 @@ def admit(draft: Draft, claims: Claims, local: bool) -> Verdict:
     key = lasting_key(who.key, who.hint)
     if isinstance(answer, NotFound):
         return _admit_without_user(draft, who, key, answer.reason)
-    # Require the primary email, because a node of release 0.14.0 also finds a user by a secondary
-    # one, which may be a shared mailbox.
+    # Only the main email counts, because a secondary one may be a shared mailbox.
     if customer.claim == "email" and not same_address(who.key, answer.user.email):
         return _admit_without_user(draft, who, key, "no_user")
     return _admit_user(draft, who, key and key_of(answer.user), answer)

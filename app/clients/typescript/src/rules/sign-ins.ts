@@ -36,8 +36,7 @@ export function admit(draft: Draft, claims: Claims, local?: boolean): Verdict {
   const answer = askForKey(draft, who.key, who.hint);
   const key = lastingKey(who.key, who.hint);
   if (!answer.user) return admitWithoutUser(draft, who, key, answer.reason);
-  // Require the primary email, because a node of release 0.14.0 also finds a user by a secondary
-  // one, which may be a shared mailbox.
+  // Only the main email counts, because a secondary one may be a shared mailbox.
   if (customer.claim === 'email' && !sameAddress(who.key, answer.user.email)) {
     return admitWithoutUser(draft, who, key, 'no_user');
   }
