@@ -65,7 +65,7 @@ def assert_private(roles: list[str]) -> None:
 
 
 def expose(migrate: Migrate) -> None:
-    """Leaves the tables as the last release did."""
+    """Leaves the tables as releases before 0.15.0 did."""
     host(PUBLIC_ROLES)
     migrate("shop")
     for kind in "TABLES", "SEQUENCES":

@@ -7,12 +7,10 @@ import re
 
 import pytest
 
-import rig
 from company import Company, Gateway, ctl, rows_with, sql
 from harness import STACK, shell
 from migration import migrate, old_user
-from needs import LAST_TREE
-from rig import Application, claims, failing, tokens
+from rig import claims, failing
 from scim import request, same
 
 pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
@@ -372,26 +370,3 @@ def test_a_user_whom_a_backup_lacks_has_not_left_until_the_dismissal(company):
     same(company.catch_up(), ["early", "late"])
     same(request("DELETE", f"{company.root}/warnings/restored").status, 204)
     same(company.catch_up(), ["early"])
-
-
-@pytest.mark.needs("last_release")
-def test_the_first_run_removes_the_leavers_whom_the_last_release_kept(app, company, monkeypatch):
-    with monkeypatch.context() as released:
-        released.setenv("LIBRARIES", str(LAST_TREE / "app/clients"))
-        released.setattr(rig, "language", "python")
-        company.app = Application(members=True, token=tokens["support"], report=True)
-    people = ["deactivated", "deleted", "owner", "stayer"]
-    unverified(company, "deactivated", "deleted", "stayer", "unknown")
-    unverified(company, "owner", role="owner")
-    users = dict(zip(people, company.begin(*people)))
-    company.deactivate(users["deactivated"])
-    company.deactivate(users["owner"])
-    delete(company, users["deleted"])
-    company.deliver()
-    same(company.catch_up(), [*people, "unknown"])
-
-    company.app = app
-    same(company.run_timer(), ["stayer", "unknown"])
-    company.assert_confirmed(unmanaged=2)
-    company.deactivate(users["stayer"])
-    same(company.run_timer(), ["unknown"])

@@ -169,7 +169,7 @@ def connect(guide: Guide, org: str) -> str:
     """Returns the setup link. Django's guide has a form, and only its fields are sent."""
     path = f"/orgs/{org}/provisioning"
     if guide.framework != "django":
-        return request("POST", path, "provider=okta" if guide.release else None)
+        return request("POST", path)
     fields = re.findall(r'name="(.*?)" value="(.*?)"', request("GET", path)["form"])
     return request("POST", path, urlencode(fields), csrf_header=False)
 

@@ -19,9 +19,6 @@ pytestmark = pytest.mark.needs("clients")
 
 for_each_release = pytest.mark.parametrize("release", stored_releases("python.sql"))
 
-#: The changelog orders a store in place of the three callbacks of `Members` and their types.
-REMOVED = (r"Owns|Row(\..*)?|Members\.__init__: "
-           r"((list|create|changed|domains) .*|(logins|roles) omitted)")
 LATER_FIELDS = """
     ticket groups profile provided previous_id removed withheld owed owed_ending
     login_hash keep user_name_of second_logins by_user_name lost_id claimants
@@ -129,4 +126,4 @@ def test_all_released_exports_exist(run, language):
     [old] = run(language, "old", LAST_RELEASE, ["exports"])
     [new] = run(language, "new", LAST_RELEASE, ["exports"])
     assert "Rollcall" in old
-    same(sorted(one for one in set(old) - set(new) if not re.fullmatch(REMOVED, one)), [])
+    same(sorted(set(old) - set(new)), [])

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from harness import STACK
-from job import CLIENTS, ROOT, copy_go_module, go, guide_block, upgrade_go_store
+from job import CLIENTS, ROOT, copy_go_module, go, guide_block
 from scim import FRONT
 from server import api, new_token, url_of
 from shop import on_postgresql
@@ -39,7 +39,6 @@ def _compile() -> Path:
     shutil.copy(ROOT / "tests/mirror/go_guide/guide_test.go", package)
     for name in "shop.go", "provisioning.go", "provisioning_test.go":
         (package / name).write_text(guide_block(f"// {name}"))
-    upgrade_go_store(package / "shop.go")
     (package / "accept_test.go").write_text(ACCEPT % guide_block("// accept.go"))
     (package / "parts_test.go").write_text(_divided(guide_block("// provisioning.go")))
     copy_go_module(STACK)

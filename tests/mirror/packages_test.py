@@ -10,7 +10,7 @@ import pytest
 from customer import Customer, Install, by_the_guide
 from installing import (GO_REPOSITORY, PACK, STARTS, Application, commit_the_clients,
                         copy_the_clients, run)
-from job import GO_VARIABLES, ROOT, guide_block, guide_section, tree, upgrade_go_store
+from job import GO_VARIABLES, ROOT, guide_block, guide_section, tree
 
 VERSIONS = {
     "go/rollcall.go": r'Version += "(.*)"',
@@ -94,7 +94,6 @@ def test_the_archive_for_go_is_the_module(tmp_path: Path) -> None:
 def _install_go(app: Application, source: str) -> str:
     from_a_clone, vendor, dockerfile = guide_section("go", "Install")
     app.add("shop/shop.go", guide_block("// shop.go"))
-    upgrade_go_store(app.folder / "shop/shop.go")
     if source == "the_package":
         app.run(guide_section("mirror", "Go")[0] * 2)
         for name in "main.go", "shop/shop.go":

@@ -16,10 +16,7 @@ from packages_test import database, install  # noqa: F401
 
 pytestmark = [pytest.mark.needs("installers", "rails"), *with_the_last_guides()]
 
-#: The guide of 0.14.0 unpacks Go's archive by the names of files that no longer exist. The last
-#: test shows the changelog's step for that.
-WAYS = [way for way in product(GUIDES, ["a_clone", "git", "the_package"])
-        if way != ("go", "the_package")]
+WAYS = list(product(GUIDES, ["a_clone", "git", "the_package"]))
 #: The heading of each archive's commands in docs/guides/mirror.md.
 HEADINGS = {"go": "Go", "php": "Laravel", "ruby": "Rails"}
 #: Each command prints the file in which the application finds the class Mirror.
@@ -70,7 +67,5 @@ def test_todays_commands_replace_the_released_archive_for_go(c: Customer, tmp_pa
     with patch.dict(os.environ):
         del os.environ["RELEASE"]
         [commands] = guide_section("mirror", HEADINGS["go"])
-    # The changelog has this step, because the archive's files join the application's module.
-    app.run("go mod edit -go=1.27")
     app.run(f"{commands}go build -o server .")
     removes_a_leaver(c, app, "go")

@@ -71,16 +71,9 @@ def ask_with_superseded_token(a: Actor, d: Directory) -> None:
     d.reconnect()
 
 
-def has_connections(d: Directory) -> bool:
-    """The cluster may still have the format of the last release."""
-    return d.ask("GET", "/connection").json["state"] != "unknown"
-
-
 @operation("careless")
 def close_and_reopen(a: Actor, d: Directory) -> None:
     user, _, _ = begin(a, d)
-    if not has_connections(d):
-        return
     d.ask("POST", "/close", None, (204,), token=a.choice(["", a.fleet.support_token]))
     ledger.acknowledged[object()] = "token.deleted", str(d.token["id"])
     d.scim("DELETE", path_of(user), None, (401,))
@@ -97,7 +90,6 @@ def go_live_with_an_old_list(a: Actor, d: Directory) -> None:
     d.configure(live=False)
     seen = int(d.ask("GET", "/users?claimed=false").headers["Raft-Index"])
     add_unclaimed_user(a, d)
-    if has_connections(d):
-        refusal = d.ask("PATCH", "", {"live": True, "seen": seen}, (409,))
-        assert refusal.json["type"] == "/problems/list-changed", d.name
+    refusal = d.ask("PATCH", "", {"live": True, "seen": seen}, (409,))
+    assert refusal.json["type"] == "/problems/list-changed", d.name
     d.configure(live=True)

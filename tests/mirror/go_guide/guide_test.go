@@ -45,10 +45,9 @@ type storedInvitation struct {
 	Guest, Confirmed bool
 }
 
-// connect names a provider only for the guide of 0.14.0, which reads it from the request.
 func connect(t *testing.T, org string) *httptest.ResponseRecorder {
 	response := httptest.NewRecorder()
-	Connect(response, httptest.NewRequest("POST", "/connect?provider=okta", nil), testMirror(t), org)
+	Connect(response, httptest.NewRequest("POST", "/connect", nil), testMirror(t), org)
 	return response
 }
 

@@ -71,7 +71,6 @@ members = Members(
     secret=environ["WEBHOOK_SECRET"],
     logins=Store(),
     roles=["admin", "member"],
-    report=True,  # The last release needs this.
 )
 connection = psycopg2.connect("")
 members.migrate(connection)
