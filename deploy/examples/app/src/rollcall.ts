@@ -5,7 +5,6 @@ import type { Account as Member, Provider } from './rollcall-client/index.js';
 import { setting } from './settings.js';
 import {
   Refusal,
-  SCHEMA,
   accountsOf,
   addAccount,
   connectedCustomers,
@@ -191,17 +190,3 @@ export async function connect(name: string, claim: string, provider = 'other'): 
 // --- At the start ---
 
 await rollcall.migrate();
-// A database of release 0.6.0 has its bindings in the application's own tables.
-await database.transaction(async () => {
-  const sql = "SELECT 1 FROM pragma_table_info('sessions') WHERE name = 'sequence'";
-  if (!db.prepare(sql).get()) return;
-  for (const customer of connectedCustomers() as (Customer & { sequence: number })[]) {
-    const { name, issuer, key_claim, sequence } = customer;
-    await rollcall
-      .within(db)
-      .adopt(name, { issuer, provider: 'other', claim: key_claim!, sequence: Number(sequence) });
-    await addAll(customer, accountsOf(name));
-  }
-  db.exec(`ALTER TABLE sessions RENAME TO old_sessions; DROP INDEX sessions_by_account; ${SCHEMA}
-             INSERT INTO sessions SELECT hash, account, expires FROM old_sessions; DROP TABLE old_sessions`);
-});

@@ -29,7 +29,7 @@ export class Refusal extends Error {}
 const SESSION_MS = 8 * 3600 * 1000;
 
 export const db = new DatabaseSync(process.env.DATABASE ?? 'example.db', { timeout: 5000 });
-export const SCHEMA = `
+const SCHEMA = `
     CREATE TABLE IF NOT EXISTS customers (
         name TEXT PRIMARY KEY,                -- also the name of its directory
         issuer TEXT NOT NULL, client_id TEXT NOT NULL, client_secret TEXT NOT NULL,
