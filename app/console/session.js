@@ -1,12 +1,12 @@
 // Who uses the console, and so what it offers.
 
-import {ask, base, hasToken, useToken} from './parts/api.js';
-import {labelled, openDialog} from './parts/dialog.js';
-import {$, button, make, setText} from './parts/page.js';
+import { ask, base, hasToken, useToken } from './parts/api.js';
+import { labelled, openDialog } from './parts/dialog.js';
+import { $, button, make, setText } from './parts/page.js';
 
-const NOBODY = {name: null, role: '', directory: null};
+const NOBODY = { name: null, role: '', directory: null };
 /** The answer of /whoami. @type {{name: string | null, role: string, directory: string | null}} */
-export const who = {...NOBODY};
+export const who = { ...NOBODY };
 
 export const isAdmin = () => who.role === 'admin';
 /** Returns true if the token may create directories and links, dismiss warnings and start syncs. */
@@ -38,7 +38,12 @@ let isRefused = false;
 export const isSignedIn = () => hasToken() && !isRefused;
 
 function showSession() {
-  setText($('who'), isRefused || who.name === null ? '' : `Signed in as ${who.name} (${who.role}${who.directory ? ` in ${who.directory}` : ''})`);
+  setText(
+    $('who'),
+    isRefused || who.name === null
+      ? ''
+      : `Signed in as ${who.name} (${who.role}${who.directory ? ` in ${who.directory}` : ''})`,
+  );
   $('as-provider').hidden = who.role !== 'write' || !who.directory;
   setText($('token-open'), isSignedIn() ? 'Sign out' : 'Sign in');
 }
@@ -64,22 +69,51 @@ export async function identify() {
 
 /** Asks for a token, unless that dialog is open. @param {string} why @param {() => void} then */
 export function askForToken(why, then) {
-  if ($('token'))
-    return;
-  const storage = tabStorage(), stays = make('input', {type: 'checkbox'});
-  const input = make('input', {id: 'token', type: 'password', autocomplete: 'off'});
-  const form = make('form', null, make('p', null, why), labelled('Token', input),
-    storage ? make('div', {class: 'choices'}, make('label', null, stays, make('span', null, 'Stay signed in while this tab is open ',
-      make('small', null, 'Other pages of ', location.host, ' can then read the token in this tab.'))))
-      : make('p', {class: 'quiet'}, 'Reloading the page signs you out.'),
-    make('div', {class: 'actions'}, button('Cancel', () => dialog.close()), make('button', {class: 'primary'}, 'Sign in')));
-  form.onsubmit = event => {
+  if ($('token')) return;
+  const storage = tabStorage(),
+    stays = make('input', { type: 'checkbox' });
+  const input = make('input', { id: 'token', type: 'password', autocomplete: 'off' });
+  const form = make(
+    'form',
+    null,
+    make('p', null, why),
+    labelled('Token', input),
+    storage
+      ? make(
+          'div',
+          { class: 'choices' },
+          make(
+            'label',
+            null,
+            stays,
+            make(
+              'span',
+              null,
+              'Stay signed in while this tab is open ',
+              make(
+                'small',
+                null,
+                'Other pages of ',
+                location.host,
+                ' can then read the token in this tab.',
+              ),
+            ),
+          ),
+        )
+      : make('p', { class: 'quiet' }, 'Reloading the page signs you out.'),
+    make(
+      'div',
+      { class: 'actions' },
+      button('Cancel', () => dialog.close()),
+      make('button', { class: 'primary' }, 'Sign in'),
+    ),
+  );
+  form.onsubmit = (event) => {
     const token = input.value.replace(/[^!-~]/g, '').replace(/^Bearer(?=rc)/i, '');
     event.preventDefault();
     dialog.close();
     dialog.remove();
-    if (stays.checked && token)
-      storage?.setItem(STORED, token);
+    if (stays.checked && token) storage?.setItem(STORED, token);
     switchTo(token);
     then();
   };
@@ -91,5 +125,10 @@ export function askAgain(then) {
   tabStorage()?.removeItem(STORED);
   isRefused = true;
   showSession();
-  askForToken(hasToken() ? 'That token is wrong, has expired, or was revoked.' : 'Enter your token to continue.', then);
+  askForToken(
+    hasToken()
+      ? 'That token is wrong, has expired, or was revoked.'
+      : 'Enter your token to continue.',
+    then,
+  );
 }

@@ -1,7 +1,7 @@
 // What the server knows about a directory's connection. It decides the state, and status.js puts that into words.
 
-import {ask} from '../parts/api.js';
-import {count, counted} from '../parts/page.js';
+import { ask } from '../parts/api.js';
+import { count, counted } from '../parts/page.js';
 
 /**
  * @typedef {{id: number, name: string, role: string, directory?: string, created: string, expires?: string,
@@ -31,35 +31,50 @@ const ENTRY_MS = 300e3;
 /** The set-up page creates a token of this name for each request that sends a file. It is not a provider's. */
 export const UPLOAD_TOKEN = 'file-upload';
 /** @param {{name: string}} token */
-export const isForUpload = ({name}) => name === UPLOAD_TOKEN;
+export const isForUpload = ({ name }) => name === UPLOAD_TOKEN;
 
 /** @param {Token} token */
-const endOf = ({expires}) => expires ? Date.parse(expires) : Infinity;
+const endOf = ({ expires }) => (expires ? Date.parse(expires) : Infinity);
 /** @param {Token} token @param {number} now */
 export const hasExpired = (token, now) => endOf(token) <= now;
 /** @param {Token} token @param {number} now */
 export const expiresSoon = (token, now) => endOf(token) <= now + SOON_MS;
 
 /** Returns the expiry of a token's replacement, which has the same lifetime. @param {Token} token @param {number} now */
-export const renewedExpiry = (token, now) => token.expires && new Date(now + Math.max(endOf(token) - Date.parse(token.created), ENTRY_MS));
+export const renewedExpiry = (token, now) =>
+  token.expires && new Date(now + Math.max(endOf(token) - Date.parse(token.created), ENTRY_MS));
 
 /** This stands for a connection that has not been read. @type {Connection} */
-export const UNKNOWN = {state: 'unknown', causes: [], block: null, passed: null, wrote: null, token: null, people: [], people_total: 0};
+export const UNKNOWN = {
+  state: 'unknown',
+  causes: [],
+  block: null,
+  passed: null,
+  wrote: null,
+  token: null,
+  people: [],
+  people_total: 0,
+};
 
 /** @param {string} directory */
-export const askConnection = directory => ask(`/directories/${directory}/connection`);
+export const askConnection = (directory) => ask(`/directories/${directory}/connection`);
 
 /** @param {any} info */
-export const usersOf = ({users, active_users}) => active_users === users ? counted(users, 'user')
-  : `${count(active_users)} of ${counted(users, 'user')} active`;
+export const usersOf = ({ users, active_users }) =>
+  active_users === users
+    ? counted(users, 'user')
+    : `${count(active_users)} of ${counted(users, 'user')} active`;
 
 /** Only a directory that matches by externalId has unmatched users. @param {any} info @returns {number} */
-export const unclaimedOf = ({match, unclaimed_users}) => match === 'externalId' ? unclaimed_users : 0;
+export const unclaimedOf = ({ match, unclaimed_users }) =>
+  match === 'externalId' ? unclaimed_users : 0;
 /** Returns the number of active users without the unmatched. @param {any} info */
-export const arrivedOf = info => info.active_users - unclaimedOf(info);
+export const arrivedOf = (info) => info.active_users - unclaimedOf(info);
 
 /** Returns true if people have arrived. @param {Facts} facts */
-export const hasSentPeople = ({info, connection = UNKNOWN}) => Boolean(connection.wrote) && arrivedOf(info) > 0;
+export const hasSentPeople = ({ info, connection = UNKNOWN }) =>
+  Boolean(connection.wrote) && arrivedOf(info) > 0;
 
 /** Returns true if the provider gets through. @param {Facts} facts */
-export const isConnected = ({connection: {state} = UNKNOWN}) => state === 'good' || state === 'attention';
+export const isConnected = ({ connection: { state } = UNKNOWN }) =>
+  state === 'good' || state === 'attention';

@@ -1,10 +1,12 @@
 // The server's messages about files name parameters and fields, which the pages call otherwise.
 
-import {quoted} from './roles/catalogue.js';
+import { quoted } from './roles/catalogue.js';
 
 /** @type {[string, string][]} */
 const TERMS = [
-  ['Set `manager_by` to `externalId`', 'Ask support to change that'], ['`externalId`', '“Permanent ID”'], ['`dates`', 'dates'],
+  ['Set `manager_by` to `externalId`', 'Ask support to change that'],
+  ['`externalId`', '“Permanent ID”'],
+  ['`dates`', 'dates'],
   ['Refused user ', 'Left out the row of '],
 ];
 

@@ -1,7 +1,7 @@
 // Modal dialogs. A write is made in one, which shows its command, its refusal and a way to try again.
 
-import {ask, curl, explain, faultOf, isKeyReused, mayRetry} from './api.js';
-import {button, curlFooter, fill, make, showCurl, toast} from './page.js';
+import { ask, curl, explain, faultOf, isKeyReused, mayRetry } from './api.js';
+import { button, curlFooter, fill, make, showCurl, toast } from './page.js';
 
 /**
  * @typedef {import('./api.js').Answer} Answer
@@ -17,8 +17,12 @@ let opened = 0;
 /** Opens a dialog, which is removed when it is closed. @param {Child[]} title @param {...Child} children */
 export function openDialog(title, ...children) {
   const id = `dialog-${++opened}`;
-  const dialog = make('dialog', {'aria-labelledby': id, onclose: () => dialog.remove()},
-    make('h2', {id}, ...title), ...children);
+  const dialog = make(
+    'dialog',
+    { 'aria-labelledby': id, onclose: () => dialog.remove() },
+    make('h2', { id }, ...title),
+    ...children,
+  );
   document.body.append(dialog);
   dialog.showModal();
   return dialog;
@@ -33,7 +37,7 @@ export const labelled = (label, input) => make('label', null, label, input);
  * @param {string} text
  */
 export function checkingNote(text) {
-  const note = make('p', {class: 'quiet checking'}, text);
+  const note = make('p', { class: 'quiet checking' }, text);
   setTimeout(() => {
     note.className = 'marked';
     note.append(' This takes long. If you go on without waiting, you will not see what is lost.');
@@ -47,11 +51,12 @@ export function checkingNote(text) {
  * @param {HTMLFormElement} form @param {Answer} answer
  */
 function blameField(form, answer) {
-  const {field, reason} = faultOf(answer);
-  const input = [...form.querySelectorAll('input, select, textarea')].find(element => element.getAttribute('name') === field);
+  const { field, reason } = faultOf(answer);
+  const input = [...form.querySelectorAll('input, select, textarea')].find(
+    (element) => element.getAttribute('name') === field,
+  );
   const label = input?.closest('label')?.firstChild;
-  if (!(input instanceof HTMLElement && label instanceof Text))
-    return undefined;
+  if (!(input instanceof HTMLElement && label instanceof Text)) return undefined;
   input.ariaInvalid = 'true';
   input.focus();
   return `Check “${label.data}”. ${input.dataset[answer.status === 409 ? 'taken' : 'rule'] ?? reason}`;
@@ -71,47 +76,62 @@ function blameField(form, answer) {
  */
 
 /** Opens a dialog for one write. @param {Write} write */
-export function writeDialog({title, content, action, danger, call, done, conflict, recover, explainPlainly}) {
-  const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter();
-  const warn = (/** @type {Child[]} */ ...children) => fill(notice, ...children).firstChild && notice.scrollIntoView({block: 'nearest'});
+export function writeDialog({
+  title,
+  content,
+  action,
+  danger,
+  call,
+  done,
+  conflict,
+  recover,
+  explainPlainly,
+}) {
+  const notice = make('div', { class: 'notice', role: 'alert' }),
+    footer = curlFooter();
+  const warn = (/** @type {Child[]} */ ...children) =>
+    fill(notice, ...children).firstChild && notice.scrollIntoView({ block: 'nearest' });
   const cancel = button('Cancel', () => dialog.close());
-  const why = explainPlainly ?? (answer => explain(answer, true));
-  const confirm = make('button', {
-    class: danger ? 'danger' : 'primary',
-    // The second click of a double click that opened this dialog must not answer it.
-    onclick: (/** @type {MouseEvent} */ event) => event.detail < 2,
-  }, action);
+  const why = explainPlainly ?? ((answer) => explain(answer, true));
+  const confirm = make(
+    'button',
+    {
+      class: danger ? 'danger' : 'primary',
+      // The second click of a double click that opened this dialog must not answer it.
+      onclick: (/** @type {MouseEvent} */ event) => event.detail < 2,
+    },
+    action,
+  );
   const isChecking = () => form.querySelector('.checking') !== null;
-  let key = '', isBusy = false;
+  let key = '',
+    isBusy = false;
 
   function showChecking() {
     confirm.ariaDisabled = isChecking() ? 'true' : null;
-    if (!isChecking() && notice.textContent === CHECKING)
-      warn();
+    if (!isChecking() && notice.textContent === CHECKING) warn();
   }
 
   function showCall() {
     const request = call();
     footer.hidden = typeof request === 'string';
-    if (typeof request !== 'string')
-      showCurl(footer, curl(request.path, request));
+    if (typeof request !== 'string') showCurl(footer, curl(request.path, request));
   }
 
   // The key stays the same until the outcome is known, so a write that is sent again takes effect once.
   async function submit() {
-    const request = call(), wasInDoubt = key !== '';
-    if (typeof request === 'string')
-      return void warn(request);
-    if (isChecking())
-      return void warn(CHECKING);
-    if (isBusy)
-      return;
+    const request = call(),
+      wasInDoubt = key !== '';
+    if (typeof request === 'string') return void warn(request);
+    if (isChecking()) return void warn(CHECKING);
+    if (isBusy) return;
     isBusy = true;
     key ||= crypto.getRandomValues(new Uint32Array(4)).join('-');
-    const answer = await ask(request.path, {...request, headers: {...request.headers, 'Idempotency-Key': `"${key}"`}});
+    const answer = await ask(request.path, {
+      ...request,
+      headers: { ...request.headers, 'Idempotency-Key': `"${key}"` },
+    });
     isBusy = false;
-    if (!mayRetry(answer))
-      key = '';
+    if (!mayRetry(answer)) key = '';
     if (answer.ok) {
       dialog.close();
       done(answer);
@@ -124,20 +144,28 @@ export function writeDialog({title, content, action, danger, call, done, conflic
     } else if (wasInDoubt && isKeyReused(answer)) {
       warn('Your first try was saved after all, without what you changed since.');
     } else {
-      warn(blameField(form, answer) ?? why(answer), mayRetry(answer) && button('Try again', submit));
+      warn(
+        blameField(form, answer) ?? why(answer),
+        mayRetry(answer) && button('Try again', submit),
+      );
     }
   }
 
-  const form = make('form', {autocomplete: 'off', novalidate: true}, ...content, notice, !explainPlainly && footer,
-    make('div', {class: 'actions'}, cancel, confirm));
-  new MutationObserver(showChecking).observe(form, {childList: true, subtree: true});
-  form.onsubmit = event => {
+  const form = make(
+    'form',
+    { autocomplete: 'off', novalidate: true },
+    ...content,
+    notice,
+    !explainPlainly && footer,
+    make('div', { class: 'actions' }, cancel, confirm),
+  );
+  new MutationObserver(showChecking).observe(form, { childList: true, subtree: true });
+  form.onsubmit = (event) => {
     event.preventDefault();
     submit();
   };
   form.oninput = () => {
-    for (const input of form.querySelectorAll('[aria-invalid]'))
-      input.ariaInvalid = null;
+    for (const input of form.querySelectorAll('[aria-invalid]')) input.ariaInvalid = null;
     warn();
     showCall();
   };
@@ -145,5 +173,5 @@ export function writeDialog({title, content, action, danger, call, done, conflic
   showChecking();
   const dialog = openDialog(title, form);
   (form.querySelector('input') ?? cancel).focus();
-  return {warn, submit, showCall};
+  return { warn, submit, showCall };
 }

@@ -1,6 +1,6 @@
 // Several notices of equal weight hide which one matters. So a place shows its most important notice, and folds the others.
 
-import {counted, fill, fold} from './page.js';
+import { counted, fill, fold } from './page.js';
 
 /** @typedef {{rank: number, element: HTMLElement | false | null | undefined | ''}} Notice A lower rank is more important. */
 
@@ -16,12 +16,21 @@ export const RANK = {
 };
 
 /** Returns the elements that have something to say. Among equal ranks, the given order decides. @param {Notice[]} notices */
-const inOrder = notices => notices.toSorted((a, b) => a.rank - b.rank)
-  .flatMap(({element}) => element && !element.hidden && element.hasChildNodes() ? [element] : []);
+const inOrder = (notices) =>
+  notices
+    .toSorted((a, b) => a.rank - b.rank)
+    .flatMap(({ element }) =>
+      element && !element.hidden && element.hasChildNodes() ? [element] : [],
+    );
 
 /** @param {HTMLElement | undefined} first @param {HTMLElement[]} others @param {boolean} isOpen */
 function arrange(first, others, isOpen) {
-  const more = others.length > 0 && Object.assign(fold(counted(others.length, 'more notice'), ...others), {className: 'more-notices', open: isOpen});
+  const more =
+    others.length > 0 &&
+    Object.assign(fold(counted(others.length, 'more notice'), ...others), {
+      className: 'more-notices',
+      open: isOpen,
+    });
   return [first, more];
 }
 
@@ -38,9 +47,21 @@ export function ranked(notices) {
  * @param {number} [shownElsewhere] is the rank of a notice outside `parent`. All that are less important are folded.
  */
 export function showRanked(parent, notices, shownElsewhere = Infinity) {
-  const wanted = inOrder(notices), more = parent.querySelector(':scope > .more-notices');
-  const shown = [...parent.querySelectorAll(':scope > :not(.more-notices), :scope > .more-notices > :not(summary)')];
-  const [first] = inOrder(notices.filter(({rank}) => rank < shownElsewhere));
-  if (shown.length !== wanted.length || shown.some((element, i) => element !== wanted[i]) || parent.firstElementChild !== (first ?? more))
-    fill(parent, ...arrange(first, wanted.slice(first ? 1 : 0), Boolean(more?.hasAttribute('open'))));
+  const wanted = inOrder(notices),
+    more = parent.querySelector(':scope > .more-notices');
+  const shown = [
+    ...parent.querySelectorAll(
+      ':scope > :not(.more-notices), :scope > .more-notices > :not(summary)',
+    ),
+  ];
+  const [first] = inOrder(notices.filter(({ rank }) => rank < shownElsewhere));
+  if (
+    shown.length !== wanted.length ||
+    shown.some((element, i) => element !== wanted[i]) ||
+    parent.firstElementChild !== (first ?? more)
+  )
+    fill(
+      parent,
+      ...arrange(first, wanted.slice(first ? 1 : 0), Boolean(more?.hasAttribute('open'))),
+    );
 }

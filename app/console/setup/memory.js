@@ -6,10 +6,10 @@
 const ownLink = location.hash;
 
 /** @type {Memory} */
-export const memory = {...history.state?.memory};
+export const memory = { ...history.state?.memory };
 
 /** @param {string | undefined} step */
-const entryOf = step => ({step, memory});
+const entryOf = (step) => ({ step, memory });
 
 /** @param {Memory} facts */
 export function remember(facts) {
@@ -25,10 +25,9 @@ export function noteStep(step, isRequested) {
 
 /** @param {(step: string) => void} open is called after Back or Forward. */
 export function onTravel(open) {
-  addEventListener('popstate', ({state}) => {
-    if (location.hash !== ownLink || !state?.step)
-      return;
-    remember({});   // An older entry has older facts.
+  addEventListener('popstate', ({ state }) => {
+    if (location.hash !== ownLink || !state?.step) return;
+    remember({}); // An older entry has older facts.
     open(state.step);
   });
 }

@@ -1,7 +1,7 @@
 // What the parts of the set-up page share: the link, what was read last, and the customer's choice of provider.
 
-import {UNKNOWN} from '../directory/connection.js';
-import {providerOf} from '../directory/providers.js';
+import { UNKNOWN } from '../directory/connection.js';
+import { providerOf } from '../directory/providers.js';
 
 /**
  * @typedef {import('../directory/connection.js').Token} Token
@@ -17,7 +17,14 @@ import {providerOf} from '../directory/providers.js';
  */
 
 /** @type {import('../directory/connection.js').Facts & Own} */
-export const state = {info: null, connection: UNKNOWN, tokens: [], refusals: [], hasGoogle: false, acceptsFiles: false};
+export const state = {
+  info: null,
+  connection: UNKNOWN,
+  tokens: [],
+  refusals: [],
+  hasGoogle: false,
+  acceptsFiles: false,
+};
 
 /** The parts ask for these, and setup.js carries them out. */
 export const page = {
@@ -33,4 +40,5 @@ export const page = {
 /** A connected source sends the people, even while the customer looks at another provider's steps. */
 export const sender = () => providerOf([], state.source) ?? state.provider;
 
-export const hasBegun = () => Boolean(state.tokens.length > 0 || state.source || state.info.last_request);
+export const hasBegun = () =>
+  Boolean(state.tokens.length > 0 || state.source || state.info.last_request);

@@ -31,33 +31,37 @@
 
 /** The choices, in words. Permanent IDs come first, and so win a tie. @type {Record<string, string>} */
 export const MANAGER_BY = {
-  externalId: 'external ID', id: 'SCIM ID', employeeNumber: 'employee number', userName: 'user name', email: 'email',
+  externalId: 'external ID',
+  id: 'SCIM ID',
+  employeeNumber: 'employee number',
+  userName: 'user name',
+  email: 'email',
 };
 
 /** Returns the directory's choice. It is empty after a release of the external IDs has reset it. @param {any} info @returns {string} */
-export const managerByOf = info => info.manager_by_reset ? '' : info.manager_by;
+export const managerByOf = (info) => (info.manager_by_reset ? '' : info.manager_by);
 
 /** Returns true if the choice's value can pass to another person. @param {string} by */
-export const isReusable = by => by === 'userName' || by === 'email';
+export const isReusable = (by) => by === 'userName' || by === 'email';
 
 /** @param {number} part @param {number} whole */
 export const isAtLeastHalf = (part, whole) => part > 0 && 2 * part >= whole;
 
 /** A placeholder is an existing member whom the provider has not provisioned. @param {{externalId: string | null}} user @param {string} [match] */
-export const isPlaceholder = ({externalId}, match) => match === 'externalId' && !externalId;
+export const isPlaceholder = ({ externalId }, match) => match === 'externalId' && !externalId;
 
 /** @param {Manager | null} manager @param {string} [match] is the directory's setting. */
 export const isFound = (manager, match) => Boolean(manager?.id && !isPlaceholder(manager, match));
 
 /** @param {Person[]} people @param {string} by @returns {Choice} */
 function choiceOf(people, by) {
-  const managed = people.filter(({managers}) => managers[by]);
+  const managed = people.filter(({ managers }) => managers[by]);
   for (const person of managed) {
-    const {managers} = person, other = Object.keys(managers).find(it => managers[it].id !== managers[by].id);
-    if (other)
-      return {by, found: managed.length, conflict: {person, between: [by, other]}};
+    const { managers } = person,
+      other = Object.keys(managers).find((it) => managers[it].id !== managers[by].id);
+    if (other) return { by, found: managed.length, conflict: { person, between: [by, other] } };
   }
-  return {by, found: managed.length};
+  return { by, found: managed.length };
 }
 
 /**
@@ -66,31 +70,52 @@ function choiceOf(people, by) {
  * @returns {Assessment}
  */
 export function assess(survey, current, sendsScimIds) {
-  const {people, received} = survey;
-  const choices = Object.keys(MANAGER_BY).map(by => choiceOf(people, by)).sort((a, b) => b.found - a.found);
-  const inUse = choices.find(({by}) => by === current) ?? {by: current, found: 0};
+  const { people, received } = survey;
+  const choices = Object.keys(MANAGER_BY)
+    .map((by) => choiceOf(people, by))
+    .sort((a, b) => b.found - a.found);
+  const inUse = choices.find(({ by }) => by === current) ?? { by: current, found: 0 };
   // If the provider sends no SCIM IDs, they fit only by accident. No conflict shows that while the real managers are missing.
-  const unlikely = choices.find(({by}) => by === 'id' && sendsScimIds === false);
-  const unproven = choices.find(({by}) => by === 'id' && sendsScimIds === undefined);
-  const candidates = choices.filter(choice => choice.found > 0 && choice !== unlikely);
-  const best = candidates.filter(({found}) => found === candidates[0].found);
-  const conflict = best.find(choice => choice.conflict)?.conflict;
+  const unlikely = choices.find(({ by }) => by === 'id' && sendsScimIds === false);
+  const unproven = choices.find(({ by }) => by === 'id' && sendsScimIds === undefined);
+  const candidates = choices.filter((choice) => choice.found > 0 && choice !== unlikely);
+  const best = candidates.filter(({ found }) => found === candidates[0].found);
+  const conflict = best.find((choice) => choice.conflict)?.conflict;
   // An unproven SCIM ID may fit by accident too. So the customer can choose it by the names, but it is never proposed.
-  const favourite = best.includes(inUse) ? inUse : best.find(choice => choice !== unproven);
-  const recommended = conflict ? candidates.find(({by}) => by === 'id' && sendsScimIds) : favourite;
+  const favourite = best.includes(inUse) ? inUse : best.find((choice) => choice !== unproven);
+  const recommended = conflict
+    ? candidates.find(({ by }) => by === 'id' && sendsScimIds)
+    : favourite;
 
-  const notFound = people.filter(({sent, managers}) => sent && !managers[current]), sent = inUse.found + notFound.length;
-  const isOutdone = candidates.some(choice => choice !== unproven && !choice.conflict && choice.found > inUse.found);
-  const isSuspect = Boolean(inUse.conflict) && (inUse === unlikely || Boolean(sendsScimIds) && recommended?.by === 'id' && current !== 'id');
-  const findsManagers = sent === 0 || isAtLeastHalf(inUse.found, sent) && !isOutdone && !isSuspect;
+  const notFound = people.filter(({ sent, managers }) => sent && !managers[current]),
+    sent = inUse.found + notFound.length;
+  const isOutdone = candidates.some(
+    (choice) => choice !== unproven && !choice.conflict && choice.found > inUse.found,
+  );
+  const isSuspect =
+    Boolean(inUse.conflict) &&
+    (inUse === unlikely || (Boolean(sendsScimIds) && recommended?.by === 'id' && current !== 'id'));
+  const findsManagers =
+    sent === 0 || (isAtLeastHalf(inUse.found, sent) && !isOutdone && !isSuspect);
   return {
-    survey, choices, inUse, recommended, unlikely, unproven, isSuspect, sent, findsManagers,
+    survey,
+    choices,
+    inUse,
+    recommended,
+    unlikely,
+    unproven,
+    isSuspect,
+    sent,
+    findsManagers,
     conflict: inUse.conflict ?? conflict,
     isUndecided: !recommended && best.length > 0,
-    withoutManager: [...notFound, ...people.filter(person => !person.sent)],
-    isDone: findsManagers && received.every(attribute => isAtLeastHalf(attribute.people, people.length)),
+    withoutManager: [...notFound, ...people.filter((person) => !person.sent)],
+    isDone:
+      findsManagers &&
+      received.every((attribute) => isAtLeastHalf(attribute.people, people.length)),
   };
 }
 
 /** Returns the recommended choice, unless it is in use. @param {Assessment} assessment */
-export const proposalOf = ({recommended, inUse}) => recommended === inUse ? undefined : recommended;
+export const proposalOf = ({ recommended, inUse }) =>
+  recommended === inUse ? undefined : recommended;
