@@ -86,6 +86,8 @@ void state_begin_entry(struct state *state, uint64_t index, uint32_t format)
         view->counters.rise_14 = index;
     if (view->counters.format >= FORMAT_DEFAULTS && view->counters.rise_15 == 0)
         view->counters.rise_15 = index;
+    if (view->counters.format >= FORMAT_RISE_16 && view->counters.rise_16 == 0)
+        view->counters.rise_16 = index;
     if (follows_restore && view->counters.format >= FORMAT_NOTICES)
         events_add_restored(view);
     if (follows_restore || view->counters.rise_7 == index || view->counters.rise_8 == index ||

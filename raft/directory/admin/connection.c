@@ -61,7 +61,7 @@ static struct note_sender sender_of(const struct applying *entry,
                              !cut_off_was_current(view, directory->number, &revoked, note);
         return (struct note_sender){token, REFUSED_REVOKED_TOKEN, is_superseded};
     }
-    if ((facts.flags & NOTE_SUCCEEDED) != 0) /* A worker of 0.14.0 sets only this flag. */
+    if ((facts.flags & NOTE_SUCCEEDED) != 0) /* A stored note of 0.14.0 has only this flag. */
         facts.flags |= NOTE_WRITER | NOTE_BOUND;
     struct provider_token token = {note->token, note->refusal.token,
                                    (facts.flags & NOTE_WRITER) != 0 ? TOKEN_WRITE : TOKEN_NONE,

@@ -51,7 +51,7 @@ static inline bool refusal_cause_blocks(uint64_t cause)
 }
 
 enum connection_health {
-    CONNECTION_UNKNOWN, /* before FORMAT_CONNECTION */
+    CONNECTION_UNKNOWN, /* No node sends it. */
     CONNECTION_BLOCKED,
     CONNECTION_WAITING,
     CONNECTION_ATTENTION,

@@ -61,7 +61,7 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
  *
  * `cause` is an enum event_cause. With CAUSE_MAPPING and CAUSE_GROUP, `cause_group` is the group's
  * reference, and `other` has the attributes that name it. Both numbers are packed in place of
- * `first`, which the programs of release 0.14.0 ignore in these events.
+ * `first`, which these events do not need.
  *
  * This struct also carries a user in a SYNC_PAGE and in the answer to a login. There is no log
  * index to report then, so `index` is reused as a flag: EVENT_UNCONFIRMED if JSON is to show

@@ -9,14 +9,12 @@
 
 #define CAUSE_SHIFT 32u /* where the cause begins in the `ref` that carries a note's flags */
 
-/* The bits of a packed struct refusal_summary. Release 0.14.0 packs the clue in the same way, but
- * below it a whole reference, which is not 0 if the user or group has changed. */
+/* The bits of a packed struct refusal_summary. */
 #define SUMMARY_CAUSE_SHIFT 55u
 #define SUMMARY_OPEN        (UINT64_C(1) << 61)
 #define SUMMARY_CLUE_SHIFT  62u
 #define SUMMARY_CAUSES      64u
 static_assert(REFUSAL_CAUSES <= SUMMARY_CAUSES, "a summary holds every cause");
-static_assert(2 * USER_ID_MAX + 1 < UINT64_C(1) << SUMMARY_CAUSE_SHIFT, "a reference is lower");
 
 SCHEMA_FIELD_CODEC(refusal, REFUSAL_FIELDS)
 SCHEMA_FIELD_CODEC(note, NOTE_FIELDS)
@@ -65,7 +63,7 @@ uint64_t refusal_summary_pack(struct refusal_summary summary)
 struct refusal_summary refusal_summary_unpack(uint64_t packed)
 {
     return (struct refusal_summary){
-        .has_changed = packed % (UINT64_C(1) << SUMMARY_CAUSE_SHIFT) != 0,
+        .has_changed = (packed & 1) != 0,
         .clue = (enum refusal_clue)(packed >> SUMMARY_CLUE_SHIFT),
         .is_open = (packed & SUMMARY_OPEN) != 0,
         .cause = refusal_cause_known((packed >> SUMMARY_CAUSE_SHIFT) % SUMMARY_CAUSES)};

@@ -2,7 +2,7 @@
 
 #include "raft/directory/protocol/warning.h"
 
-/* This bit of the packed type makes a node of 0.14.0 refuse the query, instead of misreading it. */
+/* This bit of the packed type carries `seeks_person`. */
 #define SEEKS_PERSON 0x80u
 
 void overview_put_marks(struct writer *out, uint32_t marks)

@@ -4,9 +4,6 @@
 #include "raft/directory/protocol/event.h"
 
 /* clang-format off */
-#define ENDPOINT_FIELDS(F) \
-    F(u64, id) F(u64, version) F(u64, created_ms) F(bytes, url) F(u64, types) F(bytes, directory) \
-    F(u32, batch) F(u8, paused) F(bytes, secret) F(bytes, old_secret) F(u64, old_ms)
 #define HOOK_FIELDS(F) \
     F(u64, id) F(bytes, url) F(u64, types) F(u32, batch) F(u8, paused) F(u64, since) \
     F(bytes, secret)
@@ -122,13 +119,6 @@ void released_upgrade_answer(struct users_answer *answer)
         object.directory.history_days = DIRECTORY_HISTORY_DAYS;
     answer->kind = USERS_OBJECT;
     answer->object.now = object;
-}
-
-struct webhook_endpoint released_endpoint_get(struct reader *in)
-{
-    struct webhook_endpoint endpoint = {0}, *value = &endpoint;
-    ENDPOINT_FIELDS(SCHEMA_GET)
-    return endpoint;
 }
 
 /* --- to the released form --------------------------------------------------------------------- */

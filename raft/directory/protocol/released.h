@@ -75,7 +75,4 @@ void released_upgrade_answer(struct users_answer *answer);
 void released_downgrade_answer(struct users_answer *answer, const struct users_command *sent,
                                uint64_t format);
 
-/* Decodes the short form in which a node of 0.14.0 lists a plain endpoint. */
-struct webhook_endpoint released_endpoint_get(struct reader *in);
-
 #endif

@@ -49,7 +49,7 @@ bool report_people_valid(struct bytes people);
 bool report_totals_valid(struct bytes totals);
 
 /* In a node's answer, this follows the report. A name follows it for each of its `people`, which is
- * empty if the directory has no such user. A node of the last release sends none of this. */
+ * empty if the directory has no such user. */
 #define REPORT_DETAILS_FIELDS(F) F(bytes, totals) F(u8, shows_people) F(bytes, people)
 SCHEMA_STRUCT(report_details, REPORT_DETAILS_FIELDS)
 

@@ -35,7 +35,7 @@ struct identities {
             uint64_t manager_by;
             bool by_key, loses_groups, rehearses, skips_sign_ins, was_never_live, was_released;
         } settings;
-        bool is_known, has_defaults; /* The latter is true from FORMAT_DEFAULTS on. */
+        bool is_known;
         uint64_t last_event;
         struct roster users, groups;
     } at[SERVICE_NAMES];
@@ -168,8 +168,7 @@ static void set_active(const struct customer_model *model, struct identity *user
     if (leaves_groups && model->settings.loses_groups) {
         user->is[GROUPS] = 0;
         COUNT(COUNT_LOST_GROUPS);
-    } else if (leaves_groups && model->has_defaults && model->settings.by_key &&
-               user->is[GROUPS] != user->kept_groups) {
+    } else if (leaves_groups && model->settings.by_key && user->is[GROUPS] != user->kept_groups) {
         user->is[GROUPS] = user->kept_groups;
         COUNT(COUNT_QUIT_GROUPS);
     }
@@ -292,8 +291,7 @@ static bool predict(struct customer_model *model, const struct users_command *co
     return true;
 }
 
-static void configure(struct customer_model *model, const struct users_admin *admin,
-                      uint64_t format)
+static void configure(struct customer_model *model, const struct users_admin *admin)
 {
     struct model_settings *settings = &model->settings;
     const struct admin_object *wanted = &admin->wanted;
@@ -314,8 +312,7 @@ static void configure(struct customer_model *model, const struct users_admin *ad
         settings->rehearses = settings->was_released = true;
         if (settings->manager_by == MANAGER_BY_ID ||
             settings->manager_by == MANAGER_BY_EMPLOYEE_NUMBER)
-            settings->manager_by =
-                format >= FORMAT_DEFAULTS ? MANAGER_BY_RESET : MANAGER_BY_EXTERNAL_ID;
+            settings->manager_by = MANAGER_BY_RESET;
         for (size_t i = 0; i < model->users.count; i++)
             model->users.at[i].is[KEY] = 0;
     }
@@ -388,11 +385,10 @@ static void check_directory(const struct state_view *view, const struct row *row
         model->users.count = model->last_event = 0;
         model->is_known = false;
     }
-    model->has_defaults = view->counters.format >= FORMAT_DEFAULTS;
     struct customer_model now = {.settings = model->settings};
     read_rosters(view, &model->users, &now);
     if (command != nullptr && answer->kind == USERS_OBJECT)
-        configure(model, &command->admin, view->counters.format);
+        configure(model, &command->admin);
     if (command != nullptr && model->is_known && predict(model, command, answer))
         compare_users(&model->users, &now.users);
     free(model->users.at);

@@ -7,8 +7,8 @@
  *  2. The creation of a group claims the model's group, or none. For a name that a marked group
  *     has, or that a release has left to several, see releases.h.
  *  3. A SCIM write or a change of settings that fails, also at the quota, changes nobody.
- *  4. A deactivated user loses its groups with `leavers_lose_groups`. Otherwise, from
- *     FORMAT_DEFAULTS on, it loses those without a key or a mark if the directory matches by key.
+ *  4. A deactivated user loses its groups with `leavers_lose_groups`. Otherwise, it loses
+ *     those without a key or a mark if the directory matches by key.
  *  5. Going live deactivates exactly the unclaimed users, if the directory matches by key.
  *     A release begins a rehearsal, and takes every user's key and nothing else.
  *  6. The settings are those that were last written, also after a restore. The first event of an

@@ -50,9 +50,7 @@ static bool may_approve(const struct runs_model *m, struct bytes hold)
 {
     const struct source_row *source = &m->source;
     bool has_users = source->items.len > 0 && source->items.at[0] != 'g';
-    return bytes_equal(hold, source->held) &&
-           (source->type != SOURCE_FILE ||
-            (has_users && m->view->counters.format >= FORMAT_DEFAULTS));
+    return bytes_equal(hold, source->held) && (source->type != SOURCE_FILE || has_users);
 }
 
 /* Returns true if the command must succeed. */

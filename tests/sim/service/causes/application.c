@@ -9,7 +9,7 @@
  *     it has advanced. No other report moves that time, unless it lies in the future.
  *  4. The warning stands from an hour after that time.
  *  5. A dismissal, a restore, a load and a reclaim leave no report.
- *  6. From FORMAT_DEFAULTS on, only the name that has sent a connected report can replace it.
+ *  6. Only the name that has sent a connected report can replace it.
  *  7. Only an accepted report changes the people and totals, and replaces both. A person has a name
  *     exactly while the user exists. A reader who is not staff gets no people.
  */
@@ -56,7 +56,7 @@ static bool take_report(const struct step *step, struct report_row *report)
     } else {
         leave_unconfirmed(step, report);
     }
-    if (step->view->counters.format >= FORMAT_DEFAULTS && sender != ANNOUNCER_NONE)
+    if (sender != ANNOUNCER_NONE)
         report->reporter = causes_announcer_name(sender);
     report->connected = 1;
     report->sequence = sent->sequence;

@@ -131,7 +131,7 @@ static void check_link(const struct step *step, unsigned kind, bool is_done)
         step->token.may_map != 0 && (kind == WARNING_SIGN_INS || kind == WARNING_ROLES_LOST ||
                                      kind == WARNING_ROLES_KEPT || kind == WARNING_GROUP_REPLACED);
     may |=
-        step->token.may_map != 0 && kind == WARNING_REFUSED && causes_has_connections(step) &&
+        step->token.may_map != 0 && kind == WARNING_REFUSED &&
         WARNING_TIMES(directory_profile(step->before, step->directory.number), kind).since_ms == 0;
     RULE(world_now, is_done == may, "a link's dismissal of `%s` is wrongly %s",
          warning_traits(kind)->name, is_done ? "accepted" : "refused");
@@ -160,8 +160,8 @@ static void read_command(struct step *step, const struct users_command *command,
         return;
     unsigned kind = (unsigned)command->admin.wanted.directory.warning - 1;
     struct profile_row old = directory_profile(step->before, step->directory.number);
-    if (answer->kind == USERS_DONE && (WARNING_TIMES(old, kind).until_ms > step->now_ms ||
-                                       (kind == WARNING_REFUSED && causes_has_connections(step))))
+    if (answer->kind == USERS_DONE &&
+        (WARNING_TIMES(old, kind).until_ms > step->now_ms || kind == WARNING_REFUSED))
         step->dismissed = kind;
     bool has_expired = step->token.expires_ms != 0 && step->token.expires_ms <= step->now_ms;
     if (step->token.role == TOKEN_SETUP && !has_expired && answer->kind != USERS_FROZEN)

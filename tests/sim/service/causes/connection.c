@@ -1,5 +1,5 @@
 /*
- * The rules of a connection, from FORMAT_CONNECTION on:
+ * The rules of a connection:
  *
  *  1. The provider's SCIM write ends the block, and is the last write. No other entry is.
  *  2. Only the note of a provider's request records a pass or begins a block. A refused token or a
@@ -85,7 +85,7 @@ static void check_seen(const struct step *step)
 void causes_check_connection(const struct step *step, const struct cause_model *model)
 {
     struct directory_row old;
-    if (step->before->counters.format < FORMAT_CONNECTION || step->before == step->view ||
+    if (step->before->counters.format < FORMAT_LIVE || step->before == step->view ||
         !directory_find(step->before, step->directory.name, &old) || old.number != model->number)
         return;
     check_facts(step, model, &old);

@@ -5,8 +5,8 @@
  *     a provider or a source has succeeded.
  *  2. It begins an hour after the last working token is revoked, or the source is disconnected.
  *  3. It begins when a revoked token asks, or a bound one asks at a wrong URL, unless a valid token
- *     has succeeded within five minutes. A superseded token raises nothing. From FORMAT_CONNECTION
- *     on, such a success only delays the warning for a revoked token by an hour.
+ *     has succeeded within five minutes. A superseded token raises nothing. For a revoked
+ *     token, such a success only delays the warning by an hour.
  *  4. A provider's success ends it, and a dismissal lasts until then.
  *  5. Closing the directory ends it, and supersedes all tokens.
  *
@@ -170,7 +170,7 @@ bool causes_is_superseded(const struct step *step, const struct cause_model *mod
     if (note.refusal.time_us / 1000 > step->now_ms)
         note.refusal.time_us = step->now_ms * 1000;
     /* If a rotation has overtaken the note, the product decides by the clocks. */
-    if (causes_has_connections(step) && note.index < model->rotated &&
+    if (note.index < model->rotated &&
         tokens_find_revoked(step->view, step->facts.secret, &revoked) &&
         cut_off_was_current(step->view, model->number, &revoked, &note))
         return false;
@@ -222,17 +222,7 @@ static void follow_note(const struct step *step, struct cause_model *model)
     if ((step->facts.flags & NOTE_SUCCEEDED) != 0 &&
         step->profile.provider_state != PROVIDER_CLOSED)
         follow_read(step, model, time_ms);
-    if (causes_has_connections(step)) {
-        follow_block(step, model, time_ms);
-        return;
-    }
-    if (step->facts.secret.len == 0 || !may_stand(step) ||
-        time_ms < last_success(step->view, step, model).value + TRUST_MS)
-        return;
-    if (causes_is_superseded(step, model))
-        COUNT(COUNT_SUPERSEDED_TOKENS)++;
-    else
-        begin(model, is_revoked(step) ? CUT_REVOKED_TOKEN : CUT_WRONG_URL, step->clock_ms);
+    follow_block(step, model, time_ms);
 }
 
 /* A Google run is newer than all tokens. An older token takes over from a revoked or idle one. */

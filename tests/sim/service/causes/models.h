@@ -70,11 +70,6 @@ struct cause_model {
     struct report_row report; /* zeros without one */
 };
 
-static inline bool causes_has_connections(const struct step *step)
-{
-    return step->view->counters.format >= FORMAT_CONNECTION;
-}
-
 /* The result lasts until the next call. */
 struct item *causes_item(struct cause_model *model, uint64_t ref);
 bool causes_is_active(const struct row *user);

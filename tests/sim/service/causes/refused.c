@@ -6,7 +6,7 @@
  *  2. A write, a deactivation, a deletion or a dismissal settles a refusal. Another change may.
  *  3. A write settles a refused removal only if it names `active` or gives a key.
  *     The end of its mapping settles a group, and a superseded token does not count.
- *  4. From FORMAT_CONNECTION on, only the provider's write settles a refusal that is no removal.
+ *  4. Only the provider's write settles a refusal that is no removal.
  *     Closing the directory settles all.
  */
 #include "raft/directory/protocol/document.h"
@@ -50,12 +50,7 @@ static void follow_note(const struct step *step, struct cause_model *model)
 {
     const struct note *note = &step->note;
     uint64_t ref = note->refusal.ref;
-    bool is_provider =
-        note->token == NOTE_DENIED_TOKEN
-            ? !causes_is_superseded(step, model)
-            : view_get(step->view, &(struct row){TABLE_TOKENS, .token.id = note->token});
-    if (causes_has_connections(step))
-        is_provider = causes_is_provider_note(step, model);
+    bool is_provider = causes_is_provider_note(step, model);
     if (ref == 0 || !is_provider || !refusal_modifies(&note->refusal) || !is_at_stake(step, ref))
         return;
     struct item *item = causes_item(model, ref);
@@ -93,7 +88,7 @@ static bool is_settled(const struct step *step, uint64_t ref, const struct item 
         return true;
     if (item->is_removal)
         return ref == step->written && decides(step);
-    if (causes_has_connections(step) && !step->is_of_provider)
+    if (!step->is_of_provider)
         return false;
     return ref == step->written || (version == step->view->index && !stored(step, ref).is_refused);
 }

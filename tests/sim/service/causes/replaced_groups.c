@@ -6,7 +6,7 @@
  *  2. That ends with its mapping, or with a dismissal.
  *  3. The warning stands exactly while groups are replaced or held. It counts them, and shows the
  *     first of them and the roles that they give.
- *  4. From FORMAT_DEFAULTS on, in a directory that matches by key, a group that gives roles at any
+ *  4. In a directory that matches by key, a group that gives roles at any
  *     depth and awaits no takeover never loses its key. A provider's write with another key is
  *     refused, and no other write is refused in that way. The group is then held, and not replaced.
  *  5. A provider's write that would add a member to a held group is refused, and no other write is
@@ -57,8 +57,7 @@ static struct group_row group_in(const struct state_view *view, const struct ste
 static bool is_protected(const struct step *step, const struct group_row *old)
 {
     uint64_t ref = ref_of(ITEM_GROUP, old->id);
-    return step->view->counters.format >= FORMAT_DEFAULTS && old->version != 0 && old->mark == 0 &&
-           step->profile.match == MATCH_EXTERNAL_ID &&
+    return old->version != 0 && old->mark == 0 && step->profile.match == MATCH_EXTERNAL_ID &&
            people_roles_of_group(step->before, old->directory, ref) != 0;
 }
 

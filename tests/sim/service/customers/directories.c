@@ -49,7 +49,7 @@ void customer_change_settings(struct customer *c)
     struct writer tag = writer_of(seen, sizeof(seen));
     struct users_command command = COMMAND(USERS_ADMIN, .admin = {ADMIN_CHANGE, wanted});
     put_u64(&tag, CHANCE(2) ? c->view->index : c->directory.created);
-    if (CHANCE(2) && c->view->counters.format >= FORMAT_CONNECTION)
+    if (CHANCE(2))
         command.if_match = (struct condition){.kind = CONDITION_LIST, .tags = writer_bytes(&tag)};
     if (c->name != 0)
         customer_submit(c, command);

@@ -63,8 +63,7 @@ void customer_run_file(struct customer *c)
     uint64_t type = sources_get(c->view, c->directory.number).type;
     struct admin_source refusal = {.is_refused = 1, .error = bytes_of_text("refused")};
     struct admin_source run = {.type = SOURCE_FILE, .every = 1};
-    if (c->view->counters.format < FORMAT_DEFAULTS ||
-        (type != SOURCE_NONE && type != SOURCE_FILE)) {
+    if (type != SOURCE_NONE && type != SOURCE_FILE) {
         customer_use_source(c);
         return;
     }

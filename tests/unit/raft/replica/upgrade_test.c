@@ -61,9 +61,9 @@ Test(replica_upgrade, saves_as_soon_as_the_format_rises)
 Test(replica_upgrade, stores_the_fence_against_the_last_release_only_with_the_rise)
 {
     hear_users(1);
-    cr_assert(eq(u64, replica_view(member->replica)->counters.rise_15, 0));
+    cr_assert(eq(u64, replica_view(member->replica)->counters.rise_16, 0));
     member_hear_format(member, FORMAT_NEWEST);
-    cr_assert(eq(u64, replica_view(member->replica)->counters.rise_15, 3));
+    cr_assert(eq(u64, replica_view(member->replica)->counters.rise_16, 3));
 }
 
 Test(replica_upgrade, saves_and_compares_digests_before_the_rise)
@@ -80,13 +80,6 @@ Test(replica_upgrade, offers_a_snapshot_to_the_last_release)
     const struct peer_control request = {.kind = PEER_SNAPSHOT_REQUEST};
     must(member_hear_control(member, 3, request) == 0);
     cr_assert(eq(u32, member->said[PEER_SNAPSHOT_OFFER], 1));
-}
-
-Test(replica_upgrade, ignores_a_forward_that_the_last_release_sends_without_a_ticket)
-{
-    const struct peer_control early = {PEER_EARLY_FORWARD, .early_forward = {bytes_of_text("x")}};
-    cr_assert(eq(int, member_hear_control(member, 3, early), 0));
-    cr_assert(eq(u32, member->said[PEER_FORWARD_REFUSED], 0));
 }
 
 static int needs_the_newest_format(struct bytes command, uint32_t format)
@@ -167,8 +160,8 @@ Test(replica_older_store, takes_a_write_only_after_the_rise)
         commit();
     }
     const struct state_view *view = replica_view(member->replica);
-    cr_assert(view->counters.rise_14 != 0 && view->counters.rise_14 < view->index);
-    cr_assert(gt(u64, rig_directory(replica_fsm(member->replica)).changed, view->counters.rise_14));
+    cr_assert(view->counters.rise_15 != 0 && view->counters.rise_15 < view->index);
+    cr_assert(gt(u64, rig_directory(replica_fsm(member->replica)).changed, view->counters.rise_15));
 }
 
 Test(replica_older_store, is_not_ready_and_answers_no_read_before_the_rise)

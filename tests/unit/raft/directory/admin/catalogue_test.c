@@ -53,7 +53,7 @@ Test(catalogue, conditions_count_only_in_a_command_that_older_nodes_cannot_decod
     command.if_none_match.kind = CONDITION_ANY;
     must(run(&s, command).kind == USERS_DONE && run(&s, command).kind == USERS_DONE);
     command.admin.wanted.mapping.is_conditional = 1;
-    state_skip(s.state, s.view->index + 1, FORMAT_LIVE);
+    state_skip(s.state, s.view->index + 1, FORMAT_FILES);
     must(run(&s, command).kind == USERS_REJECTED);
     state_skip(s.state, s.view->index + 1, FORMAT_DEFAULTS);
     struct users_answer answer = run(&s, command);

@@ -8,7 +8,7 @@
 
 static void setup(void)
 {
-    begin(FORMAT_LIVE, 0);
+    begin(FORMAT_FILES, 0);
     (void)post_user(&s, "{'userName':'ann','externalId':'7f3a'}");
 }
 
@@ -77,7 +77,6 @@ Test(connection, stores_nothing_before_its_format)
     succeed(astray());
     write_as("idp");
     must(rows_in(&s, TABLE_CONNECTIONS) == 0 && directory_of(&s, "acme").wrote_ms == 0);
-    must(state() == CONNECTION_UNKNOWN);
     must(run(&s, ADMIN(ADMIN_CLOSE, {ADMIN_DIRECTORY, .directory.name = T("acme")})).kind ==
          USERS_REJECTED);
 }

@@ -190,7 +190,7 @@ Test(report, malformed_people_are_neither_applied_nor_loaded)
     must(run(&s, REPORT(.totals = entries(2, seat))).kind == USERS_REJECTED);
 }
 
-Test(report, a_worker_of_the_last_release_can_decode_it)
+Test(report, the_listed_object_does_not_show_the_people)
 {
     state_skip(s.state, s.view->index + 1, FORMAT_DEFAULTS);
     struct users_command command =
@@ -199,7 +199,7 @@ Test(report, a_worker_of_the_last_release_can_decode_it)
     succeed(command);
     struct admin_walk walk = {.like = {ADMIN_REPORT, .report.directory = 1}};
     struct admin_object shown;
-    must(admin_next(s.view, &walk, &shown) && admin_format_of(&shown) <= FORMAT_LIVE);
+    must(admin_next(s.view, &walk, &shown) && shown.report.people.len == 0);
 }
 
 Test(report, it_goes_with_its_directory)

@@ -89,7 +89,7 @@ Test(findings, a_long_history_is_read_in_slices)
 Test(findings, a_deleted_user_is_found_until_the_event_expires)
 {
     uint64_t slices;
-    begin(FORMAT_LIVE, 0);
+    begin(FORMAT_FILES, 0);
     must(post_user(&s, ANN).kind == USERS_SCIM_DONE);
     (void)delete_user(&s, 1);
     must(count_directories("Hr-5") == 1 && scan("Hr-5", &slices).count == 1);
