@@ -116,7 +116,6 @@ static bool send(struct bytes file, struct bytes settings, struct records *direc
     upload.review = (struct review){
         &upload.roster, &upload.summary, "", "", .successors = "", .read_change = read_no_change};
     choices_recall(&upload.choices, settings);
-    upload.choices.has_last_days = true;
     check(choices_apply(&upload.choices, &upload.roster, NOW_MS, &error) == 0);
     bool is_read = source_decode(&upload.file, nullptr, upload.unreadable) &&
                    roster_read(&upload.roster, upload.file.text, upload.unreadable);

@@ -243,7 +243,7 @@ void effects_put(struct writer *out, const struct effects *effects, const struct
     json_add_u64(out, "without_access_count", effects->without_access.count);
     put_rows(out, "without_access", &effects->without_access, roster, put_bar);
     /* A nightly job may log its answer, and a last day may be a dismissal that is not yet known. */
-    if (!is_preview || !roster->terms.has_last_days)
+    if (!is_preview)
         return;
     json_add_u64(out, "last_days_count", effects->last_days.count);
     put_rows(out, "last_days", &effects->last_days, roster, put_row_last_day);

@@ -22,10 +22,6 @@ bool writes_read_object(struct exchange *x, struct users_command *command,
  * sees the answer first, unless it is nullptr, and returns true if it has answered the request. */
 void writes_submit(struct exchange *x, struct users_command *command,
                    bool (*on_written)(struct exchange *x, const struct users_answer *answer));
-/* The same, but `on_refused` takes over the request if the node refuses the command. */
-void writes_submit_or(struct exchange *x, struct users_command *command,
-                      bool (*on_written)(struct exchange *x, const struct users_answer *answer),
-                      void (*on_refused)(struct exchange *x, struct node_refusal refusal));
 /* The same with the `shows` and `links` of `write`. If the node then sends a resource, x->call is
  * still open in `on_written`, which takes it over. */
 void writes_submit_showing(struct exchange *x, struct users_command *command,

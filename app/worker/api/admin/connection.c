@@ -54,10 +54,8 @@ static void on_info(struct exchange *x, const struct call_users *chunk)
 {
     static uint8_t body[BODY_BYTES_MAX];
     struct writer out = writer_of(body, sizeof(body));
-    /* A node of the last release answers with refusals instead, and the state is then unknown. */
-    bool is_known = chunk->total == 1;
-    struct reader in = reader_of(is_known ? chunk->users : bytes_of_text(""));
-    put_connection(&out, is_known ? get_connection_info(&in) : (struct connection_info){0}, &in);
+    struct reader in = reader_of(chunk->users);
+    put_connection(&out, get_connection_info(&in), &in);
     if (in.bad || out.bad) {
         respond_refused(x, "the node's answer could not be read");
         return;

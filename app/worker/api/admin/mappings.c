@@ -164,66 +164,13 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-/* The command borrows from the buffer into which it is encoded again, so its roles are copied. */
-static void submit_without_conditions(struct exchange *x, struct users_command command)
-{
-    uint8_t copy[ROLE_LIST_BYTES_MAX];
-    struct writer roles = writer_of(copy, sizeof(copy));
-    struct admin_object *wanted = &command.admin.wanted;
-    put_raw(&roles, wanted->mapping.roles);
-    wanted->mapping.roles = writer_bytes(&roles);
-    admin_keep(wanted, ~ADMIN_BIT(ADMIN_MAPPING_is_conditional));
-    command.if_match = command.if_none_match = (struct condition){.kind = CONDITION_NONE};
-    writes_submit(x, &command, on_written);
-}
-
-static void on_compared(struct exchange *x, const struct call_users *chunk)
-{
-    struct reader in = reader_of(chunk->users);
-    struct admin_object stored = get_admin_object(&in);
-    struct bytes roles = in.bad ? bytes_of_text("") : stored.mapping.roles;
-    struct users_command command;
-    int bad = users_command_decode(x->state->postponed, &command);
-    assert(bad == 0); /* It was encoded here. */
-    node_client_cancel(x->service->node, &x->call);
-    /* Without a mapping, a DELETE gets 404 or concerns a waiting one, which is not compared. */
-    if ((roles.len == 0 && command.admin.verb == ADMIN_DELETE) ||
-        mapping_conditions_hold(&command.if_match, &command.if_none_match, roles))
-        submit_without_conditions(x, command);
-    else
-        answer_changed(x, &(struct users_answer){.index = chunk->index}, mapping_etag(roles));
-}
-
-/* Until the cluster's format has risen, the nodes ignore conditions. The worker then compares them
- * with a fresh read, which misses only a change between that read and the write. */
-static void on_refused(struct exchange *x, struct node_refusal refusal)
-{
-    if (refusal.reason != CALL_FORMAT) {
-        respond_refusal(x, refusal);
-        return;
-    }
-    struct writer like = writer_of(x->text, sizeof(x->text)); /* `x->command` is in use. */
-    put_admin_object(&like, fields_of_path(x, ADMIN_MAPPING));
-    x->state->postponed = x->call.ask.write.command;
-    x->call.ask = (struct call){.kind = CALL_LIST,
-                                .list = {.scope = x->target,
-                                         .consistency = CALL_LINEARIZABLE,
-                                         .by = CALL_BY_FIELDS,
-                                         .text = writer_bytes(&like)}};
-    reading_ask(x, nullptr, on_compared, respond_refusal);
-}
-
 void mappings_write(struct exchange *x)
 {
     enum admin_verb verb = x->request.method == METHOD_PUT ? ADMIN_PUT : ADMIN_DELETE;
     struct fields_request r;
     if (!fields_read(x, ADMIN_MAPPING, verb, &r))
         return;
-    bool is_conditional =
+    r.command.admin.wanted.mapping.is_conditional =
         r.command.if_match.kind != CONDITION_NONE || r.command.if_none_match.kind != CONDITION_NONE;
-    r.command.admin.wanted.mapping.is_conditional = is_conditional;
-    if (is_conditional && r.fault == nullptr)
-        writes_submit_or(x, &r.command, on_written, on_refused);
-    else
-        objects_submit(x, &r, on_written);
+    objects_submit(x, &r, on_written);
 }

@@ -134,10 +134,7 @@ static void add_people(struct writer *out, struct bytes people, struct reader *n
 
 void report_people_add(struct writer *out, struct reader *in, bool shows_people)
 {
-    /* A node of the last release sends no details. It has no people, and so withholds none. */
-    struct report_details details = {.shows_people = 1};
-    if (reader_left(in) > 0)
-        details = get_report_details(in);
+    struct report_details details = get_report_details(in);
     json_begin(out, "totals", '{');
     for (struct reader totals = reader_of(details.totals);
          !totals.bad && reader_left(&totals) > 0;) {

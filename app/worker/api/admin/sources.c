@@ -288,24 +288,6 @@ static bool read_hold(struct bytes value, struct writer *store, struct admin_obj
            read_people(values[8], store, &source->questions) && admin_values_valid(wanted, 0);
 }
 
-/* Until the cluster's format has risen, a hold is stored without the people who wait in it. */
-static void on_report_refused(struct exchange *x, struct node_refusal refusal)
-{
-    static uint8_t copy[USERS_ENTRY_BYTES_MAX];
-    struct writer out = writer_of(copy, sizeof(copy));
-    struct users_command command = writes_command(x);
-    if (refusal.reason != CALL_FORMAT) {
-        respond_refusal(x, refusal);
-        return;
-    }
-    /* The command borrows from a buffer that the next submission replaces. */
-    admin_keep(&command.admin.wanted, admin_tags_in(ADMIN_SOURCE, FORMAT_LIVE));
-    users_command_put(&out, &command);
-    if (users_command_decode(writer_bytes(&out), &command) != 0)
-        UNREACHABLE();
-    writes_submit(x, &command, on_written);
-}
-
 static void submit(struct exchange *x, enum admin_verb verb)
 {
     uint8_t texts[SOURCE_CODE_BYTES_MAX + SOURCE_ITEMS_BYTES_MAX + SOURCE_PEOPLE_BYTES_MAX];
@@ -326,10 +308,7 @@ static void submit(struct exchange *x, enum admin_verb verb)
                   "and `memberships`, and at most 1000 `items` such as \"7\", \"g3\" and \"g3:7\"";
     if (r.fault == nullptr)
         r.fault = source_command_fault(verb, &wanted->source);
-    if (r.fault == nullptr && verb == ADMIN_END_RUN)
-        writes_submit_or(x, &r.command, on_written, on_report_refused);
-    else
-        objects_submit(x, &r, on_written);
+    objects_submit(x, &r, on_written);
 }
 
 void sources_write(struct exchange *x)

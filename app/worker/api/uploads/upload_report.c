@@ -48,14 +48,11 @@ static void end_attempt(struct upload_report *report, bool is_delivered)
     uv_close((uv_handle_t *)&report->timer, on_closed);
 }
 
-/* Nothing is left to report if the directory was deleted, which gives a denial, or if the cluster's
- * format cannot store the report. A node of the last release calls such a report invalid. */
+/* Nothing is left to report if the directory was deleted, which gives a denial. */
 static void on_answer(struct node_call *call, const struct node_answer *answer)
 {
-    bool lacks_format = answer->kind == NODE_REFUSED && (answer->refused.reason == CALL_FORMAT ||
-                                                         answer->refused.reason == CALL_INVALID);
     end_attempt(CONTAINER_OF(call, struct upload_report, call),
-                answer->kind == NODE_WRITTEN || answer->kind == NODE_DENIED || lacks_format);
+                answer->kind == NODE_WRITTEN || answer->kind == NODE_DENIED);
 }
 
 static void on_timer(uv_timer_t *timer)
