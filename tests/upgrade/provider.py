@@ -51,10 +51,11 @@ def ask(status: int | None, method: str, path: str, body: Any = None, **headers:
 
 
 class Directory:
-    """The release that creates the directory decides how it matches people."""
+    """It matches people by userName, because some of the unusual users have no external ID."""
 
     def __init__(self, name: str, quota_bytes: int) -> None:
-        ask(201, "POST", "/directories", {"name": name, "quota_bytes": quota_bytes})
+        ask(201, "POST", "/directories",
+            {"name": name, "match": "userName", "quota_bytes": quota_bytes})
         token = ask(201, "POST", "/tokens", {"name": name, "role": "write", "directory": name})
         self.path, self.bearer = f"/directories/{name}", f"Bearer {token['token']}"
         self.names: dict[str, str] = {}  # by id; each of these users is in the group
