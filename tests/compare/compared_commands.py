@@ -18,7 +18,8 @@ COMMANDS = """
     domain verify ctl Bücher.test; domain verify ctl none; domain unverify ctl ctl.test
     domain delete ctl ctl.test; export - --directory life; export - --csv --bom --directory life
     export life.ndjson --scim --directory life; import life.ndjson --directory ctl --dry-run
-    import life.ndjson --directory ctl; directory release-keys ctl; directory list
+    import life.ndjson --directory ctl; directory release-keys ctl; directory close ctl
+    directory list
     backup life.backup --directory life; directory remove life; directory load life life.backup
     backup full; backup base --since 0; check full; check life.ndjson; merge full full
     restore full --dir wal --cluster copy; wal verify wal; wal dump absent; wal migrate absent new
