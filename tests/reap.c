@@ -5,9 +5,9 @@
  *
  * Whatever a test starts, a daemon too, is a descendant of this process, and becomes its child when
  * its parents are gone (PR_SET_CHILD_SUBREAPER). Guardians of tests (tests/e2e/stack.h) may still
- * be cleaning up when the command has ended: they have GRACE_SECONDS. What is left then is named,
- * by its command line and the test that started it, and killed; so is everything when this process
- * is told to stop. The exit code is the command's, or LEFT_RUNNING.
+ * be cleaning up when the command has ended: they have GRACE_SECONDS, or the variable REAP_GRACE_S.
+ * What is left then is named, by its command line and the test that started it, and killed; so is
+ * everything when this process is told to stop. The exit code is the command's, or LEFT_RUNNING.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -104,7 +104,9 @@ static bool all_ended(void)
 static bool leaves_nothing(void)
 {
     const struct timespec pause = {.tv_nsec = 20 * 1000000L};
-    for (int i = 0; i < GRACE_SECONDS * 50; i++) {
+    const char *grace = getenv("REAP_GRACE_S");
+    long seconds = grace != nullptr ? strtol(grace, nullptr, 10) : GRACE_SECONDS;
+    for (long i = 0; i < seconds * 50; i++) {
         if (all_ended())
             return true;
         nanosleep(&pause, nullptr);
