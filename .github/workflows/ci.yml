@@ -1,4 +1,4 @@
-# `.ci/run JOB` repeats a job on your machine.
+# `.ci/run` repeats the gate on your machine.
 name: CI
 
 on:
@@ -12,13 +12,8 @@ permissions:
 
 jobs:
   test:
-    name: ${{ matrix.job }}
-    strategy:
-      fail-fast: false
-      matrix:
-        job: [static, quick, simulations, clients, browser, server]
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
     container:
       image: debian:12
       # Tests create namespaces and mounts, and kill daemons that an init process must reap.
@@ -31,12 +26,12 @@ jobs:
           fetch-depth: 0 # The upgrades and the linters read earlier commits.
           persist-credentials: false
       - uses: ./.github/actions/languages
-      - run: .ci/run ${{ matrix.job }}
+      - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs-${{ matrix.job }}
-          path: build/release/logs
+          name: logs
+          path: build/logs
 
   dist:
     if: github.ref_type == 'tag'
