@@ -9,7 +9,7 @@ from vendor import access, ask, bearer, configure, map_group
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, head
 
-pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(ROLLCALL_WORKERS=1)]
 
 SOON = timedelta(minutes=5)
 OVERDUE = timedelta(minutes=16)

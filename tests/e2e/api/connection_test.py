@@ -16,7 +16,7 @@ from harness import down, shell
 from scim import FRONT, NODES, Answer, Directory, Object, events, patch_body, person, request, same
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_DOCTOR_INTERVAL_MS=3600000)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, ROLLCALL_DOCTOR_INTERVAL_MS=3600000)]
 
 NODE = FRONT + 1
 WORKERS = 2  # of each node

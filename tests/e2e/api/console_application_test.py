@@ -11,6 +11,7 @@ from shifted import shift_programs
 from webhooks import ROOT
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("browser"),
     pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000),
 ]

@@ -9,6 +9,7 @@ from dns_server import DnsServer
 from webhooks import ROOT
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("browser"),
     pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000),
 ]

@@ -10,6 +10,7 @@ from customer import application, by_the_guide
 from webhooks import ROOT
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("browser"),
     pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000,
                         ROLLCALL_ATTRIBUTES="manager=Manager"),

@@ -7,6 +7,7 @@ import pytest
 from webhooks import ROOT
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("browser"),
     pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=3600000),
 ]

@@ -7,7 +7,7 @@ import pytest
 from harness import up
 from webhooks import ROOT
 
-pytestmark = [pytest.mark.needs("browser"), pytest.mark.cluster(nodes=0)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("browser"), pytest.mark.cluster(nodes=0)]
 
 
 def test_single_host(own_cluster: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,6 +14,8 @@ from scim import FRONT, request, same
 from waiting import wait_until
 from web import CLOSE
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(os.environ["ROOT"])
 BALANCER = FRONT + 4
 OLD_DEPLOY = f"ROLLCALL_BIN={LAST_PROGRAMS} {LAST_TREE}/deploy"

@@ -9,7 +9,7 @@ from vendor import account, ask, bearer, configure
 from waiting import wait_until
 from webhooks import name_of
 
-pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(ROLLCALL_WORKERS=1)]
 
 IDLE = timedelta(minutes=12)  # The provider's last success no longer excuses anything.
 LATE = timedelta(minutes=70)

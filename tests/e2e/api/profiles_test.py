@@ -11,7 +11,7 @@ from scim import ENTERPRISE, USER, Directory, request, same
 from waiting import wait_until
 
 SETTING = 'department,Manager=Approver,COSTCENTER,title,badge=Badge <b>"no."</b>,floor'
-pytestmark = pytest.mark.cluster(ROLLCALL_ATTRIBUTES=SETTING)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(ROLLCALL_ATTRIBUTES=SETTING)]
 
 CUSTOM = "urn:ietf:params:scim:schemas:extension:custom:2.0:User"
 CHOICES = "externalId", "id", "userName", "email", "employeeNumber"

@@ -9,7 +9,7 @@ from vendor import (access, account, as_vendor, ask, bearer, configure, entry, f
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, name_of
 
-pytestmark = pytest.mark.cluster(nodes=3)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3)]
 
 ANN, BOB = "ann@x.example", "bob@x.example"
 

@@ -5,10 +5,14 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from urllib.request import Request, urlopen
 
+import pytest
+
 from harness import STACK, down, up
 from scim import FRONT, events, request, same
 from shifted import shift_programs
 from web import PATIENCE_S
+
+pytestmark = pytest.mark.slow
 
 
 def _open(path, accept):

@@ -8,6 +8,8 @@ from harness import down, shell
 from scim import patch_body, request, same
 from waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 WORKERS = 2
 CTL = "$ROLLCALL_BIN/rollcallctl --socket $D/node-1/raft.sock"
 

@@ -14,7 +14,7 @@ from vendor import as_vendor, ask
 from webhooks import ROOT
 
 WITH_CALC = os.environ.get("SPREADSHEET_CALC") == "yes"
-pytestmark = pytest.mark.needs("browser" if WITH_CALC else "npm")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("browser" if WITH_CALC else "npm")]
 
 ACME = "/directories/acme"
 FILES = {"commas.csv": ",", "semicolons.csv": ";"}

@@ -14,6 +14,8 @@ from vendor import account, ask, bearer, configure, entry, fitting, map_group, s
 from waiting import wait_until
 from webhooks import Endpoint, Receiver, name_of
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module", autouse=True)
 def catalogue(cluster):

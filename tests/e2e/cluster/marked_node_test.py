@@ -14,7 +14,7 @@ from web import CLOSE, send
 # The layout of raft/wal/hard_state.h and record_hard_state_put.
 BLOCK_BYTES, STATE_BYTES, FENCED_AT = 4096, 256, 232
 
-pytestmark = pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)]
 
 
 def crc32c(data):

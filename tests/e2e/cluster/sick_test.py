@@ -18,6 +18,7 @@ SICKNESSES = [f"{role}-{fault}" for fault in sick_host.FAULTS for role in ("lead
 Runs = dict[str, subprocess.Popen[str]]
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("unshare"),
     pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1, ROLLCALL_NGINX_WORKERS=1),
 ]

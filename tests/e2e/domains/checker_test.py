@@ -15,7 +15,7 @@ from vendor import ask
 from waiting import wait_until
 from web import Answer
 
-pytestmark = pytest.mark.usefixtures("own_cluster")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("own_cluster")]
 CTL = '"$ROLLCALL_BIN"/rollcallctl'
 DEFAULT = "/directories/default"
 

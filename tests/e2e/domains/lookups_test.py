@@ -11,7 +11,7 @@ from scim import Directory, request
 from vendor import ask
 from waiting import wait_until
 
-pytestmark = pytest.mark.usefixtures("dns")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("dns")]
 
 # Each domain has the records at its challenge, and the outcome.
 RECORDS = {

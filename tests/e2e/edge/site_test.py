@@ -218,6 +218,7 @@ def test_the_files_have_the_lines_that_a_recent_nginx_needs():
     assert re.search(r"upstream fresh \{[^}]*keepalive_requests 1;", front)
 
 
+@pytest.mark.slow
 @pytest.mark.needs("nginx")
 class TestRecentNginx:
     @pytest.fixture(autouse=True)

@@ -3,10 +3,14 @@ import os
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
+import pytest
+
 from harness import STACK, down, up
 from scim import Directory, request
 from shifted import shift_programs
 from waiting import wait_until
+
+pytestmark = pytest.mark.slow
 
 
 def are_ahead(d: Directory) -> list[bool]:

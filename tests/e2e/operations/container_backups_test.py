@@ -12,6 +12,7 @@ HOST = {"ROLLCALL_ADMIN_TOKEN": TOKEN}
 REMOTE = HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/far", "RCLONE_CONFIG_VAULT_TYPE": "local"}
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("namespaces"),
     pytest.mark.cluster(nodes=0),
     pytest.mark.usefixtures("own_cluster"),

@@ -12,6 +12,7 @@ MEMBERS = "1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003"
 TOKENS = STACK / "data/node/tokens"
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("namespaces"),
     pytest.mark.cluster(nodes=0),
     pytest.mark.usefixtures("own_cluster"),

@@ -11,6 +11,8 @@ from scim import Directory, refs, same
 from vendor import account, ask, bearer, configure, entry, map_group, now, shown, told, unclaimed
 from webhooks import name_of
 
+pytestmark = pytest.mark.slow
+
 ANN, BOB = "ann@x.example", "bob@x.example"
 SETTINGS = "match", "leavers_lose_groups", "live"
 CTL = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", "--socket", os.environ["N"] + "/raft.sock"]

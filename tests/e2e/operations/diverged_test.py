@@ -21,8 +21,11 @@ START = "systemctl enable --now rollcall.target"
 ATTEMPTS = 10
 headers = dict(CLOSE)
 
-pytestmark = pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1, ROLLCALL_DOCTOR_INTERVAL_MS=100,
-                                 ROLLCALL_DOCTOR_IGNORE="disk")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1, ROLLCALL_DOCTOR_INTERVAL_MS=100,
+                        ROLLCALL_DOCTOR_IGNORE="disk"),
+]
 
 
 class OtherElection(Exception):

@@ -9,6 +9,8 @@ from harness import shell
 from waiting import wait_until
 from web import CLOSE, send
 
+pytestmark = pytest.mark.slow
+
 variables = {
     "ROLLCALL_SOCKET": "/data/node/raft.sock",
     "ROLLCALL_DOCTOR_INTERVAL_MS": "100",

@@ -11,6 +11,8 @@ from scim import same
 from waiting import wait_until
 from web import bearer, connections, send
 
+pytestmark = pytest.mark.slow
+
 START = "systemctl enable --now rollcall.target"
 REMEDY = "rollcallctl setup --token && systemctl restart rollcall-app"
 
