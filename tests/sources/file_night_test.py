@@ -119,6 +119,7 @@ def test_a_small_night_loses_no_file(own_cluster):
     play_night(customers=20, first_rows=2000, restarts_at_once=True)
 
 
+@pytest.mark.slow
 def test_a_full_night_loses_no_file(own_cluster):
     play_night(customers=200, first_rows=100_000, restarts_at_once=False)
 

@@ -143,6 +143,7 @@ def test_a_few_companies_agree_with_the_model(own_cluster):
     assert run(companies=10, days=2).keys() >= {"confirmed join", "unattended leave", "last day"}
 
 
+@pytest.mark.slow
 def test_many_companies_agree_with_the_model(own_cluster):
     assert run(companies=40, days=6).keys() >= {
         "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other",

@@ -18,7 +18,7 @@ from harness import up
 from scim import ENTERPRISE, Directory, request, same
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=0)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0)]
 
 FOLDER = Path(os.environ["D"])
 NUMBERS = itertools.count()

@@ -1,6 +1,10 @@
 """Mistakes and layouts that are tried on both slapd and Samba. Their names differ between the
 cases, because a domain takes each account name only once."""
+import pytest
+
 from ldap_customer import FAILED, HELD, REFUSED
+
+pytestmark = pytest.mark.slow
 
 
 def test_disabled_people_leave_also_outside_the_scope(c, s):

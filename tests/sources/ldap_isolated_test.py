@@ -11,7 +11,7 @@ import pytest
 
 from ldap_servers import call
 
-pytestmark = pytest.mark.needs("namespaces")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("namespaces")]
 
 
 def run_isolated(name: str) -> None:

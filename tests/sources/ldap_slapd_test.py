@@ -8,12 +8,15 @@ from glob import glob
 from itertools import count
 from select import select
 
+import pytest
+
 from ldap_customer import FAILED, HELD, REFUSED, USAGE
 from ldap_servers import PASSWORD, SUFFIX, call, certify
 from scim import ENTERPRISE
 from waiting import wait_until
 
 
+@pytest.mark.slow
 def test_people_keep_their_ids_through_changes(c, s):
     ann = s.user("ann", givenName="Änn", title="Clerk", departmentNumber="Sales", mobile="+1 555")
     bob, cat, dan, _ = s.users(["bob", "cat", "dan", "eve"])
@@ -35,6 +38,7 @@ def test_people_keep_their_ids_through_changes(c, s):
     assert c.active() == {"anne", "eve"} and c.resource("Users", ann)["id"] == user["id"]
 
 
+@pytest.mark.slow
 def test_undeclared_attributes_are_left_alone(c, s):
     ann = s.user("ann", employeeNumber="E1", manager=s.user("bob"))
     c.run()
@@ -48,6 +52,7 @@ def test_undeclared_attributes_are_left_alone(c, s):
     c.changes_nothing()
 
 
+@pytest.mark.slow
 def test_values_that_rules_cannot_see_are_counted(c, s):
     s.user("ann", departmentNumber="IT", title="Dean")
     s.disable(s.user("old", departmentNumber=["IT", "Physics"]))
@@ -58,6 +63,7 @@ def test_values_that_rules_cannot_see_are_counted(c, s):
     c.run(says="several values of departmentNumber: 2,")
 
 
+@pytest.mark.slow
 def test_a_hidden_group_of_the_filter_holds_no_leaver(c, s):
     s.maintain_member_of()
     people = s.users(["ann", "bob"])
@@ -70,6 +76,7 @@ def test_a_hidden_group_of_the_filter_holds_no_leaver(c, s):
     assert c.active() == {"ann"}
 
 
+@pytest.mark.slow
 def test_locked_and_expired_users_are_inactive(c, s):
     past, future = "20200101000000Z", "29990101000000Z"
     locked = s.user("locked", pwdAccountLockedTime="000001010000Z")
@@ -91,6 +98,7 @@ def test_locked_and_expired_users_are_inactive(c, s):
     s.delete(f"cn=barred,{s.base}")
 
 
+@pytest.mark.slow
 def test_every_kind_of_membership_arrives(c, s):
     ann, bob = s.users(["ann", "bob"])
     s.user("comma", rdn="cn=Ü\\, (x)")
@@ -116,6 +124,7 @@ def test_every_kind_of_membership_arrives(c, s):
     assert "bob" not in c.active() and len(c.resources("Groups")) == 4
 
 
+@pytest.mark.slow
 def test_pages_are_finished_and_referrals_passed_over(c, s):
     s.users(f"u{i}" for i in range(25))
     s.add(f"ou=Far,{s.base}", objectClass=["referral", "extensibleObject"],
@@ -127,6 +136,7 @@ def test_pages_are_finished_and_referrals_passed_over(c, s):
     c.changes_nothing(FAILED, "size.prtotal=unlimited")
 
 
+@pytest.mark.slow
 def test_a_hidden_attribute_changes_nobody(c, s):
     ann, bob, _ = s.users(["ann", "bob", "cat"])
     s.user("old", shadowExpire=1)
@@ -151,6 +161,7 @@ def test_a_hidden_attribute_changes_nobody(c, s):
         c.changes_nothing(code, says, user_filter="(sn=*)")
 
 
+@pytest.mark.slow
 def test_a_hidden_key_concerns_only_its_entry(c, s):
     ann, bob, _ = s.users(["ann", "bob", "cat"])
     c.run()
@@ -163,6 +174,7 @@ def test_a_hidden_key_concerns_only_its_entry(c, s):
         assert c.active() == {"cat"}
 
 
+@pytest.mark.slow
 def test_wrong_passwords_deactivate_nobody_whose_failures_are_hidden(c, s):
     policy = s.add(f"cn=policy,{s.base}", objectClass=["device", "pwdPolicy"],
                    pwdAttribute="userPassword", pwdLockout="TRUE", pwdMaxFailure=1)
@@ -178,6 +190,7 @@ def test_wrong_passwords_deactivate_nobody_whose_failures_are_hidden(c, s):
     assert c.active() == {"ann", "cat"}
 
 
+@pytest.mark.slow
 def test_a_list_that_is_cut_short_still_deactivates(c, s):
     people = s.users(f"u{i}" for i in range(8))
     c.run()
@@ -191,6 +204,7 @@ def test_a_list_that_is_cut_short_still_deactivates(c, s):
     assert c.active() == {"u7"}
 
 
+@pytest.mark.slow
 def test_a_hidden_container_is_approved_once(c, s):
     services = s.unit("Services")
     s.user("robot", services)
@@ -213,6 +227,7 @@ def test_a_hidden_container_is_approved_once(c, s):
     c.changes_nothing(HELD, "below ou=Services")
 
 
+@pytest.mark.slow
 def test_dynamic_groups_arrive_with_and_without_the_overlay(c, s):
     ann, bob, _ = (s.user(name, title="Clerk") for name in ("ann", "bob", "cat"))
     s.user("dan", s.unit("Deep"), title="Clerk")
@@ -234,6 +249,7 @@ def test_dynamic_groups_arrive_with_and_without_the_overlay(c, s):
             assert c.members(clerks) == left
 
 
+@pytest.mark.slow
 def test_an_unreadable_group_keeps_those_whom_it_selects(c, s):
     more = "overlay dynlist\ndynlist-attrset groupOfURLs memberURL member+memberOf@groupOfNames"
     ann, bob, cat = s.users(["ann", "bob", "cat"])
@@ -251,6 +267,7 @@ def test_an_unreadable_group_keeps_those_whom_it_selects(c, s):
     assert c.active() == {"ann", "cat"}
 
 
+@pytest.mark.slow
 def test_a_hidden_subtree_holds_even_one_removal(c, s):
     s.restart(more="overlay memberof")
     branch, loners, teams, plant = map(s.unit, ["Branch", "Loners", "Teams", "Plant"])
@@ -267,6 +284,7 @@ def test_a_hidden_subtree_holds_even_one_removal(c, s):
     assert c.active() == {"bob", "cat", "dan", "eve"}
 
 
+@pytest.mark.slow
 def test_wrong_settings_are_named(c, s):
     s.user("ann")
     c.changes_nothing(FAILED, "filter", user_filter="(uid=nobody)")
@@ -287,6 +305,7 @@ def test_wrong_settings_are_named(c, s):
     c.run(code=FAILED, says="Connection refused")
 
 
+@pytest.mark.slow
 def test_the_password_goes_only_over_verified_tls(c, s):
     s.user("ann")
     (s.folder / "ldap.conf").write_text(f"TLS_REQCERT never\nTLS_CACERT {s.ca}\n")
@@ -314,6 +333,7 @@ def test_the_password_goes_only_over_verified_tls(c, s):
     c.changes_nothing(FAILED, "host name localhost", url=named)
 
 
+@pytest.mark.slow
 def test_files_may_come_from_any_editor(c, s):
     s.user("ann")
     texts = dict(password_file=f" \n{PASSWORD}\n \n", token_file=f" {c.token} \n\n",
@@ -353,6 +373,7 @@ def serving(s, answer, tls=True):
         yield f"127.0.0.1:{listener.getsockname()[1]}"
 
 
+@pytest.mark.slow
 def test_the_scim_url_may_have_its_own_authority(c, s):
     call("openssl", "x509", "-in", s.ca, "-outform", "DER", "-out", s.folder / "ca.cer")
     for ca, says in (None, "certificate"), (s.folder / "ca.cer", "token"):
@@ -360,6 +381,7 @@ def test_the_scim_url_may_have_its_own_authority(c, s):
             c.run(code=FAILED, says=says, to=f"https://{address}/scim/v2", to_ca=ca)
 
 
+@pytest.mark.slow
 def test_a_broken_connection_removes_nobody(c, s):
     def relay(budget):
         with listener.accept()[0] as client, socket.create_connection(("127.0.0.1", s.port)) as to:
@@ -377,6 +399,7 @@ def test_a_broken_connection_removes_nobody(c, s):
             c.changes_nothing(FAILED, "connection was lost", url=url)
 
 
+@pytest.mark.slow
 def test_a_connection_that_breaks_at_any_request_admits_no_excluded_person(c, s):
     def relay(writes):
         """Passes on so many writes of the connector, and returns True if it has cut off another."""
@@ -407,6 +430,7 @@ def test_a_connection_that_breaks_at_any_request_admits_no_excluded_person(c, s)
     assert connector.returncode == REFUSED
 
 
+@pytest.mark.slow
 def test_old_names_in_member_of_admit_no_excluded_person(c, s):
     s.maintain_member_of()
     root = s.base
@@ -430,6 +454,7 @@ def test_old_names_in_member_of_admit_no_excluded_person(c, s):
     assert c.active() == {"ann", "dee"}
 
 
+@pytest.mark.slow
 def test_a_failed_search_for_an_excluded_group_is_reported(c, s):
     s.maintain_member_of()
     groups, s.base = s.unit("Groups"), s.unit("Staff")

@@ -11,7 +11,7 @@ from world import World
 
 DECLARED = {"ROLLCALL_ATTRIBUTES": "Manager,employeeNumber,badge=Badge number"}
 
-pytestmark = pytest.mark.cluster(nodes=0, **DECLARED)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0, **DECLARED)]
 
 
 @pytest.fixture(scope="module")

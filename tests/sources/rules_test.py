@@ -1,5 +1,9 @@
 """The rules of docs/guides/sources.md, with a real OpenLDAP and a real cluster."""
+import pytest
+
 from ldap_customer import FAILED, HELD, REFUSED
+
+pytestmark = pytest.mark.slow
 
 
 def staff(s, count):

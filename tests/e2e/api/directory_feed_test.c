@@ -66,7 +66,7 @@ Test(directory_feed, is_isolated_and_ends_with_its_token_or_directory, .timeout 
 #define ACME_FILLED \
     "+acme/User/1ann +acme/User/2bob +acme/Group/g1 +acme/Member/g11 +acme/Member/g12 "
 
-Test(directory_feed, in_the_scim_view_carries_everything, .timeout = 180)
+Test(directory_feed, in_the_scim_view_carries_everything, .timeout = 180, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, nullptr,

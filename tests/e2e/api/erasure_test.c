@@ -79,7 +79,7 @@ static void expect_gone(struct stack *stack)
     stack_stop(stack);
 }
 
-Test(erasure, leaves_a_user_in_no_file, .timeout = 120)
+Test(erasure, leaves_a_user_in_no_file, .timeout = 120, .description = "slow")
 {
     struct stack stack = start_with_a_person("");
     /* A node that died during a complete snapshot leaves such a key. */
@@ -90,7 +90,7 @@ Test(erasure, leaves_a_user_in_no_file, .timeout = 120)
     expect_gone(&stack);
 }
 
-Test(erasure, leaves_a_deleted_directory_in_no_file, .timeout = 120)
+Test(erasure, leaves_a_deleted_directory_in_no_file, .timeout = 120, .description = "slow")
 {
     struct stack stack = start_with_a_person("/directories/acme");
     run(&stack, "ask DELETE $AT?confirm=acme && until backup && ! grep -qai quixote $D/backup; do "
@@ -98,7 +98,7 @@ Test(erasure, leaves_a_deleted_directory_in_no_file, .timeout = 120)
     expect_gone(&stack);
 }
 
-Test(erasure, reaches_a_node_that_was_down, .timeout = 120)
+Test(erasure, reaches_a_node_that_was_down, .timeout = 120, .description = "slow")
 {
     struct stack stack = start_with_a_person("");
     stack_kill(stack_pid(&stack, "../node-3/raft.pid"));
@@ -109,7 +109,7 @@ Test(erasure, reaches_a_node_that_was_down, .timeout = 120)
     expect_gone(&stack);
 }
 
-Test(erasure, is_overdue_while_redis_refuses_to_rewrite, .timeout = 120)
+Test(erasure, is_overdue_while_redis_refuses_to_rewrite, .timeout = 120, .description = "slow")
 {
     struct stack stack = start_with_a_person("");
     run(&stack, "redis-cli -s $N/redis.sock ACL SETUSER default -bgrewriteaof && "

@@ -218,7 +218,7 @@ Test(feed, leaves_nothing_out_for_a_slow_reader, .timeout = 200)
 }
 
 /* Users come, change and go while nodes, workers and the front are killed; the copy is complete. */
-Test(feed, keeps_a_copy_through_a_storm, .timeout = 300)
+Test(feed, keeps_a_copy_through_a_storm, .timeout = 300, .description = "slow")
 {
     setenv("ROLLCALL_SNAPSHOT_ENTRIES", "200", 1);
     struct stack stack = stack_start_nodes(3);

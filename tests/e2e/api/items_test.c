@@ -386,7 +386,7 @@ static int leader_of(const struct stack *stack)
 }
 
 Test(items, a_request_under_a_key_happens_once_through_kills_restarts_and_a_snapshot,
-     .timeout = 180)
+     .timeout = 180, .description = "slow")
 {
     char bodies[KEYS][128], command[512];
     setenv("ROLLCALL_SNAPSHOT_ENTRIES", "50", 1);

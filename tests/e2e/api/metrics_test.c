@@ -157,7 +157,7 @@ Test(metrics, that_deploy_speaks_of_are_there, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(metrics, have_rules_that_promtool_wants, .timeout = 60)
+Test(metrics, have_rules_that_promtool_wants, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_prepare();
 

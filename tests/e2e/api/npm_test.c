@@ -15,13 +15,14 @@ Test(connection, gives_access_tokens_to_openid_client, .timeout = 120)
     run(stack_start(), "granted", "node \"$ROOT/tests/console/oauth.js\" http://127.0.0.1:$P");
 }
 
-Test(openapi, generates_a_typescript_client_that_compiles_and_works, .timeout = 180)
+Test(openapi, generates_a_typescript_client_that_compiles_and_works, .timeout = 180,
+     .description = "slow")
 {
     run(stack_start(), "Ann Lee",
         "\"$ROOT/tests/openapi-client/run\" http://127.0.0.1:$P $D/client");
 }
 
-Test(example, the_demo_does_what_it_prints_and_cleans_up, .timeout = 300)
+Test(example, the_demo_does_what_it_prints_and_cleans_up, .timeout = 300, .description = "slow")
 {
     run(stack_prepare(), nullptr, "node \"$ROOT/tests/stories/demo.js\" $P");
 }

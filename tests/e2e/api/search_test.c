@@ -15,7 +15,8 @@
     "tail -n 1 $D/page | jq -r .[].id | paste -sd' '; }; "                            \
     "next() { sed -n 's/^Link: <\\(.*\\)>.*/\\1/p' $D/page; }; "
 
-Test(search, finds_names_and_emails_by_their_beginnings_at_any_node, .timeout = 120)
+Test(search, finds_names_and_emails_by_their_beginnings_at_any_node, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     operator_does(&stack, 0, "",

@@ -74,7 +74,7 @@ Test(cluster, a_killed_node_whoever_it_is_fails_no_request_at_the_others, .timeo
     cluster_stop(&cluster);
 }
 
-Test(cluster, every_node_logs_a_new_leader_once, .timeout = 120)
+Test(cluster, every_node_logs_a_new_leader_once, .timeout = 120, .description = "slow")
 {
     struct cluster cluster = cluster_start();
     uint64_t term = cluster_term(&cluster);
@@ -96,7 +96,8 @@ Test(cluster, every_node_logs_a_new_leader_once, .timeout = 120)
     cluster_stop(&cluster);
 }
 
-Test(cluster, a_stopped_node_whoever_it_is_fails_no_request_at_the_others, .timeout = 120)
+Test(cluster, a_stopped_node_whoever_it_is_fails_no_request_at_the_others, .timeout = 120,
+     .description = "slow")
 {
     struct cluster cluster = cluster_start();
     struct clients *clients = clients_start(&cluster, 2);
@@ -122,7 +123,8 @@ Test(cluster, a_stopped_node_whoever_it_is_fails_no_request_at_the_others, .time
     cluster_stop(&cluster);
 }
 
-Test(cluster, a_leader_cut_off_is_replaced_and_follows_when_it_is_back, .timeout = 120)
+Test(cluster, a_leader_cut_off_is_replaced_and_follows_when_it_is_back, .timeout = 120,
+     .description = "slow")
 {
     struct cluster cluster = cluster_start();
     struct clients *clients = clients_start(&cluster, 2);
@@ -195,7 +197,8 @@ static void cut_one_way(struct cluster *cluster, struct clients *clients, bool o
     expect_survivors_fail_nothing(clients, victim, when);
 }
 
-Test(cluster, a_node_that_hears_and_is_not_heard_or_the_reverse_disturbs_nobody, .timeout = 120)
+Test(cluster, a_node_that_hears_and_is_not_heard_or_the_reverse_disturbs_nobody, .timeout = 120,
+     .description = "slow")
 {
     struct cluster cluster = cluster_start();
     struct clients *clients = clients_start(&cluster, 2);
@@ -208,7 +211,8 @@ Test(cluster, a_node_that_hears_and_is_not_heard_or_the_reverse_disturbs_nobody,
 }
 
 /* The one in the middle reaches both others, and they not each other. */
-Test(cluster, two_nodes_cut_from_one_another_do_not_fight_over_the_lead, .timeout = 120)
+Test(cluster, two_nodes_cut_from_one_another_do_not_fight_over_the_lead, .timeout = 120,
+     .description = "slow")
 {
     struct cluster cluster = cluster_start();
     struct clients *clients = clients_start(&cluster, 2);
@@ -232,7 +236,8 @@ Test(cluster, two_nodes_cut_from_one_another_do_not_fight_over_the_lead, .timeou
     cluster_stop(&cluster);
 }
 
-Test(cluster, loss_delay_doubling_and_disorder_cost_time_and_nothing_else, .timeout = 120)
+Test(cluster, loss_delay_doubling_and_disorder_cost_time_and_nothing_else, .timeout = 120,
+     .description = "slow")
 {
     static const struct way ways[] = {
         {.delay_ms = 5, .jitter_ms = 20},
@@ -285,7 +290,7 @@ Test(cluster, all_three_killed_at_once_lose_no_acknowledged_user, .timeout = 120
 }
 
 Test(cluster, killed_redis_costs_no_request_and_a_node_comes_back_without_its_old_log,
-     .timeout = 120)
+     .timeout = 120, .description = "slow")
 {
     struct cluster cluster;
     struct clients *clients;
@@ -321,7 +326,8 @@ Test(cluster, killed_redis_costs_no_request_and_a_node_comes_back_without_its_ol
     cluster_stop(&cluster);
 }
 
-Test(cluster, restarted_one_after_the_other_it_fails_no_request, .timeout = 120)
+Test(cluster, restarted_one_after_the_other_it_fails_no_request, .timeout = 120,
+     .description = "slow")
 {
     struct cluster cluster = cluster_start();
     struct clients *clients = clients_start(&cluster, 2);

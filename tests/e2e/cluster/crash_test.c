@@ -84,7 +84,8 @@ Test(crash, a_killed_worker_is_started_again_and_no_request_fails, .timeout = 12
     stack_stop(&stack);
 }
 
-Test(crash, whatever_part_is_killed_up_brings_it_back_and_leaves_the_rest_alone, .timeout = 240)
+Test(crash, whatever_part_is_killed_up_brings_it_back_and_leaves_the_rest_alone, .timeout = 240,
+     .description = "slow")
 {
     static const char *parts[] = {"redis.pid", "raft.pid",   "app-master.pid",
                                   "nginx.pid", "sender.pid", "../nginx.pid"};

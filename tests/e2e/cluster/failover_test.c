@@ -304,12 +304,12 @@ Test(failover, kill_of_the_leader, .timeout = 1800)
             (struct promise){.median_first_ms = 100, .worst_first_ms = 1000});
 }
 
-Test(failover, sigterm_of_the_leader, .timeout = 1800)
+Test(failover, sigterm_of_the_leader, .timeout = 1800, .description = "slow")
 {
     measure("leader ended", END_LEADER, (struct promise){.slowest_ms = 100});
 }
 
-Test(failover, kill_of_a_follower, .timeout = 1800)
+Test(failover, kill_of_a_follower, .timeout = 1800, .description = "slow")
 {
     measure("follower killed", KILL_FOLLOWER, (struct promise){.slowest_ms = 50});
 }

@@ -289,7 +289,8 @@ static void end(struct stack *stack, const struct tally *tally)
     stack_stop(stack);
 }
 
-Test(fault, a_call_that_fails_ends_the_node_with_one_line_and_loses_nothing, .timeout = 180)
+Test(fault, a_call_that_fails_ends_the_node_with_one_line_and_loses_nothing, .timeout = 180,
+     .description = "slow")
 {
     static const char *const calls[] = {"pwrite64", "fdatasync", "fsync", "renameat"};
     struct tally tally = {0};
@@ -308,7 +309,8 @@ Test(fault, a_call_that_fails_ends_the_node_with_one_line_and_loses_nothing, .ti
     end(&stack, &tally);
 }
 
-Test(fault, no_room_for_the_next_segment_is_waited_for_and_any_other_failure_is_not, .timeout = 120)
+Test(fault, no_room_for_the_next_segment_is_waited_for_and_any_other_failure_is_not, .timeout = 120,
+     .description = "slow")
 {
     static const char *const calls[] = {"pwrite64", "fdatasync", "renameat"};
     struct tally tally = {0};

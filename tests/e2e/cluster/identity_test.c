@@ -22,7 +22,8 @@ static bool lists(int port, const char *users)
     return same;
 }
 
-Test(identity, a_node_started_without_its_members_is_one_of_three_all_the_same, .timeout = 120)
+Test(identity, a_node_started_without_its_members_is_one_of_three_all_the_same, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     char *users;
@@ -57,7 +58,7 @@ static bool both_say_so(void *stack)
 }
 
 Test(identity, a_folder_of_another_cluster_of_the_same_name_is_refused_by_both_sides,
-     .timeout = 180)
+     .timeout = 180, .description = "slow")
 {
     struct stack ours = stack_start_nodes(3), theirs = stack_start_nodes(3);
     char *users;
@@ -105,7 +106,7 @@ static bool is_admitted(void *stack)
 
 /* What one node acknowledged, and no other that lives has, is not lost: nobody leads without it. */
 Test(identity, a_node_put_back_to_a_copy_is_told_and_neither_blocks_the_others_nor_loses_writes,
-     .timeout = 180)
+     .timeout = 180, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     char *users;

@@ -36,7 +36,7 @@ static void is_ready(const struct stack *stack, int node)
     operator_does(stack, 0, nullptr, command);
 }
 
-Test(members, a_host_is_lost, .timeout = 300)
+Test(members, a_host_is_lost, .timeout = 300, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     struct load *load = load_start(stack.port, 8, true);
@@ -105,7 +105,7 @@ Test(members, from_three_to_five_and_back, .timeout = 300)
 #define LOCAL(words) "\"$ROOT/deploy/local\" " words " --dir $D"
 
 /* On one machine it takes a word each, and `up` knows who is left. */
-Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300)
+Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300, .description = "slow")
 {
     struct stack stack = stack_start();
     struct load *load = load_start(stack.port, 2, true);

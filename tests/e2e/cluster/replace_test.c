@@ -26,7 +26,7 @@ static long go_on(struct clients *clients, const struct cluster *cluster, const 
     return slowest_ms;
 }
 
-Test(replace, a_dead_host_of_three_under_load, .timeout = 300)
+Test(replace, a_dead_host_of_three_under_load, .timeout = 300, .description = "slow")
 {
     struct cluster cluster = cluster_start();
     struct clients *clients = clients_start(&cluster, 2);
@@ -51,7 +51,7 @@ Test(replace, a_dead_host_of_three_under_load, .timeout = 300)
 }
 
 /* A node with an empty disk waits for all others before it counts again: here for ever. */
-Test(replace, a_dead_disk_while_another_host_is_down, .timeout = 300)
+Test(replace, a_dead_disk_while_another_host_is_down, .timeout = 300, .description = "slow")
 {
     struct cluster cluster = cluster_start_nodes(5);
     struct clients *clients = clients_start(&cluster, 1);

@@ -31,7 +31,7 @@ static void issue(const struct stack *stack)
 }
 
 /* A cluster that runs without TLS changes to it, and gets new certificates and a new authority. */
-Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300)
+Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     struct load *load = load_start(stack.port, 4, true);

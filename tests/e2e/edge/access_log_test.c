@@ -201,7 +201,8 @@ Test(access_log, whatever_bytes_come_the_logs_are_short_lines_of_json_that_name_
 }
 
 /* Each route of openapi.json is logged whole, so a new one cannot be forgotten in log.conf. */
-Test(access_log, has_a_path_only_as_far_as_it_is_part_of_a_route, .timeout = 60)
+Test(access_log, has_a_path_only_as_far_as_it_is_part_of_a_route, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 

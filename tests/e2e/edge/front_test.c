@@ -155,7 +155,7 @@ Test(front, passes_on_that_no_node_has_executed_it, .timeout = 120)
 }
 
 /* One of three cannot: the others are asked, whatever it is. */
-Test(front, asks_another_node_when_one_says_that_it_cannot, .timeout = 120)
+Test(front, asks_another_node_when_one_says_that_it_cannot, .timeout = 120, .description = "slow")
 {
     int ports[FRONTS];
     struct stack stack = start(ports);
@@ -334,24 +334,27 @@ static void run_everywhere(const char *test)
     stop(&stack);
 }
 
-Test(front, and_a_node_refuse_a_crowd_with_429_under_scim_and_with_503_elsewhere, .timeout = 120)
+Test(front, and_a_node_refuse_a_crowd_with_429_under_scim_and_with_503_elsewhere, .timeout = 120,
+     .description = "slow")
 {
     run_everywhere("refusals");
 }
 
-Test(front, and_a_node_let_a_burst_of_1000_scim_writes_from_one_address_wait, .timeout = 120)
+Test(front, and_a_node_let_a_burst_of_1000_scim_writes_from_one_address_wait, .timeout = 120,
+     .description = "slow")
 {
     run_everywhere("burst");
 }
 
 /* A busy machine causes no election within two seconds. */
-Test(front, and_a_node_refuse_paced_writes_with_429_and_execute_none_of_them, .timeout = 300)
+Test(front, and_a_node_refuse_paced_writes_with_429_and_execute_none_of_them, .timeout = 300,
+     .description = "slow")
 {
     setenv("ROLLCALL_ELECTION_MS", "2000", 1);
     run_everywhere("paced");
 }
 
-Test(front, and_a_node_wait_longer_than_what_they_ask, .timeout = 120)
+Test(front, and_a_node_wait_longer_than_what_they_ask, .timeout = 120, .description = "slow")
 {
     int ports[FRONTS];
     struct stack stack = start(ports);
@@ -365,7 +368,8 @@ Test(front, and_a_node_count_large_bodies_by_token_however_it_is_spelt, .timeout
     run_everywhere("spellings");
 }
 
-Test(front, and_a_node_answer_since_now_while_connections_are_closed, .timeout = 120)
+Test(front, and_a_node_answer_since_now_while_connections_are_closed, .timeout = 120,
+     .description = "slow")
 {
     run_everywhere("since_now");
 }

@@ -250,7 +250,8 @@ static size_t count_closed(const int *fds, size_t count)
 }
 
 /* Before its head is there, nobody knows whose a connection is: there are enough of them. */
-Test(guard, thousands_of_heads_that_do_not_end_shut_out_nobody_else, .timeout = 60)
+Test(guard, thousands_of_heads_that_do_not_end_shut_out_nobody_else, .timeout = 60,
+     .description = "slow")
 {
     static const char head[] = "GET /users HTTP/1.1\r\nHost: loc";
     static int fds[9000];

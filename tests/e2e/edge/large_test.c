@@ -76,7 +76,8 @@ Test(large, bodies_of_one_basic_password_have_three_keys_whatever_the_user_name,
     stack_stop(&stack);
 }
 
-Test(large, a_group_of_250000_arrives_whole_also_if_the_leader_dies, .timeout = 600)
+Test(large, a_group_of_250000_arrives_whole_also_if_the_leader_dies, .timeout = 600,
+     .description = "slow")
 {
     struct stack stack = start();
     operator_does(&stack, 0, "created=250000",

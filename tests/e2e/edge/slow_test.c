@@ -69,7 +69,8 @@ static void expect_still_slow(const int slow[SLOW])
     }
 }
 
-Test(slow, readers_of_the_list_who_stop_reading_hold_up_nobody_and_get_all_of_it, .timeout = 120)
+Test(slow, readers_of_the_list_who_stop_reading_hold_up_nobody_and_get_all_of_it, .timeout = 120,
+     .description = "slow")
 {
     static const char get[] = "GET /users HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
     struct stack stack = stack_start();

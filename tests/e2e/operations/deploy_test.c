@@ -82,7 +82,7 @@ Test(deploy, a_first_start_that_failed_is_done_over_by_the_next, .timeout = 60)
 }
 
 /* Where nodes call one another is in their log. */
-Test(deploy, another_port_is_that_of_clients_alone, .timeout = 120)
+Test(deploy, another_port_is_that_of_clients_alone, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 
@@ -353,7 +353,8 @@ Test(deploy, member_add_is_repeated_with_the_same_id_after_a_wrong_certificate, 
     stack_stop(&stack);
 }
 
-Test(deploy, what_is_well_runs_when_a_part_or_a_node_does_not_start, .timeout = 120)
+Test(deploy, what_is_well_runs_when_a_part_or_a_node_does_not_start, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 

@@ -5,6 +5,10 @@ import shlex
 import subprocess
 from pathlib import Path
 
+import pytest
+
+pytestmark = pytest.mark.slow
+
 ROOT = Path(os.environ["ROOT"])
 PROGRAMS = os.environ["ROLLCALL_BIN"]
 ABSENT = os.environ["D"] + "/absent"

@@ -19,7 +19,8 @@
     "curl -s localhost:$((P + 1))/users -H 'Accept: application/x-ndjson' | jq -r .name | " \
     "sort >$D/names; sort -u $D/names | wc -l; wc -l <$D/names; "
 
-Test(import, that_is_killed_again_and_again_brings_everybody_once, .timeout = 300)
+Test(import, that_is_killed_again_and_again_brings_everybody_once, .timeout = 300,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, "killed\nkilled\nkilled\n",
@@ -50,7 +51,7 @@ Test(import, that_is_killed_with_lines_under_way_sends_them_again, .timeout = 12
     stack_stop(&stack);
 }
 
-Test(import, goes_on_when_nodes_are_killed_under_it, .timeout = 300)
+Test(import, goes_on_when_nodes_are_killed_under_it, .timeout = 300, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     operator_does(&stack, 0, "refused=0",
@@ -193,7 +194,8 @@ Test(import, of_an_export_gives_the_same_users_in_every_format, .timeout = 120)
     "if .[$e] then .[$e].manager.value |= $n[.] else . end' $1 | sort; }; "
 
 /* The first kill leaves lines under way. The second comes when only the links are missing. */
-Test(import, of_scim_resources_that_is_killed_keeps_members_and_managers, .timeout = 180)
+Test(import, of_scim_resources_that_is_killed_keeps_members_and_managers, .timeout = 180,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(

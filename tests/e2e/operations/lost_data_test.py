@@ -8,7 +8,7 @@ from harness import STACK, shell
 from scim import FRONT
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0, ROLLCALL_WORKERS=1)]
 
 CTL = '"$ROLLCALL_BIN"/rollcallctl'
 SOCKET = "--socket node-1/raft.sock"

@@ -61,12 +61,13 @@ static void lose_majority_and_recover(const char *option, const char *reporters)
     stack_stop(&stack);
 }
 
-Test(majority, that_starts_empty_with_members_waits_for_a_recovery, .timeout = 180)
+Test(majority, that_starts_empty_with_members_waits_for_a_recovery, .timeout = 180,
+     .description = "slow")
 {
     lose_majority_and_recover("--cluster", "1 2 3");
 }
 
-Test(majority, that_joins_empty_waits_for_a_recovery, .timeout = 180)
+Test(majority, that_joins_empty_waits_for_a_recovery, .timeout = 180, .description = "slow")
 {
     lose_majority_and_recover("--join", "1"); /* The others still wait to be let in. */
 }

@@ -30,6 +30,8 @@ from waiting import wait_until
 from web import PATIENCE_S, connections
 from webhooks import reserve_port
 
+pytestmark = pytest.mark.slow
+
 STACK, ROOT = Path(os.environ["D"]), Path(os.environ["ROOT"])
 SOCKET = f"{STACK}/node-1/raft.sock"
 ALL = "/directories/-/changes?view=scim"

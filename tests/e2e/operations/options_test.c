@@ -70,7 +70,7 @@ Test(options, an_emptied_node_waits_for_the_members_that_its_options_leave_out, 
     stack_stop(&stack);
 }
 
-Test(options, a_stopped_cluster_moves_to_new_addresses, .timeout = 180)
+Test(options, a_stopped_cluster_moves_to_new_addresses, .timeout = 180, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 

@@ -4,6 +4,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.needs("namespaces")
 @pytest.mark.cluster(nodes=0)

@@ -10,6 +10,8 @@ from scim import same
 from waiting import wait_until
 from web import CLOSE, send
 
+pytestmark = pytest.mark.slow
+
 SHARED = {"PORT": str(PORT + 1), "ROLLCALL_URL": "http://rollcall:8080", "ROLLCALL_TOKEN": "secret"}
 PLATFORM = SHARED | {"ROLLCALL_HTTP": "PORT", "ROLLCALL_BACKUP_DIR": "/data/backups",
                      "ROLLCALL_GOOGLE_API": "http://127.0.0.1:1",

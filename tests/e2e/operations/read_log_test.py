@@ -10,6 +10,8 @@ from harness import STACK
 from waiting import wait_until
 from web import CLOSE, bearer, send
 
+pytestmark = pytest.mark.slow
+
 TOKEN = "the-token-of-this-test"
 SETTINGS = {"ROLLCALL_ADMIN_TOKEN": TOKEN}
 READS = STACK / "data/node/log/reads.log"

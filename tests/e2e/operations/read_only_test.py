@@ -4,6 +4,8 @@ import pytest
 from entry import execute, lose_volumes, make_root, serving
 from harness import STACK
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = {
     "ROLLCALL_ALLOW_ROOT": "yes",
     "ROLLCALL_BACKUP_DIR": "/backups",

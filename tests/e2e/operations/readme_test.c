@@ -42,7 +42,8 @@ Test(readme, the_example_of_scim_has_the_answers_that_it_says, .timeout = 60)
     type(1, "\"name\":\"Ann Lee\"", "follow docs/reference/scim.md 'An example'");
 }
 
-Test(guides, work_one_after_another_in_the_cluster_of_the_tutorial, .timeout = 300)
+Test(guides, work_one_after_another_in_the_cluster_of_the_tutorial, .timeout = 300,
+     .description = "slow")
 {
     type(1, "lee@fir.example",
          "for page in start/tutorial guides/{connect,roles,webhooks,migrate}; do "
@@ -55,7 +56,8 @@ Test(guides, a_customer_with_ldap_is_connected, .timeout = 300)
     type(1, "\"state\":\"ok\"", "follow_the_sources");
 }
 
-Test(guides, an_existing_customer_is_connected_to_the_example_application, .timeout = 300)
+Test(guides, an_existing_customer_is_connected_to_the_example_application, .timeout = 300,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 

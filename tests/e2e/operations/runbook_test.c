@@ -59,7 +59,7 @@ Test(runbook, the_disk_of_a_node_dies, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(runbook, redis_of_one_node_of_three_is_lost, .timeout = 120)
+Test(runbook, redis_of_one_node_of_three_is_lost, .timeout = 120, .description = "slow")
 {
     struct stack stack = with_snapshots(3);
     char *users = operator_lists(stack.port);
@@ -81,7 +81,7 @@ Test(runbook, redis_of_one_node_of_three_is_lost, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(runbook, redis_of_a_lone_node_is_lost, .timeout = 120)
+Test(runbook, redis_of_a_lone_node_is_lost, .timeout = 120, .description = "slow")
 {
     struct stack stack = with_late_logs(1);
     char *users;
@@ -110,7 +110,7 @@ Test(runbook, redis_of_a_lone_node_is_lost, .timeout = 120)
 }
 
 /* The one that is left has all that was acknowledged: the load ended before the others died. */
-Test(runbook, a_majority_is_lost, .timeout = 180)
+Test(runbook, a_majority_is_lost, .timeout = 180, .description = "slow")
 {
     struct stack stack = with_late_logs(3), second;
     char *users, once[64];
@@ -160,7 +160,7 @@ Test(runbook, a_majority_is_lost, .timeout = 180)
 #define NO_COPIES "dd if=/dev/zero of=$F bs=4096 seek=2046 count=2 conv=notrunc 2>/dev/null; "
 #define ROT       FIND NO_COPIES FLIP("$F", "$O")
 
-Test(runbook, the_log_of_one_node_of_three_is_damaged, .timeout = 120)
+Test(runbook, the_log_of_one_node_of_three_is_damaged, .timeout = 120, .description = "slow")
 {
     struct stack stack = with_snapshots(3);
     char *users = operator_lists(stack.port);
@@ -178,7 +178,7 @@ Test(runbook, the_log_of_one_node_of_three_is_damaged, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(runbook, the_log_of_one_node_of_three_does_not_open, .timeout = 120)
+Test(runbook, the_log_of_one_node_of_three_does_not_open, .timeout = 120, .description = "slow")
 {
     struct stack stack = with_snapshots(3);
     char *users = operator_lists(stack.port);
@@ -197,7 +197,7 @@ Test(runbook, the_log_of_one_node_of_three_does_not_open, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(runbook, the_log_of_a_lone_node_does_not_open, .timeout = 120)
+Test(runbook, the_log_of_a_lone_node_does_not_open, .timeout = 120, .description = "slow")
 {
     struct stack stack = with_snapshots(1);
 
@@ -218,7 +218,8 @@ Test(runbook, the_log_of_a_lone_node_does_not_open, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(runbook, verify_and_dump_beside_a_node_that_runs_find_nothing_wrong, .timeout = 120)
+Test(runbook, verify_and_dump_beside_a_node_that_runs_find_nothing_wrong, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack;
     struct load *load;

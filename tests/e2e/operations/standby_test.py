@@ -11,6 +11,8 @@ from scim import same
 from waiting import wait_until
 from web import connections, send
 
+pytestmark = pytest.mark.slow
+
 acknowledged, headers = [], {}
 
 

@@ -15,7 +15,7 @@ import costly
 from scim import FRONT, Directory, patch_body, person, request, same
 from web import PATIENCE_S
 
-pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000)]
 
 STACK = Path(os.environ["D"])
 SHARE_WAIT_S = 2

@@ -15,7 +15,7 @@ from clusters import PROXY, proxy
 from scim import FRONT, patch_body, person, refs, request, same
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=3, second=True)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, second=True)]
 
 PORTS = {"alder-mills": FRONT, "brightwater": int(os.environ["SECOND_PORT"])}
 

@@ -20,7 +20,10 @@ from scim import Directory, path_of, person, request, same
 from vendor import as_vendor
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1, ROLLCALL_WEBHOOK_NETWORKS="127.0.0.1")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.cluster(ROLLCALL_WORKERS=1, ROLLCALL_WEBHOOK_NETWORKS="127.0.0.1"),
+]
 
 STACK = Path(os.environ["D"])
 CLIENTS = 32

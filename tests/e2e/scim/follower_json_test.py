@@ -11,7 +11,7 @@ import pytest
 
 from scim import same
 
-pytestmark = pytest.mark.cluster(nodes=0)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0)]
 
 DATABASE = Path(os.environ["D"], "copy.db")
 FOLLOWER = [Path(os.environ["ROOT"], "deploy/examples/follower.py"), DATABASE]

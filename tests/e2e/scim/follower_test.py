@@ -12,7 +12,7 @@ import pytest
 from scim import FRONT, Directory, refs, request, same
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=3)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3)]
 
 EXAMPLES = Path(os.environ["ROOT"], "deploy/examples")
 DATABASE = Path(os.environ["D"], "copy.db")

@@ -23,9 +23,7 @@ from scim import FRONT, NODES, Answer, Directory, Object, patch_body, path_of, p
 from waiting import wait_until
 from web import PATIENCE_S, connections
 
-pytestmark = [
-    pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000),
-]
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000)]
 
 STACK = Path(os.environ["D"])
 Request = tuple[str, str, Object]  # method, path below /scim/v2, body

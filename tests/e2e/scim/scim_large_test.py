@@ -5,8 +5,12 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pytest
+
 from scim import FRONT, USER, Directory, Object, patch_body, path_of, refs, request, same
 from waiting import wait_until
+
+pytestmark = pytest.mark.slow
 
 STACK = Path(os.environ["D"])
 

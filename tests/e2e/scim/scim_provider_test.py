@@ -14,7 +14,7 @@ from scim import FRONT, NODES, Directory, Object, path_of, refs, request, same
 from waiting import wait_until
 from web import PATIENCE_S
 
-pytestmark = pytest.mark.cluster(nodes=3)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3)]
 
 USERS, GROUPS = 1000, 50
 

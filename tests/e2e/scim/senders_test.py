@@ -8,7 +8,8 @@ from scim import ENTERPRISE, GROUP, MESSAGES, USER, Directory, patch_body, refs,
 from timeline import await_notes, hire, new_directory, warns
 from vendor import as_vendor, ask, bearer, configure, entry, fitting, map_group, now, told
 
-pytestmark = [pytest.mark.cluster(ROLLCALL_WORKERS=1), pytest.mark.usefixtures("cluster")]
+pytestmark = [pytest.mark.slow,
+              pytest.mark.cluster(ROLLCALL_WORKERS=1), pytest.mark.usefixtures("cluster")]
 
 
 @pytest.fixture

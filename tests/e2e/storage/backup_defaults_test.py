@@ -18,7 +18,7 @@ DEFAULT, OWN, FAR = STACK / "node-1/backups", STACK / "own", STACK / "far"
 REMOTE = f"ROLLCALL_BACKUP_REMOTE=:local:{FAR}"
 DAY_S = 86400
 
-pytestmark = pytest.mark.cluster(nodes=0)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0)]
 
 
 @pytest.fixture(autouse=True)

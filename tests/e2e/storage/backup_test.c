@@ -112,7 +112,8 @@ static long restore_into(const char *name, struct stack *first, const char *user
 }
 
 /* Two clusters that begin with one backup do not hand out the same ids. */
-Test(backup, restored_into_clusters_of_one_and_three_it_keeps_ids_and_answers, .timeout = 240)
+Test(backup, restored_into_clusters_of_one_and_three_it_keeps_ids_and_answers, .timeout = 240,
+     .description = "slow")
 {
     struct stack first;
     char once[64], *users;
@@ -148,7 +149,8 @@ static void create_in_restored(const struct stack *from, int nodes, long *ret_id
     stack_stop(&stack);
 }
 
-Test(backup, restored_twice_under_one_name_it_repeats_no_id_and_no_etag, .timeout = 120)
+Test(backup, restored_twice_under_one_name_it_repeats_no_id_and_no_etag, .timeout = 120,
+     .description = "slow")
 {
     struct stack first = stack_start();
     long id[2], etag[2];
@@ -207,7 +209,7 @@ Test(backup, restored_into_a_wrong_folder_it_starts_no_empty_directory, .timeout
     stack_stop(&stack);
 }
 
-Test(backup, is_refused_where_it_could_do_harm, .timeout = 120)
+Test(backup, is_refused_where_it_could_do_harm, .timeout = 120, .description = "slow")
 {
     struct stack first = stack_start(), second;
 
@@ -255,7 +257,8 @@ Test(backup, is_refused_where_it_could_do_harm, .timeout = 120)
 }
 
 /* A first start that was cut off by a crash, at each of its steps, is done over. */
-Test(backup, whose_restore_is_cut_off_anywhere_is_restored_all_the_same, .timeout = 120)
+Test(backup, whose_restore_is_cut_off_anywhere_is_restored_all_the_same, .timeout = 120,
+     .description = "slow")
 {
     struct stack first = stack_start(), second;
     char *users;
@@ -288,7 +291,8 @@ Test(backup, whose_restore_is_cut_off_anywhere_is_restored_all_the_same, .timeou
 }
 
 /* One node of a restored cluster is restored again: it has forgotten what it acknowledged since. */
-Test(backup, restored_again_into_a_cluster_that_lives_takes_nothing_from_it, .timeout = 120)
+Test(backup, restored_again_into_a_cluster_that_lives_takes_nothing_from_it, .timeout = 120,
+     .description = "slow")
 {
     struct stack first = stack_start(), second;
     char *users;
@@ -319,7 +323,8 @@ Test(backup, restored_again_into_a_cluster_that_lives_takes_nothing_from_it, .ti
 
 /* Under the name of a cluster that runs, with a log that would win its elections: each life of the
  * first cluster has a term. */
-Test(backup, restored_beside_a_cluster_that_runs_takes_no_part, .timeout = 120)
+Test(backup, restored_beside_a_cluster_that_runs_takes_no_part, .timeout = 120,
+     .description = "slow")
 {
     struct stack first = stack_start(), second;
     char *users, *now;

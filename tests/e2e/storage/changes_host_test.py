@@ -18,6 +18,8 @@ from scim import same
 from waiting import wait_until
 from web import CLOSE, bearer, send
 
+pytestmark = pytest.mark.slow
+
 TOKEN = "the-administrators-token"
 FAR = STACK / "far/rollcall"
 CTL = '"$ROLLCALL_BIN"/rollcallctl'

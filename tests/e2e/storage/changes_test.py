@@ -20,7 +20,7 @@ CTL = shlex.quote(os.environ["ROLLCALL_BIN"] + "/rollcallctl")
 PLAIN = "ROLLCALL_BACKUP_RECIPIENTS="
 numbers = itertools.count()
 
-pytestmark = pytest.mark.cluster(nodes=3)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3)]
 
 
 @pytest.fixture(autouse=True)

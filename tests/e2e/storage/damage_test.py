@@ -117,6 +117,7 @@ def test_uncovered() -> None:
     refuses("holds only entries up to")
 
 
+@pytest.mark.slow
 @pytest.mark.cluster(**DOCTOR)
 def test_without_redis() -> None:
     users = create_around_snapshot()
@@ -141,6 +142,7 @@ def test_without_redis() -> None:
     heals(users)
 
 
+@pytest.mark.slow
 @pytest.mark.cluster(nodes=3, **DOCTOR)
 def test_member() -> None:
     for first in 1, 21:

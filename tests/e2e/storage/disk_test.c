@@ -149,7 +149,8 @@ static void fill_up_and_go_on(struct stack *stack)
     stack_stop(stack);
 }
 
-Test(disk, a_full_disk_refuses_clearly_loses_nothing_and_goes_on_when_there_is_room, .timeout = 300)
+Test(disk, a_full_disk_refuses_clearly_loses_nothing_and_goes_on_when_there_is_room, .timeout = 300,
+     .description = "slow")
 {
     struct stack stack;
 
@@ -161,7 +162,8 @@ Test(disk, a_full_disk_refuses_clearly_loses_nothing_and_goes_on_when_there_is_r
     fill_up_and_go_on(&stack);
 }
 
-Test(disk, a_full_ext4_does_the_same_and_a_node_killed_on_it_comes_back, .timeout = 300)
+Test(disk, a_full_ext4_does_the_same_and_a_node_killed_on_it_comes_back, .timeout = 300,
+     .description = "slow")
 {
     struct posting posting = {0};
     struct stack stack;

@@ -27,6 +27,7 @@ RESTORE = HOST | {"ROLLCALL_RESTORE": "rollcall", "ROLLCALL_CLUSTER": "rollcall-
                   "ROLLCALL_RESTORE_KEY": KEY}
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("namespaces"),
     pytest.mark.cluster(nodes=0),
     pytest.mark.usefixtures("cluster"),

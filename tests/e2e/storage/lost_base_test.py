@@ -9,6 +9,8 @@ import pytest
 from harness import STACK, shell
 from scim import same
 
+pytestmark = pytest.mark.slow
+
 NEAR, FAR, WAL = STACK / "near", STACK / "far/rollcall", STACK / "node-1/wal"
 SCRIPT = '"$ROOT/deploy/backup"'
 

@@ -71,7 +71,8 @@ static void tear(struct stack *stack, int percent)
     run(stack, command);
 }
 
-Test(redis_start, after_a_cut_in_a_transaction_makes_no_torn_half_true, .timeout = 300)
+Test(redis_start, after_a_cut_in_a_transaction_makes_no_torn_half_true, .timeout = 300,
+     .description = "slow")
 {
     static const int percent[] = {0, 17, 50, 83, 99};
 
@@ -135,7 +136,8 @@ Test(redis_start, behind_a_password_waits_and_calls_nothing_damaged, .timeout = 
 }
 
 /* Its --members still names the node that was removed, but nobody else has the users. */
-Test(redis_start, is_awaited_by_the_last_node_of_a_cluster_that_shrank, .timeout = 180)
+Test(redis_start, is_awaited_by_the_last_node_of_a_cluster_that_shrank, .timeout = 180,
+     .description = "slow")
 {
     struct stack stack = start_restored(2, 20);
 

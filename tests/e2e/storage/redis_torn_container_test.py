@@ -4,6 +4,8 @@ import pytest
 from entry import make_root, serving
 from harness import shell
 
+pytestmark = pytest.mark.slow
+
 OPEN = {"ROLLCALL_OPEN_ACCESS": "yes"}
 
 

@@ -9,6 +9,8 @@ from scim import same
 from waiting import wait_until
 from webhooks import request
 
+pytestmark = pytest.mark.slow
+
 NODE = STACK / "node-1"
 COPY = NODE / "redis/torn.aof"
 TRIM = '"$ROLLCALL_BIN"/rollcallctl trim-redis $N/redis 2>&1'

@@ -240,7 +240,8 @@ static void expect_refusal(struct stack *stack, const char *line)
     run(stack, "\"$ROOT/deploy/local\" down --dir $D");
 }
 
-Test(redis, lost_or_old_while_down_it_is_replayed_into_from_a_log_that_is_whole, .timeout = 120)
+Test(redis, lost_or_old_while_down_it_is_replayed_into_from_a_log_that_is_whole, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = start();
 
@@ -278,7 +279,7 @@ Test(redis, lost_or_old_while_down_it_is_replayed_into_from_a_log_that_is_whole,
 #define MANY 17000
 
 Test(redis, lost_old_or_changed_while_down_a_lone_node_refuses_and_says_what_to_bring_back,
-     .timeout = 240)
+     .timeout = 240, .description = "slow")
 {
     struct stack stack = start();
 
@@ -316,7 +317,8 @@ Test(redis, lost_old_or_changed_while_down_a_lone_node_refuses_and_says_what_to_
 #define LOCAL_UP "\"$ROOT/deploy/local\" up --nodes 3 --dir $D --port $P"
 
 /* The logs of a restored cluster begin after its snapshot, so they cannot replace it. */
-Test(redis, lost_at_all_nodes_while_down_is_told_to_clients_and_operators, .timeout = 120)
+Test(redis, lost_at_all_nodes_while_down_is_told_to_clients_and_operators, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_prepare_nodes(3);
 
@@ -413,7 +415,7 @@ Test(redis, with_a_small_query_buffer_gets_a_large_difference_as_a_complete_snap
 }
 
 /* kill -9 of Redis at any moment of full and incremental saves, again and again. */
-Test(redis, killed_in_the_midst_of_saves_loses_nothing, .timeout = 240)
+Test(redis, killed_in_the_midst_of_saves_loses_nothing, .timeout = 240, .description = "slow")
 {
     struct stack stack = start();
     struct load *load = load_start(stack.port, 4, true);
@@ -443,7 +445,7 @@ Test(redis, killed_in_the_midst_of_saves_loses_nothing, .timeout = 240)
 }
 
 /* Silent, not gone: SIGSTOP. Nobody waits for it but the snapshots. */
-Test(redis, that_hangs_costs_no_request, .timeout = 120)
+Test(redis, that_hangs_costs_no_request, .timeout = 120, .description = "slow")
 {
     struct stack stack = start();
 
@@ -500,7 +502,8 @@ static void wait_for_line_of(struct cluster *cluster, int node, const char *patt
     wait_until(&cluster->stack, command, seconds);
 }
 
-Test(redis, lost_while_its_node_was_down_the_state_comes_from_a_peer_through_cuts, .timeout = 240)
+Test(redis, lost_while_its_node_was_down_the_state_comes_from_a_peer_through_cuts, .timeout = 240,
+     .description = "slow")
 {
     const struct way far = {.delay_ms = 60}, cut = {.cut = true};
     struct cluster cluster;

@@ -14,6 +14,8 @@ from harness import STACK, shell
 from scim import same
 from waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 NEAR, FAR, WAL = STACK / "near", STACK / "far/rollcall", STACK / "node-1/wal"
 SCRIPT = os.environ["ROOT"] + "/deploy/backup"
 FOREIGN = "rollcall-000000000000-1-00000001-20200101T000000Z.backup"

@@ -20,6 +20,7 @@ CHANGES = f"{SERIES}-00000002-20200102T000000Z.since_00000001_20200101T000000Z"
 ORPHAN = f"{SERIES}-00000004-20200104T000000Z.since_00000003_20200103T000000Z"
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("namespaces"),
     pytest.mark.cluster(nodes=0),
     pytest.mark.usefixtures("cluster"),

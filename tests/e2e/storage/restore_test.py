@@ -33,6 +33,7 @@ UNREACHABLE = HOST | {"RCLONE_CONFIG_VAULT_TYPE": "broken"}
 WRAPPED = HOST | {"PATH": "/backups:" + BASE["PATH"]}
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("namespaces"),
     pytest.mark.cluster(nodes=0),
     pytest.mark.usefixtures("cluster"),

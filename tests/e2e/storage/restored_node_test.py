@@ -126,6 +126,7 @@ def test_trial_members() -> None:
     shell(re.findall(r"(mkdir .*), or delete", said)[0] + " && test -e misplaced/node-1/wal/trial")
 
 
+@pytest.mark.slow
 @pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk")
 def test_trial_effects() -> None:
     receiver = Receiver()

@@ -68,6 +68,7 @@ def spoiled(tail):
     return f"ROLLCALL_BIN={STACK} exec {SCRIPT}"
 
 
+@pytest.mark.slow
 def test_settings():
     same([run(f"{SCRIPT} --if-due", dir=""), metric("interval")], ["", 0])
     private = "AGE-SECRET-KEY-1" + "Q" * 58
@@ -87,6 +88,7 @@ def test_settings():
     assert (FOLDER / "unmounted").is_dir()
 
 
+@pytest.mark.slow
 def test_mistyped_key():
     typo = "age1" + "q" * 58
     Path("typo.conf").write_text(f"ROLLCALL_BACKUP_RECIPIENTS={typo}\n")
@@ -104,6 +106,7 @@ def test_mistyped_key():
         same(metric("last_success_timestamp"), 0)
 
 
+@pytest.mark.slow
 def test_pruning():
     run(keep="08\n", dir=f"{FOLDER}\n")
     first, = FOLDER.glob("*.backup")
@@ -120,6 +123,7 @@ def test_pruning():
     same(serials(), [9, 10])
 
 
+@pytest.mark.slow
 def test_clock():
     for year in ("2999", "1999", "2030"):
         run(keep=2)
@@ -134,6 +138,7 @@ def test_clock():
     run(f"{SCRIPT} --if-due", recipients=key(), says=".backup.age")
 
 
+@pytest.mark.slow
 def test_failures():
     run(f"{SCRIPT} && {SCRIPT}")
     before = files(), STAMP.stat().st_mtime_ns
@@ -163,6 +168,7 @@ def make_older(path, seconds):
     os.utime(path, (time.time() - seconds,) * 2)
 
 
+@pytest.mark.slow
 def test_pauses():
     run(dir=STACK / "before")
     due = f"{SCRIPT} --if-due"
@@ -191,6 +197,7 @@ def import_kilobytes(count):
     run(f"{CTL} import many")
 
 
+@pytest.mark.slow
 def test_memory():
     import_kilobytes(12000)
     is_sanitized = b"__asan_init" in Path(CTL).read_bytes()  # It maps terabytes.
@@ -200,6 +207,7 @@ def test_memory():
     assert len(*files().values()) > 10000 * 1024
 
 
+@pytest.mark.slow
 def test_loop():
     process = start(f"exec {SCRIPT} --loop", interval_s=1)
     try:
@@ -210,6 +218,7 @@ def test_loop():
     same(process.returncode, 0)
 
 
+@pytest.mark.slow
 def test_sleeps() -> None:
     """The loop's pauses double at once here, because its `sleep` only notes them."""
     run()
@@ -225,6 +234,7 @@ def test_sleeps() -> None:
     assert 128 < int(Path("slept").read_text().split()[7]) <= 240
 
 
+@pytest.mark.slow
 def test_early_signal() -> None:
     """The signal comes before the copy has started anything in the background."""
     run()
@@ -232,6 +242,7 @@ def test_early_signal() -> None:
     same(run(f"BASH_ENV=./signal {SCRIPT} --copy", copy="true"), "")
 
 
+@pytest.mark.slow
 def test_thinning():
     run(code=1, says="ROLLCALL_BACKUP_KEEP_DAYS", keep_days="1w")
     run()
@@ -255,6 +266,7 @@ def test_thinning():
     same(metric("uncopied_timestamp"), 0)
 
 
+@pytest.mark.slow
 def test_copies():
     def copied(command=f"{SCRIPT} --copy", copy="cp -t far", **settings):
         said = run(command, copy=copy, **settings)
@@ -275,10 +287,12 @@ def test_copies():
     same(len(files()), 1)
 
 
+@pytest.mark.slow
 def test_no_tmp():
     run(f"{SCRIPT} && TMPDIR={STACK}/absent {SCRIPT} --copy", copy="true", says="copied")
 
 
+@pytest.mark.slow
 def test_hanging_copy():
     Path("hang").write_text("echo $$ >>hanging; exec sleep 100")
     process = start(f"exec {SCRIPT} --loop", interval_s=1, copy="sh hang")
@@ -294,6 +308,7 @@ def test_hanging_copy():
     same(run(f"{SCRIPT} --copy", copy="sh hang").count("copied"), len(serials()))
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mounts")
 def test_full_disk():
     FOLDER.mkdir()
@@ -315,6 +330,7 @@ def small_log():
     return log
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mounts")
 def test_full_log():
     log = small_log()
@@ -330,6 +346,7 @@ def test_full_log():
     same([serials(), len(files()), (log / "backed-up").stat().st_mtime], [[2, 3], 2, taken])
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mounts")
 def test_shared_disk():
     log = small_log()
@@ -496,6 +513,7 @@ def logged():
     same([line for line in lines("members_changed") if line.startswith("index=0 ")], [])
 
 
+@pytest.mark.slow
 @pytest.mark.cluster(ROLLCALL_BACKUP_DIR="/only/for/metrics")
 def test_backups_are_restored_from_an_encrypted_file() -> None:
     three_users()
@@ -504,6 +522,7 @@ def test_backups_are_restored_from_an_encrypted_file() -> None:
     another_cluster()
 
 
+@pytest.mark.slow
 def test_restores_warn_with_the_time_since_which_writes_are_lost() -> None:
     last_write()
     recovered()
@@ -511,6 +530,7 @@ def test_restores_warn_with_the_time_since_which_writes_are_lost() -> None:
     all_dismissed()
 
 
+@pytest.mark.slow
 @pytest.mark.cluster(nodes=3)
 def test_backups_of_three_nodes_share_a_folder_and_operators_leave_lines() -> None:
     shared()

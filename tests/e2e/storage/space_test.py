@@ -11,6 +11,8 @@ from harness import STACK, shell, up
 from scim import same
 from waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 MIB = 1 << 20
 SCRIPT = os.environ["ROOT"] + "/deploy/backup"
 VOLUME, FAR = STACK / "v", STACK / "far"

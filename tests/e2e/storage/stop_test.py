@@ -13,7 +13,7 @@ from web import CLOSE, send
 CTL = '"$ROLLCALL_BIN"/rollcallctl'
 PEOPLE = 6000
 
-pytestmark = pytest.mark.usefixtures("own_cluster")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("own_cluster")]
 
 
 def nodes() -> range:

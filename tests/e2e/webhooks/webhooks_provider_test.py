@@ -13,7 +13,7 @@ from scim import FRONT, NODES, Directory, await_ends_of_warnings, events, refs, 
 from waiting import wait_until
 from webhooks import ROOT, STACK, Endpoint, name_of, request, reserve_port
 
-pytestmark = [pytest.mark.needs("npm"), pytest.mark.cluster(nodes=3)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("npm"), pytest.mark.cluster(nodes=3)]
 
 
 def _live(d, stop):

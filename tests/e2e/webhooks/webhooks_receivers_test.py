@@ -19,6 +19,8 @@ from together import side_by_side
 from waiting import wait_until
 from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port
 
+pytestmark = pytest.mark.slow
+
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 
 

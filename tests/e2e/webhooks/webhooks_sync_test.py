@@ -10,11 +10,15 @@ import time
 from contextlib import closing, contextmanager
 from functools import cache
 
+import pytest
+
 import openapi
 from scim import FRONT, events, same, without_warnings
 from together import side_by_side
 from waiting import wait_until
 from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port
+
+pytestmark = pytest.mark.slow
 
 RECEIVER = f"{ROOT}/deploy/examples/receiver.py"
 # The tables that the example of release 0.4.0 has created.

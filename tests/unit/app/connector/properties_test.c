@@ -239,7 +239,7 @@ Test(plan_properties, a_plan_gives_the_sources_state_once_and_no_other_right_on_
     play(false);
 }
 
-Test(plan_properties, the_same_holds_after_refusals_holds_errors_and_cuts)
+Test(plan_properties, the_same_holds_after_refusals_holds_errors_and_cuts, .description = "slow")
 {
     play(true);
 }

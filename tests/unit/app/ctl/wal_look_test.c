@@ -329,7 +329,7 @@ static void damage(const char *path, struct chance *chance)
 }
 
 Test(wal_look, whatever_is_damaged_verify_says_what_the_node_would_and_dump_survives,
-     .timeout = 120)
+     .timeout = 120, .description = "slow")
 {
     struct chance chance = {5};
     for (int i = 0; i < 150; i++) {

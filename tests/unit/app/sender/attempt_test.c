@@ -212,7 +212,7 @@ Test(attempt, a_lane_waits_in_proportion_to_its_last_batch)
     cr_assert(eq(u64, wait_after_batch_ms(1), 0));
 }
 
-Test(attempt, beyond_64_mib_of_bodies_a_batch_is_one_page)
+Test(attempt, beyond_64_mib_of_bodies_a_batch_is_one_page, .description = "slow")
 {
     for (unsigned i = 0; i < 100; i++) {
         char name[16];

@@ -395,7 +395,7 @@ static void ask_all(const struct stage *stage, const struct guest *guest)
         }
 }
 
-Test(access_table, is_what_the_worker_answers)
+Test(access_table, is_what_the_worker_answers, .description = "slow")
 {
     for (size_t g = 0; g < ARRAY_LEN(guests); g++) {
         struct stage_options options = {.tokens = guests[g].tokens ? tokens : nullptr,

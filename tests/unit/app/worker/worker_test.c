@@ -340,7 +340,7 @@ Test(worker, reads_long_and_short_requests_on_one_connection)
 
 /* A request that never gets complete is given up, costs no processor meanwhile, and harms nobody.
  */
-Test(worker, gives_up_a_request_that_does_not_come)
+Test(worker, gives_up_a_request_that_does_not_come, .description = "slow")
 {
     struct stage *stage = stage_start((struct stage_options){0});
     uint8_t bytes[1024];
@@ -366,7 +366,7 @@ Test(worker, gives_up_a_request_that_does_not_come)
     stage_stop(stage);
 }
 
-Test(worker, closes_on_what_is_no_request)
+Test(worker, closes_on_what_is_no_request, .description = "slow")
 {
     struct stage *stage = stage_start((struct stage_options){0});
     static const struct {

@@ -49,7 +49,7 @@ Test(cluster, is_the_same_run_for_the_same_seed)
     cr_assert_eq(a.elections, b.elections);
 }
 
-Test(cluster, keeps_its_promises_under_all_faults_together, .timeout = 120)
+Test(cluster, keeps_its_promises_under_all_faults_together, .timeout = 120, .description = "slow")
 {
     struct outcome sum = {0};
     for (uint32_t seed = 1; seed <= 600; seed++) {
@@ -135,19 +135,19 @@ static bool lonely_two(uint32_t from, uint32_t to)
     return (from <= 2) != (to <= 2);
 }
 
-Test(cluster, leads_when_one_node_hears_nobody)
+Test(cluster, leads_when_one_node_hears_nobody, .description = "slow")
 {
     must_lead(3, deaf_one);
     must_lead(5, deaf_one);
 }
 
-Test(cluster, leads_when_nobody_hears_one_node)
+Test(cluster, leads_when_nobody_hears_one_node, .description = "slow")
 {
     must_lead(3, mute_one);
     must_lead(5, mute_one);
 }
 
-Test(cluster, leads_when_only_a_bridge_reaches_both_sides)
+Test(cluster, leads_when_only_a_bridge_reaches_both_sides, .description = "slow")
 {
     must_lead(5, bridge);
 }
@@ -157,7 +157,8 @@ Test(cluster, leads_on_the_side_of_the_majority)
     must_lead(5, lonely_two);
 }
 
-Test(cluster, loses_nothing_when_disks_of_a_minority_are_wiped, .timeout = 120)
+Test(cluster, loses_nothing_when_disks_of_a_minority_are_wiped, .timeout = 120,
+     .description = "slow")
 {
     uint64_t wipes = 0, admissions = 0;
     for (uint64_t seed = 1; seed <= 200; seed++) {

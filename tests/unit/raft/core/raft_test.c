@@ -256,7 +256,7 @@ static void do_anything(struct world *world)
     note_output(world);
 }
 
-Test(raft, keeps_its_promises_under_any_driver_and_any_crash)
+Test(raft, keeps_its_promises_under_any_driver_and_any_crash, .description = "slow")
 {
     uint64_t applied = 0, led = 0;
     for (uint64_t seed = 1; seed <= 4000; seed++) {

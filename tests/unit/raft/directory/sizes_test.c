@@ -36,12 +36,12 @@ static void expect_small_users(uint64_t directories)
 
 TestSuite(sizes, .timeout = 120);
 
-Test(sizes, a_user_takes_at_most_220_bytes)
+Test(sizes, a_user_takes_at_most_220_bytes, .description = "slow")
 {
     expect_small_users(1);
 }
 
-Test(sizes, a_user_takes_at_most_220_bytes_among_10000_directories)
+Test(sizes, a_user_takes_at_most_220_bytes_among_10000_directories, .description = "slow")
 {
     expect_small_users(DIRECTORIES);
 }
@@ -74,7 +74,7 @@ static void expect_small_documents(int padding)
     state_free(state);
 }
 
-Test(sizes, a_scim_user_takes_at_most_1_3_times_its_json_and_400_bytes)
+Test(sizes, a_scim_user_takes_at_most_1_3_times_its_json_and_400_bytes, .description = "slow")
 {
     for (int padding = 0; padding < 3000; padding = 2 * padding + 100)
         expect_small_documents(padding);

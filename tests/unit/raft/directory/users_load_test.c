@@ -56,7 +56,8 @@ static struct row row_at(const struct map *rows, uint64_t rank, struct map_curso
     return row;
 }
 
-Test(users_load, rows_in_any_order_and_repeated_give_a_state_that_goes_on_alike)
+Test(users_load, rows_in_any_order_and_repeated_give_a_state_that_goes_on_alike,
+     .description = "slow")
 {
     for (uint64_t seed = 0; seed < 20; seed++) {
         struct script s = script_begin(ANSWERS_MAX, FORMAT_ROWS), copy = script_for_loading();
@@ -187,7 +188,7 @@ static bool load_damaged(struct script *s, const struct fsm_version *version, st
 }
 
 /* The digest is not compared here, because whoever changes a row can change that too. */
-Test(users_load, a_damaged_state_is_refused_or_keeps_working)
+Test(users_load, a_damaged_state_is_refused_or_keeps_working, .description = "slow")
 {
     struct script s = script_begin(ANSWERS_MAX, FORMAT_ROWS);
     play(&s, 1, 300);
@@ -239,7 +240,8 @@ static int load_history(uint64_t repeated_ms)
     return result;
 }
 
-Test(users_load, history_is_stored_in_batches_and_a_repeated_row_must_be_the_same)
+Test(users_load, history_is_stored_in_batches_and_a_repeated_row_must_be_the_same,
+     .description = "slow")
 {
     must(load_history(0) == 0);
     must(load_history(1) == -EBADMSG);

@@ -378,13 +378,13 @@ static uint64_t play(uint64_t seed)
 
 TestSuite(users_model, .timeout = 300);
 
-Test(users_model, the_directory_behaves_as_arrays_do)
+Test(users_model, the_directory_behaves_as_arrays_do, .description = "slow")
 {
     for (uint64_t seed = 1; seed <= 32; seed++)
         play(seed);
 }
 
-Test(users_model, the_same_requests_give_the_same_digest)
+Test(users_model, the_same_requests_give_the_same_digest, .description = "slow")
 {
     for (uint64_t seed = 100; seed < 104; seed++)
         cr_assert(eq(u64, play(seed), play(seed)));

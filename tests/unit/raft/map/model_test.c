@@ -266,7 +266,7 @@ Test(map_model, small_maps_agree_with_the_model_and_leak_nothing)
     must(allocated_bytes() <= before + 16384);
 }
 
-Test(map_model, maps_of_three_levels_agree_with_the_model)
+Test(map_model, maps_of_three_levels_agree_with_the_model, .description = "slow")
 {
     for (uint64_t seed = 101; seed <= 103; seed++)
         must(play(seed, KEYS_MAX, 9, 40) == 3);

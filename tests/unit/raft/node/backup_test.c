@@ -85,7 +85,7 @@ static struct state *load(struct memory *memory, char *ret_text)
     return nullptr;
 }
 
-Test(backup_file, holds_users_ids_and_answers_of_a_state_of_any_size)
+Test(backup_file, holds_users_ids_and_answers_of_a_state_of_any_size, .description = "slow")
 {
     static const uint64_t counts[] = {1, 64, 5000, 20000};
     for (size_t i = 0; i < ARRAY_LEN(counts); i++) {

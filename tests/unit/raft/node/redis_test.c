@@ -300,7 +300,8 @@ static void expect_no_room(struct client *client)
     cr_expect(eq(u32, client->connected, 0));
 }
 
-Test(redis, that_accepts_and_turns_away_is_not_up_and_is_called_with_back_off)
+Test(redis, that_accepts_and_turns_away_is_not_up_and_is_called_with_back_off,
+     .description = "slow")
 {
     struct server server = server_with(false, "--maxclients", "1");
     struct client *other =
@@ -326,7 +327,7 @@ static void quit_when_up(struct client *client)
     store->command(store, 1, &quit, on_reply, client);
 }
 
-Test(redis, that_greets_and_hangs_up_is_called_with_back_off)
+Test(redis, that_greets_and_hangs_up_is_called_with_back_off, .description = "slow")
 {
     struct server server = server_new(false);
     struct client *client =

@@ -133,7 +133,7 @@ static bool is_over(int fd)
     return len == 0 || errno != EAGAIN;
 }
 
-Test(tls, a_thousand_half_open_handshakes_keep_nobody_out)
+Test(tls, a_thousand_half_open_handshakes_keep_nobody_out, .description = "slow")
 {
     enum { CROWD = 1000 };
     struct folder folder = folder_new();
@@ -278,7 +278,7 @@ Test(tls, renewal_loses_nothing_that_the_kernel_still_holds)
     expect_all_heard_across_renewal(false);
 }
 
-Test(tls, renewal_does_not_wait_forever_for_a_node_that_reads_nothing)
+Test(tls, renewal_does_not_wait_forever_for_a_node_that_reads_nothing, .description = "slow")
 {
     struct folder folder = folder_new();
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
@@ -330,7 +330,8 @@ static void close_third(struct net *net, struct side *third)
     tls_keys_free(third->security.keys);
 }
 
-Test(tls, renewal_keeps_other_connections_until_the_new_certificate_was_tried)
+Test(tls, renewal_keeps_other_connections_until_the_new_certificate_was_tried,
+     .description = "slow")
 {
     struct folder folder = folder_new();
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
@@ -364,7 +365,8 @@ static void trust_too(struct folder folder, int node, struct folder other)
     must(fwrite(bytes, 1, len, out) == len && fclose(in) == 0 && fclose(out) == 0);
 }
 
-Test(tls, a_certificate_that_others_refuse_costs_one_connection_however_often_it_is_loaded)
+Test(tls, a_certificate_that_others_refuse_costs_one_connection_however_often_it_is_loaded,
+     .description = "slow")
 {
     struct folder folder = folder_new(), other = folder_new();
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
@@ -500,7 +502,7 @@ static uint32_t count_of(FILE *file, const char *text)
 }
 
 /* Node 3 asks two nodes in turn, and neither is any good. */
-Test(tls, who_is_to_join_says_each_reason_once)
+Test(tls, who_is_to_join_says_each_reason_once, .description = "slow")
 {
     struct folder folder = folder_new(), other = folder_new();
     struct net *net = secure_net(other, PEERS_TLS_REQUIRE, PEERS_TLS_OFF);

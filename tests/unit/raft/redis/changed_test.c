@@ -116,7 +116,7 @@ Test(snapshots, that_are_gone_are_missed_at_once)
 }
 
 /* A difference written over a hash that was changed leaves the change to be found. */
-Test(snapshots, do_not_hide_what_was_changed_by_hand_under_a_difference)
+Test(snapshots, do_not_hide_what_was_changed_by_hand_under_a_difference, .description = "slow")
 {
     for (size_t i = 0; i < ARRAY_LEN(edits); i++) {
         for (uint64_t more = 1; more < 200; more += 66) {
@@ -145,7 +145,7 @@ Test(snapshots, do_not_hide_what_was_changed_by_hand_under_a_difference)
 }
 
 /* A connection that ends, or an error, at any command of a poll says nothing of the snapshot. */
-Test(snapshots, are_not_called_lost_by_a_poll_that_fails)
+Test(snapshots, are_not_called_lost_by_a_poll_that_fails, .description = "slow")
 {
     for (uint64_t at = 1; at < 6 + table_count(); at++) {
         for (int trouble = 0; trouble < 3; trouble++) {
@@ -262,7 +262,7 @@ Test(snapshots, give_advice_that_is_safe_on_a_shared_store)
 }
 
 /* Set otherwise under a save: what was written before is not on the disk at once. */
-Test(snapshots, count_only_where_the_store_was_set_so_all_along)
+Test(snapshots, count_only_where_the_store_was_set_so_all_along, .description = "slow")
 {
     for (int to_always = 0; to_always < 2; to_always++) {
         bool ended = false;

@@ -99,23 +99,23 @@ static void save_with_trouble_everywhere(enum trouble trouble)
     }
 }
 
-Test(snapshots, survive_a_connection_lost_before_any_command_of_a_save)
+Test(snapshots, survive_a_connection_lost_before_any_command_of_a_save, .description = "slow")
 {
     save_with_trouble_everywhere(LOSE_BEFORE);
 }
 
-Test(snapshots, survive_a_connection_lost_before_any_reply_of_a_save)
+Test(snapshots, survive_a_connection_lost_before_any_reply_of_a_save, .description = "slow")
 {
     save_with_trouble_everywhere(LOSE_AFTER);
 }
 
-Test(snapshots, survive_an_error_at_any_command_of_a_save)
+Test(snapshots, survive_an_error_at_any_command_of_a_save, .description = "slow")
 {
     save_with_trouble_everywhere(ANSWER_ERROR);
 }
 
 /* The store dies and is back at once, before any step of the save, also while a dump is awaited. */
-Test(snapshots, are_not_durable_when_the_store_dies_before_they_are)
+Test(snapshots, are_not_durable_when_the_store_dies_before_they_are, .description = "slow")
 {
     for (size_t s = 0; s < settings_count; s++) {
         for (int full = 0; full < 2; full++) {
@@ -154,7 +154,7 @@ static void drain_and_ask_the_next_process(struct snapshots_rig *rig, uint64_t a
 }
 
 /* FLUSHALL, or an older copy brought back by hand, between any two commands of a save. */
-Test(snapshots, are_whole_or_not_durable_when_the_store_changes_under_a_save)
+Test(snapshots, are_whole_or_not_durable_when_the_store_changes_under_a_save, .description = "slow")
 {
     for (int full = 0; full < 2; full++) {
         for (int rolled_back = 0; rolled_back < 2; rolled_back++) {
@@ -188,7 +188,8 @@ Test(snapshots, are_whole_or_not_durable_when_the_store_changes_under_a_save)
 }
 
 /* The same while there was never one: nothing but the counts can tell. */
-Test(snapshots, are_whole_or_not_durable_when_the_store_is_emptied_under_the_first)
+Test(snapshots, are_whole_or_not_durable_when_the_store_is_emptied_under_the_first,
+     .description = "slow")
 {
     bool ended = false;
     uint64_t told = 0;
@@ -214,7 +215,7 @@ Test(snapshots, are_whole_or_not_durable_when_the_store_is_emptied_under_the_fir
 }
 
 /* Two processes with one number: a mistake, and no reason to mix what they wrote. */
-Test(snapshots, are_not_written_over_one_that_came_meanwhile)
+Test(snapshots, are_not_written_over_one_that_came_meanwhile, .description = "slow")
 {
     for (int full = 0; full < 2; full++) {
         bool ended = false;
@@ -311,7 +312,7 @@ static bool load_with(enum trouble trouble, uint64_t at)
     return reached;
 }
 
-Test(snapshots, load_all_or_nothing_whatever_happens_at_any_command)
+Test(snapshots, load_all_or_nothing_whatever_happens_at_any_command, .description = "slow")
 {
     for (enum trouble trouble = LOSE_BEFORE; trouble <= ANSWER_ERROR; trouble++) {
         uint64_t at = 1;
@@ -339,7 +340,7 @@ Test(snapshots, call_a_store_that_is_emptied_under_a_load_no_damage)
     must(refused > 3);
 }
 
-Test(snapshots, are_whole_when_the_process_dies_at_any_step_of_a_save)
+Test(snapshots, are_whole_when_the_process_dies_at_any_step_of_a_save, .description = "slow")
 {
     for (int full = 0; full < 2; full++) {
         bool ended = false;
@@ -535,7 +536,8 @@ Test(snapshots, are_complete_where_a_difference_would_exceed_the_query_buffer)
     snapshots_rig_free(rig);
 }
 
-Test(snapshots, survive_a_connection_lost_while_a_large_difference_is_discarded)
+Test(snapshots, survive_a_connection_lost_while_a_large_difference_is_discarded,
+     .description = "slow")
 {
     bool reached = true;
     for (uint64_t at = 1; reached; at++) {

@@ -197,7 +197,8 @@ static void end(void)
 
 TestSuite(replica_admission, .init = begin, .fini = end, .timeout = 300);
 
-Test(replica_admission, a_hostile_directory_gets_a_small_part_of_the_time_in_short_turns)
+Test(replica_admission, a_hostile_directory_gets_a_small_part_of_the_time_in_short_turns,
+     .description = "slow")
 {
     struct chance chance = {1};
     uint64_t begun_ns = now_ns(), begun_work = work_meter, asked_ns = now_ns(), longest_wait = 0;
@@ -220,7 +221,7 @@ Test(replica_admission, a_hostile_directory_gets_a_small_part_of_the_time_in_sho
     cr_assert(node.limited > 0 && node.too_costly > 0);
 }
 
-Test(replica_admission, a_lone_directory_is_never_held)
+Test(replica_admission, a_lone_directory_is_never_held, .description = "slow")
 {
     uint64_t idle_ns = node.idle_ns;
     for (uint32_t i = 0; i < 20; i++)
@@ -324,7 +325,7 @@ Test(replica_admission, a_change_that_follows_an_enlargement_is_expected_to_be_c
     cr_assert(le(u64, replica_status(node.replica).raft.last.n, last + 2));
 }
 
-Test(replica_admission, a_costly_log_is_replayed_in_short_turns)
+Test(replica_admission, a_costly_log_is_replayed_in_short_turns, .description = "slow")
 {
     while (node.too_costly < 10)
         insist("bad", costly_patch(1, 500));

@@ -34,7 +34,8 @@ static void recover_and_check(struct rig *rig)
     rig_check(rig);
 }
 
-Test(replica, loses_nothing_that_was_told_by_a_crash_at_any_operation, .timeout = 60)
+Test(replica, loses_nothing_that_was_told_by_a_crash_at_any_operation, .timeout = 60,
+     .description = "slow")
 {
     uint64_t crashes = 0;
     for (uint64_t seed = 0; seed < 6; seed++) {
@@ -65,7 +66,7 @@ Test(replica, loses_nothing_that_was_told_by_a_crash_at_any_operation, .timeout 
     cr_assert(gt(u64, crashes, 150));
 }
 
-Test(replica, does_a_request_once_on_both_sides_of_a_crash)
+Test(replica, does_a_request_once_on_both_sides_of_a_crash, .description = "slow")
 {
     for (uint64_t seed = 1; seed <= 300; seed++) {
         struct rig *rig = rig_new();
@@ -217,17 +218,20 @@ static void play_many(enum fake_append append, bool waitaof)
     cr_assert(gt(u64, totals.cut, 50));
 }
 
-Test(replica, lives_through_anything_beside_a_store_that_syncs_always, .timeout = 120)
+Test(replica, lives_through_anything_beside_a_store_that_syncs_always, .timeout = 120,
+     .description = "slow")
 {
     play_many(FAKE_APPEND_ALWAYS, false);
 }
 
-Test(replica, lives_through_anything_beside_a_store_that_syncs_when_asked, .timeout = 120)
+Test(replica, lives_through_anything_beside_a_store_that_syncs_when_asked, .timeout = 120,
+     .description = "slow")
 {
     play_many(FAKE_APPEND_EVERYSEC, true);
 }
 
-Test(replica, lives_through_anything_beside_a_store_that_dumps, .timeout = 120)
+Test(replica, lives_through_anything_beside_a_store_that_dumps, .timeout = 120,
+     .description = "slow")
 {
     play_many(FAKE_APPEND_NO, false);
 }

@@ -72,7 +72,8 @@ static void mutate(struct chance *chance, struct seed *input, const struct seed 
     }
 }
 
-Test(driver_fuzz, no_input_ends_the_process_or_outgrows_its_bounds, .timeout = 120)
+Test(driver_fuzz, no_input_ends_the_process_or_outgrows_its_bounds, .timeout = 120,
+     .description = "slow")
 {
     static struct seed seeds[SEEDS_MAX], input;
     size_t count = read_seeds(seeds);

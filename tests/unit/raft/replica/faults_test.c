@@ -152,7 +152,8 @@ static void expect_counts(const struct fault *fault, bool repairs)
         cr_assert(gt(u64, fault->went_on, 10));
 }
 
-Test(replica_faults, end_one_that_is_alone_or_stop_its_writes_for_a_while, .timeout = 120)
+Test(replica_faults, end_one_that_is_alone_or_stop_its_writes_for_a_while, .timeout = 120,
+     .description = "slow")
 {
     for (size_t i = 0; i < ARRAY_LEN(faults); i++) {
         uint64_t n = 1;
@@ -514,7 +515,8 @@ static bool follower_trial(struct fault *fault, uint64_t n)
     return reached;
 }
 
-Test(replica_faults, end_a_follower_or_stop_its_acknowledgements_for_a_while, .timeout = 120)
+Test(replica_faults, end_a_follower_or_stop_its_acknowledgements_for_a_while, .timeout = 120,
+     .description = "slow")
 {
     for (size_t i = 0; i < ARRAY_LEN(faults); i++) {
         uint64_t n = 1;

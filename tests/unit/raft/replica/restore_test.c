@@ -60,7 +60,7 @@ Test(replica_restore, is_refused_to_nobody_but_who_says_so)
     rig_free(rig);
 }
 
-Test(replica_restore, cut_off_at_any_operation_is_done_over, .timeout = 60)
+Test(replica_restore, cut_off_at_any_operation_is_done_over, .timeout = 60, .description = "slow")
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         bool went_through = false;

@@ -112,7 +112,7 @@ Test(hard_state, of_another_node_is_refused)
     free_bench(b);
 }
 
-Test(hard_state, survives_every_single_rotten_block)
+Test(hard_state, survives_every_single_rotten_block, .description = "slow")
 {
     for (uint64_t terms = 0; terms <= 5; terms++) {
         for (uint32_t rotten = 0; rotten < HARD_STATE_BLOCKS; rotten++) {
@@ -186,7 +186,7 @@ Test(hard_state, is_lost_when_its_file_is_cut_short)
 }
 
 /* Power goes at any operation of any write, each sector written or not. */
-Test(hard_state, keeps_what_was_written_through_a_crash_at_any_operation)
+Test(hard_state, keeps_what_was_written_through_a_crash_at_any_operation, .description = "slow")
 {
     for (uint64_t seed = 1; seed <= 3000; seed++) {
         struct bench *b = bench_with(seed % 4);

@@ -36,7 +36,7 @@ static void each_bit_of_headers(struct rot *rot, bool alone)
     }
 }
 
-Test(wal_rot, in_a_header_is_repaired_from_its_copy, .timeout = 240)
+Test(wal_rot, in_a_header_is_repaired_from_its_copy, .timeout = 240, .description = "slow")
 {
     for (int alone = 0; alone < 2; alone++) {
         struct rot *rot = rot_new();
@@ -48,7 +48,8 @@ Test(wal_rot, in_a_header_is_repaired_from_its_copy, .timeout = 240)
     }
 }
 
-Test(wal_rot, in_a_payload_is_repaired_by_a_member_and_refused_alone, .timeout = 120)
+Test(wal_rot, in_a_payload_is_repaired_by_a_member_and_refused_alone, .timeout = 120,
+     .description = "slow")
 {
     for (int alone = 0; alone < 2; alone++) {
         struct rot *rot = rot_new();
@@ -95,7 +96,7 @@ static void each_stretch(struct rot *rot, bool alone, uint64_t bytes)
     }
 }
 
-Test(wal_rot, of_a_sector_or_a_block_takes_nothing_silently, .timeout = 240)
+Test(wal_rot, of_a_sector_or_a_block_takes_nothing_silently, .timeout = 240, .description = "slow")
 {
     for (int alone = 0; alone < 2; alone++) {
         for (uint64_t bytes = 512; bytes <= 4096; bytes *= 2) {
@@ -114,7 +115,7 @@ Test(wal_rot, of_a_sector_or_a_block_takes_nothing_silently, .timeout = 240)
     }
 }
 
-Test(wal_rot, of_a_files_length_takes_nothing_silently, .timeout = 240)
+Test(wal_rot, of_a_files_length_takes_nothing_silently, .timeout = 240, .description = "slow")
 {
     for (int alone = 0; alone < 2; alone++) {
         struct rot *rot = rot_new();
@@ -211,7 +212,7 @@ Test(wal_rot, of_term_and_vote_makes_a_member_recovering_or_nothing, .timeout = 
 
 /* --- two at once, and the repair of what is found --------------------------------------------- */
 
-Test(wal_rot, in_two_places_takes_nothing_silently, .timeout = 240)
+Test(wal_rot, in_two_places_takes_nothing_silently, .timeout = 240, .description = "slow")
 {
     struct rot *rot = rot_new();
     for (uint64_t seed = 1; seed <= 6000; seed++) {
@@ -231,7 +232,7 @@ Test(wal_rot, in_two_places_takes_nothing_silently, .timeout = 240)
 }
 
 /* Power goes while the log is opened, at every operation, each sector written or not. */
-Test(wal_rot, is_found_again_when_opening_crashes, .timeout = 240)
+Test(wal_rot, is_found_again_when_opening_crashes, .timeout = 240, .description = "slow")
 {
     struct rot *rot = rot_new();
     uint64_t random = 1, crashes = 0;
@@ -264,7 +265,7 @@ Test(wal_rot, is_found_again_when_opening_crashes, .timeout = 240)
 }
 
 /* And while payloads are repaired. */
-Test(wal_rot, is_repaired_again_when_a_repair_crashes, .timeout = 120)
+Test(wal_rot, is_repaired_again_when_a_repair_crashes, .timeout = 120, .description = "slow")
 {
     struct rot *rot = rot_new();
     uint64_t random = 1;

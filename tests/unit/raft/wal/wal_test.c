@@ -538,14 +538,14 @@ static void crash_run(uint64_t seed, bool alone)
     free_bench(b);
 }
 
-Test(wal, keeps_what_was_durable_through_any_crash, .timeout = 120)
+Test(wal, keeps_what_was_durable_through_any_crash, .timeout = 120, .description = "slow")
 {
     for (uint64_t seed = 1; seed <= 1500; seed++)
         crash_run(seed, true);
 }
 
 /* No loss of power makes a member doubt what it was told. */
-Test(wal, of_a_member_is_sure_after_any_crash, .timeout = 120)
+Test(wal, of_a_member_is_sure_after_any_crash, .timeout = 120, .description = "slow")
 {
     for (uint64_t seed = 1501; seed <= 3000; seed++)
         crash_run(seed, false);

@@ -259,7 +259,7 @@ Test(compile, a_document_has_at_most_16_levels)
     }
 }
 
-Test(compile, a_request_has_at_most_250000_members_and_10000_operations)
+Test(compile, a_request_has_at_most_250000_members_and_10000_operations, .description = "slow")
 {
     for (unsigned over = 0; over <= 1; over++) {
         begin("{'displayName':'d','members':[");
@@ -316,7 +316,7 @@ Test(compile, no_path_of_64_kib_is_too_much_work)
     expect(ITEM_GROUP, "{}", "{} -1");
 }
 
-Test(compile, the_work_for_paths_and_empty_members_is_bounded)
+Test(compile, the_work_for_paths_and_empty_members_is_bounded, .description = "slow")
 {
     static const struct {
         const char *before, *piece, *after;
@@ -345,7 +345,7 @@ Test(compile, the_work_for_paths_and_empty_members_is_bounded)
     }
 }
 
-Test(compile, the_most_members_are_not_too_much_work_in_any_form)
+Test(compile, the_most_members_are_not_too_much_work_in_any_form, .description = "slow")
 {
     begin("{'Operations':[{'op':'add','value':{'members':[");
     repeat(RESOURCE_MEMBERS_MAX, "{'value':'#','display':'Zo\xc3\xab #','$ref':'Users/#'},");

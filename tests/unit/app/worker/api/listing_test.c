@@ -33,7 +33,7 @@ static struct stage *stage_with_users(unsigned users, unsigned name_bytes, bool 
     return stage;
 }
 
-Test(listing, of_a_million_users_takes_no_memory)
+Test(listing, of_a_million_users_takes_no_memory, .description = "slow")
 {
     struct stage *stage = stage_with_users(MILLION, 20, true);
     free(fcgi_get(stage, "/users?limit=1000")); /* what is allocated once */
@@ -93,7 +93,7 @@ Test(listing, of_names_that_need_escapes_is_whole)
 }
 
 /* A client that does not read holds its own answer up, and nothing else; then it gets the rest. */
-Test(listing, waits_for_a_slow_client_without_holding_others_up)
+Test(listing, waits_for_a_slow_client_without_holding_others_up, .description = "slow")
 {
     struct stage *stage = stage_with_users(MILLION, 20, false);
     int slow[8];

@@ -78,7 +78,7 @@ Test(supervisor, lets_requests_wait_while_no_worker_lives)
     stage_stop(stage);
 }
 
-Test(supervisor, pauses_when_workers_keep_dying_young)
+Test(supervisor, pauses_when_workers_keep_dying_young, .description = "slow")
 {
     struct stage *stage = stage_start((struct stage_options){.workers = 1});
     pid_t last = 0, pid = 0;
@@ -129,7 +129,7 @@ Test(supervisor, told_to_stop_stops_all_and_removes_the_pid_file)
     stage_stop(stage);
 }
 
-Test(supervisor, kills_a_worker_that_does_not_stop)
+Test(supervisor, kills_a_worker_that_does_not_stop, .description = "slow")
 {
     struct stage *stage = stage_start((struct stage_options){.workers = 2, .deadline_ms = 200});
     WAIT_UNTIL(is_whole_without(stage, 0), 5000);
@@ -224,7 +224,7 @@ Test(supervisor, leaves_no_core_and_no_open_file_and_has_room_for_connections)
 }
 
 /* Where a service manager watches: a worker that does nothing more, and does not die of it. */
-Test(supervisor, replaces_a_worker_whose_loop_stands_still)
+Test(supervisor, replaces_a_worker_whose_loop_stands_still, .description = "slow")
 {
     setenv("WATCHDOG_USEC", "6000000", 1);
     struct stage *stage = stage_start((struct stage_options){.workers = 2});
@@ -339,13 +339,14 @@ static void expect_no_loss_when_workers_end_by(int signal)
     stage_stop(stage);
 }
 
-Test(supervisor, loses_nothing_when_workers_are_told_to_stop_under_load)
+Test(supervisor, loses_nothing_when_workers_are_told_to_stop_under_load, .description = "slow")
 {
     expect_no_loss_when_workers_end_by(SIGTERM);
 }
 
 /* nginx tries again, on a connection of its own, under the same request id. */
-Test(supervisor, loses_nothing_and_doubles_nothing_when_workers_are_killed_under_load)
+Test(supervisor, loses_nothing_and_doubles_nothing_when_workers_are_killed_under_load,
+     .description = "slow")
 {
     expect_no_loss_when_workers_end_by(SIGKILL);
 }

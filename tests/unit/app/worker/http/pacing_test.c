@@ -65,7 +65,7 @@ static void end(void)
 
 TestSuite(pacing, .fini = end, .timeout = 120);
 
-Test(pacing, refuses_a_flood_but_no_short_request_and_no_other_directory)
+Test(pacing, refuses_a_flood_but_no_short_request_and_no_other_directory, .description = "slow")
 {
     begin_flood(DENIAL_NONE);
     cr_assert_eq(status_of(costly("/directories/good/scim/v2/Users/1")), 400);
@@ -83,7 +83,7 @@ Test(pacing, charges_no_directory_for_requests_with_a_wrong_token)
     cr_assert_eq(status_of(costly("/directories/bad/scim/v2/Users/1")), 400);
 }
 
-Test(pacing, forgets_the_requests_whose_clients_hang_up)
+Test(pacing, forgets_the_requests_whose_clients_hang_up, .description = "slow")
 {
     begin_flood(DENIAL_NONE);
     WAIT_UNTIL(fake_node_record(&stage->node).authorizes >= FLOOD, 30000);

@@ -78,7 +78,7 @@ Test(catalogue, a_deleted_directory_uses_no_role_even_before_it_is_swept)
     must(role(ADMIN_DELETE, "a") == USERS_DONE && rows_in(&s, TABLE_MAPPINGS) == 1);
 }
 
-Test(catalogue, a_full_directory_can_still_change_its_mappings)
+Test(catalogue, a_full_directory_can_still_change_its_mappings, .description = "slow")
 {
     for (unsigned id = 1; id <= MAPPINGS_MAX; id++) {
         must(run(&s, mapping(id, "a")).kind == USERS_DONE);

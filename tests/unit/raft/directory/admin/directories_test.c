@@ -135,7 +135,7 @@ Test(directories, a_busy_one_evicts_nothing_of_another_and_an_idle_one_expires)
     script_end(&s);
 }
 
-Test(directories, ten_thousand_are_listed_by_name_in_pages)
+Test(directories, ten_thousand_are_listed_by_name_in_pages, .description = "slow")
 {
     struct script s = script_begin(64, FORMAT_ROWS);
     char name[16], after[16] = "";

@@ -116,7 +116,7 @@ Test(erasure, a_removed_directory_leaves_nobody)
     must(s.view->counters.erased == s.view->index);
 }
 
-Test(erasure, slices_are_bounded_and_give_the_same_state)
+Test(erasure, slices_are_bounded_and_give_the_same_state, .description = "slow")
 {
     uint64_t digests[2], slices = 0;
     struct users_command command = {.kind = USERS_ERASE, .erase = {1}};

@@ -166,7 +166,7 @@ Test(events_reader, events_take_a_quarter_of_the_quota_and_the_rest_keep_their_d
              event.other.at[1000] == 'a' + (event.sequence - 1) % 26);
 }
 
-Test(events_reader, the_backlog_of_a_lower_quota_expires_in_bounded_steps)
+Test(events_reader, the_backlog_of_a_lower_quota_expires_in_bounded_steps, .description = "slow")
 {
     uint64_t slices;
     begin(FORMAT_BOUNDS, 0);
@@ -235,7 +235,7 @@ Test(events_reader, a_reader_of_all_directories_is_told_exactly_what_it_has_lost
 }
 
 /* Over all directories a cursor cannot hold a sequence number for each, so `first` may be low. */
-Test(events_reader, a_slow_reader_gets_each_event_or_is_told_of_its_loss)
+Test(events_reader, a_slow_reader_gets_each_event_or_is_told_of_its_loss, .description = "slow")
 {
     struct chance chance = {2};
     struct follower all = {.reader.limit = 1}, one = {names[0], .reader.limit = 1};

@@ -175,7 +175,7 @@ static void expect_slices(struct users_command command, uint64_t events)
     cr_assert(eq(u64, directory_of(&s, "acme").last_event - first, events));
 }
 
-Test(events, a_group_of_250000_takes_bounded_slices_and_pages)
+Test(events, a_group_of_250000_takes_bounded_slices_and_pages, .description = "slow")
 {
     enum { USERS = RESOURCE_MEMBERS_MAX };
     begin(FORMAT_BOUNDS, 0);
@@ -200,7 +200,7 @@ Test(events, a_group_of_250000_takes_bounded_slices_and_pages)
     s = script_begin(64, FORMAT_BOUNDS);
 }
 
-Test(events, a_large_user_in_5000_groups_takes_bounded_slices_and_pages)
+Test(events, a_large_user_in_5000_groups_takes_bounded_slices_and_pages, .description = "slow")
 {
     enum { GROUPS = 5000 };
     begin(FORMAT_BOUNDS, 0);

@@ -132,7 +132,7 @@ static void expect_definition(const int32_t *points, size_t count, utf8proc_opti
 }
 
 /* This fails if the table of fold.c lacks a code point. */
-Test(fold, follows_its_definition_for_all_of_unicode_15)
+Test(fold, follows_its_definition_for_all_of_unicode_15, .description = "slow")
 {
     if (strcmp(utf8proc_unicode_version(), "15.0.0") != 0)
         cr_skip_test("utf8proc has Unicode %s", utf8proc_unicode_version());

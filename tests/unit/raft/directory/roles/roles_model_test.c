@@ -188,7 +188,7 @@ static void compare(struct follower *follower)
     m.announced = 0;
 }
 
-Test(roles_model, agrees_with_the_state_in_any_slices, .timeout = 300)
+Test(roles_model, agrees_with_the_state_in_any_slices, .timeout = 300, .description = "slow")
 {
     for (unsigned seed = 1; seed <= 60; seed++) {
         uint32_t format = seed % 2 == 0 ? FORMAT_EVIDENCE : FORMAT_ADMIN;

@@ -72,7 +72,7 @@ static uint64_t toggle(uint64_t id, uint64_t ref, bool remove, uint64_t changed_
     return work_of(linking(id, ref, ref, remove), 1 + changed_users);
 }
 
-Test(user_roles, a_long_ring_takes_linear_work)
+Test(user_roles, a_long_ring_takes_linear_work, .description = "slow")
 {
     const uint64_t count = 20000;
     populate(1, (unsigned)count);
@@ -85,7 +85,7 @@ Test(user_roles, a_long_ring_takes_linear_work)
     cr_assert(eq(u64, rows_in(&s, TABLE_MASKS), 1));
 }
 
-Test(user_roles, dense_cycles_take_one_pass_for_all_roles)
+Test(user_roles, dense_cycles_take_one_pass_for_all_roles, .description = "slow")
 {
     const uint64_t count = 150;
     struct writer all = room(ROLE_LIST_BYTES_MAX);
@@ -106,7 +106,7 @@ Test(user_roles, dense_cycles_take_one_pass_for_all_roles)
     must(bytes_equal(event_at(directory_of(&s, "acme").last_event).roles, writer_bytes(&all)));
 }
 
-Test(user_roles, the_work_follows_the_users_that_change)
+Test(user_roles, the_work_follows_the_users_that_change, .description = "slow")
 {
     const uint64_t count = 20000;
     populate((unsigned)count, 3);
@@ -127,7 +127,8 @@ Test(user_roles, the_work_follows_the_users_that_change)
                   count);
 }
 
-Test(user_roles, the_groups_of_one_user_are_searched_in_slices_and_only_for_a_loss)
+Test(user_roles, the_groups_of_one_user_are_searched_in_slices_and_only_for_a_loss,
+     .description = "slow")
 {
     populate(1, 10000);
     for (uint64_t id = 2; id <= 10000; id++)
@@ -148,7 +149,7 @@ Test(user_roles, a_directory_without_roles_follows_no_link)
     cr_assert(eq(u64, rows_in(&s, TABLE_MASKS), 0));
 }
 
-Test(user_roles, are_lost_above_the_quota_and_their_events_stay_bounded)
+Test(user_roles, are_lost_above_the_quota_and_their_events_stay_bounded, .description = "slow")
 {
     populate(20000, 1);
     (void)work_of(linking(1, USER(1), USER(20000), false), 20000);

@@ -69,7 +69,7 @@ Test(ancestry, a_chain_is_cut_only_beyond_the_limit)
     script_end(&script);
 }
 
-Test(ancestry, a_dense_graph_is_cut_by_its_links)
+Test(ancestry, a_dense_graph_is_cut_by_its_links, .description = "slow")
 {
     struct script script = with_groups(447, 447); /* 99,682 links */
     must(!is_cut_after(&script, 447));

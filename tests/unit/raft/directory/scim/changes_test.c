@@ -149,7 +149,7 @@ static void play(struct script *script, struct chance *chance)
         (void)run(script, group_command(SCIM_PATCH, group, some_members(chance)));
 }
 
-Test(scim_changes, a_consumer_ends_with_an_exact_copy)
+Test(scim_changes, a_consumer_ends_with_an_exact_copy, .description = "slow")
 {
     static struct consumer consumers[CONSUMERS];
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {

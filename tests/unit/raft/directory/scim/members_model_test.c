@@ -218,7 +218,8 @@ static void play(struct members_model *m)
     }
 }
 
-Test(scim_members_model, whole_and_sliced_entries_agree_with_the_model, .timeout = 120)
+Test(scim_members_model, whole_and_sliced_entries_agree_with_the_model, .timeout = 120,
+     .description = "slow")
 {
     static struct members_model m;
     uint64_t slices = 0, refusals = 0;

@@ -333,7 +333,7 @@ Test(patch_model, agrees_on_random_operations)
     compare_random_operations();
 }
 
-Test(patch_model, agrees_on_random_operations_of_format_4)
+Test(patch_model, agrees_on_random_operations_of_format_4, .description = "slow")
 {
     compare_random_operations();
 }

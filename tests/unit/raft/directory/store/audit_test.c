@@ -85,7 +85,7 @@ Test(audit, a_customer_pushes_out_only_the_records_of_the_same_kind_of_token)
     must(!is_kept(others + 1) && is_kept(last_of_link - 1000) && !is_kept(last_of_link + 1));
 }
 
-Test(audit, the_records_of_administrators_are_bounded_apart_from_erasures)
+Test(audit, the_records_of_administrators_are_bounded_apart_from_erasures, .description = "slow")
 {
     char headers[4096] = "";
     memset(headers, 'h', 4000);

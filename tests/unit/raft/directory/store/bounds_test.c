@@ -47,7 +47,7 @@ static void set_quota(uint64_t bytes)
     (void)RUN(&s, USERS_SET_QUOTA, set_quota, T("acme"), bytes);
 }
 
-Test(bounds, tombstones_take_a_quarter_of_the_quota_but_at_least_a_mebibyte)
+Test(bounds, tombstones_take_a_quarter_of_the_quota_but_at_least_a_mebibyte, .description = "slow")
 {
     begin(FORMAT_BOUNDS, 8 * MIB);
     leave_tombstones(100, 32000);
@@ -105,7 +105,8 @@ Test(bounds, a_retry_gets_its_first_texts_for_a_day_and_then_they_are_gone)
     cr_assert(eq(u64, rows_in(&s, TABLE_TEXTS) + rows_in(&s, TABLE_KEYS), 0));
 }
 
-Test(bounds, departures_are_bounded_and_a_deleted_group_leaves_no_memberships)
+Test(bounds, departures_are_bounded_and_a_deleted_group_leaves_no_memberships,
+     .description = "slow")
 {
     enum { USERS = 6000 };
     begin(FORMAT_BOUNDS, MIB);

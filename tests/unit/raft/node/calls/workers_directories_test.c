@@ -375,7 +375,8 @@ static void query(uint64_t call, struct bytes filter)
     worker_send(&worker, (struct call){.kind = CALL_QUERY, .query = ask});
 }
 
-Test(workers_directories, a_query_reads_one_version_and_counts_as_a_scan_without_an_index)
+Test(workers_directories, a_query_reads_one_version_and_counts_as_a_scan_without_an_index,
+     .description = "slow")
 {
     uint8_t buffer[64];
     struct writer filter = writer_of(buffer, sizeof(buffer));

@@ -264,7 +264,7 @@ Test(workers, may_drop_a_list_before_and_while_it_is_read, .timeout = 60)
     workers_rig_free(rig);
 }
 
-Test(workers, may_have_so_many_lists_open_and_no_more, .timeout = 60)
+Test(workers, may_have_so_many_lists_open_and_no_more, .timeout = 60, .description = "slow")
 {
     struct workers_rig *rig = workers_rig_new();
     struct worker worker = worker_greeted(rig);
@@ -303,7 +303,8 @@ static uint32_t waiting_reads(const struct workers_rig *rig)
 }
 
 /* Whether they wait for an entry to come, or for the next round of reads. */
-Test(workers, that_drop_lists_which_wait_have_their_places_at_once, .timeout = 60)
+Test(workers, that_drop_lists_which_wait_have_their_places_at_once, .timeout = 60,
+     .description = "slow")
 {
     struct workers_rig *rig = workers_rig_new();
     struct worker worker = worker_greeted(rig), other = worker_greeted(rig);

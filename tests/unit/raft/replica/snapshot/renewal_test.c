@@ -59,7 +59,7 @@ Test(replica_counter, renews_a_replaced_store_again)
 }
 
 /* The store is never renewed here, which must not hold up the log. */
-Test(replica_counter, renews_about_once_a_period_however_much_is_erased)
+Test(replica_counter, renews_about_once_a_period_however_much_is_erased, .description = "slow")
 {
     for (uint8_t amount = 21; amount < 21 + 60; amount++) {
         erase(amount);
