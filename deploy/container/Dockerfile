@@ -1,5 +1,5 @@
 # All parts of one host. `make image` builds this from the top of the tree; docs/operate/container.md says how to run it.
-ARG BASE=docker.io/library/debian:12-slim
+ARG BASE=docker.io/library/debian:13-slim
 
 FROM $BASE AS build
 WORKDIR /src

@@ -37,7 +37,7 @@ make_base() {
         install -m 644 "${NODE_EXTRA_CA_CERTS:-/dev/null}" base/authorities.pem || return 1
     printf '%s\n' 'FROM base' 'COPY toolchain /' 'COPY authorities.pem /etc/' \
         'ENV NODE_EXTRA_CA_CERTS=/etc/authorities.pem' >base/Dockerfile
-    docker build --tag node:26-bookworm-slim --tag python:3.15-slim-bookworm base
+    docker build --tag node:26-trixie-slim --tag python:3.15-slim-trixie base
 }
 
 is_like_windows() { [ ! -L "$clone/deploy/examples/app/src/rollcall-client" ] && [ "$(git -C "$clone" config core.autocrlf)" = true ]; }

@@ -1,9 +1,9 @@
 # The source tree, built, for a trial on any machine that has Docker. compose.yml builds and starts it.
 # The image for production is ../Dockerfile.
-# The demo needs Node.js, and the tutorial's receiver needs Python. Both images are built on Debian 12.
-FROM docker.io/library/node:26-bookworm-slim AS node
+# The demo needs Node.js, and the tutorial's receiver needs Python. Both images are built on Debian 13.
+FROM docker.io/library/node:26-trixie-slim AS node
 
-FROM docker.io/library/python:3.15-slim-bookworm
+FROM docker.io/library/python:3.15-slim-trixie
 COPY --from=node /usr/local/bin /usr/local/bin
 COPY --from=node /usr/local/lib/node_modules /usr/local/lib/node_modules
 WORKDIR /rollcall
