@@ -48,7 +48,7 @@ back_up_now() { docker compose exec -T rollcall rollcall-container backup; }
 cluster_name() { docker exec "$container" rollcallctl status --json | jq -er .cluster; }
 report_has() { under 'After a restore' typed restore-report | grep -E -- "$1"; } # pattern
 start_host() { typed 'compose up' && is_serving; }
-start_new_host() { start_host && take_token "${token_command:-container token}"; }
+start_new_host() { start_host && take_token 'container token'; }
 restore_unnamed() { under 'Replace a lost host' with_key typed --from-remote; }
 restore_named() { under 'Take the whole host back' with_key typed CLUSTER/FILE CLUSTER/FILE "$1"; } # CLUSTER[/FILE]
 

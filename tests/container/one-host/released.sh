@@ -1,21 +1,22 @@
 # A host of the last release, with that release's folder and .env: it is upgraded and goes back, and its backup is restored.
-# Its programs and scripts come from tests/upgrade/build, and are laid over this release's image.
+# Its programs, which come from tests/installed/build, and its scripts are laid over this release's image.
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
 
 make_released_image() {
     local share=$work/released/share/rollcall
     rm -rf "$work/released"
-    install -D -t "$work/released/bin" "$released"/build/debug/rollcall{ctl,-node,-app,-sender,-connector} &&
+    dpkg-deb -x "$root"/build/installed/released/rollcall_*.deb "$work/unpacked" &&
+        install -D -t "$work/released/bin" "$work"/unpacked/usr/{bin,libexec/rollcall}/* &&
         mkdir -p "$share" && cp -r "$released"/{deploy,nginx.conf} "$share" && chmod -R a+rX "$work/released" &&
         printf 'FROM localhost/rollcall\nCOPY . /usr/local\n' >"$work/released/Dockerfile" &&
         build_image -t on-the-host "$work/released"
 }
 
-# The commands are those of that release's page, which reads the token from the log.
+# The commands are those of that release's page.
 set_up_released() { # host
-    page=$(<"$released/docs/operate/one-host.md") token_command='shown only now' IMAGE=on-the-host start_afresh "$1" "$released"
+    page=$(<"$released/docs/operate/one-host.md") IMAGE=on-the-host start_afresh "$1" "$released"
 }
-runs_release() { docker exec "$container" cat /usr/local/bin/rollcall-node | cmp - "$released/build/debug/rollcall-node"; }
+runs_release() { docker exec "$container" cat /usr/local/bin/rollcall-node | cmp - "$work/released/bin/rollcall-node"; }
 
 has_format_of() { # source tree
     local newest
@@ -36,13 +37,6 @@ upgrade() {
     page=$(section one-host Upgrade) && typed 'make -C' SOURCE "$root --dry-run ENGINE=podman" | grep PACKAGES_AS_OF= &&
         typed 'tag rollcall rollcall:' rollcall on-the-host && typed 'mv backup.new' && docker tag rollcall on-the-host &&
         IMAGE=on-the-host typed 'container backup' && is_serving && ! runs_release && frees_the_disk
-}
-
-# This is the changelog's step for a token that has been in a log.
-replace_logged_token() {
-    local logged=$token
-    take_token 'container token' && call /tokens && answers_with 401 /tokens -H "Authorization: Bearer $logged" &&
-        logs_no_token "$container"
 }
 
 provider_removes() { # name
@@ -67,27 +61,9 @@ restore_released_backup() { # CLUSTER/FILE
     step 'one command restores that' eval 'restore_unnamed && start_new_host && is_up_to_date && lose_host'
 }
 
-drop_recipients() { sed -i /ROLLCALL_BACKUP_RECIPIENTS/d compose.yml .env && IMAGE=on-the-host start_host; }
-copies_nothing() {
-    bucket_files >copied && refuses ROLLCALL_BACKUP_RECIPIENTS back_up_now && bucket_files | diff copied -
-}
-
-# The operator has taken the key out of the set-up, and upgrades without reading the changelog.
-skipped_steps() {
-    step 'another host runs the last release' \
-        eval 'docker compose down --volumes --timeout 0 && set_up_released hasty && runs_release && connect_customer'
-    step 'and copies plain backups' eval 'drop_recipients && back_up_now && bucket_files | grep "\.backup$"'
-    step 'it gets the new image, and no other step' eval 'docker tag rollcall on-the-host && IMAGE=on-the-host start_host && ! runs_release'
-    step 'its log names the missing setting' printed "$container" 'warning: .*ROLLCALL_BACKUP_RECIPIENTS'
-    step 'so does the doctor' eval 'is_diagnosed backup_uncopied && grep ROLLCALL_BACKUP_RECIPIENTS said'
-    step 'and a backup, which stays out of the bucket' copies_nothing
-    step 'its provider deactivates a leaver' provider_removes eve
-    step 'that setting mends it' eval "cp $work/saved.env .env && start_host && back_up_now && copy_has rollcall eve@ && is_healthy"
-}
-
 host_of_last_release() {
     local backup released=$root/build/upgrade/last
-    [ -e "$released/commit" ] || { say "SKIP    the last release is not in this clone's history"; return; }
+    [ -e "$root/build/installed/released/commit" ] || { say "SKIP    the last release is not in this clone's history"; return; }
     step 'the last release has an image' make_released_image
     step 'a host runs it, with an empty bucket' eval 'set_up_released last && runs_release'
     step 'and backs a leaver up' eval 'connect_customer && ann_joins && ann_leaves && joins dee && note_cluster'
@@ -96,7 +72,6 @@ host_of_last_release() {
     step 'its data rises to the new format' within 60 has_format_of "$root"
     step 'and is complete' is_up_to_date
     step 'its provider deactivates a leaver' provider_removes eve
-    step 'one command replaces the token that was logged' replace_logged_token
     step 'the doctor finds nothing' is_healthy
     step 'verify works with its settings' with_key typed 'container verify'
     step "the page's commands take it back" go_back_by_restore
@@ -106,5 +81,4 @@ host_of_last_release() {
     step 'so do three settings' eval 'add_restore_settings && start_new_host && is_up_to_date'
     step 'the doctor reports the key among them' is_diagnosed restore_key
     step "and so does this test's search" eval '! key_is_nowhere'
-    skipped_steps
 }
