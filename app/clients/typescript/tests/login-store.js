@@ -6,15 +6,19 @@ export const ANONYMOUS = 'anonymous@other.example';
 
 const SCHEMA = `
   CREATE TABLE logins (id INTEGER PRIMARY KEY, email, name, verified, staff, password, further);
-  CREATE TABLE memberships (org TEXT, login INTEGER, roles, PRIMARY KEY (org, login))`;
+  CREATE TABLE memberships (org TEXT, login INTEGER, roles, PRIMARY KEY (org, login));
+  CREATE INDEX by_email ON logins (folded(email));
+  CREATE INDEX by_further ON logins (folded(further));
+  CREATE INDEX by_login ON memberships (login)`;
 
 /** Opens a database, in which the function `folded` stands for the collation of emails. */
 export function openDatabase({ ignoresAccents = false } = {}) {
   const db = new driver.Database();
-  db.function('folded', (email) => {
+  const fold = (email) => {
     if (!ignoresAccents) return email?.replace(/[A-Z]/g, (letter) => letter.toLowerCase()) ?? null;
     return email?.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase() ?? null;
-  });
+  };
+  db.function('folded', fold, { deterministic: true });
   db.exec(SCHEMA);
   return db;
 }
@@ -44,8 +48,9 @@ export const store = {
     return row?.email === ANONYMOUS ? null : row;
   },
   holders(db, org, email) {
-    const select = 'SELECT id FROM logins WHERE folded(?) IN (folded(email), folded(further))';
-    return db.all(select, [email]).map(({ id }) => id);
+    const select = `SELECT id FROM logins
+      WHERE folded(email) = folded(?) OR folded(further) = folded(?) ORDER BY id`;
+    return db.all(select, [email, email]).map(({ id }) => id);
   },
   addLogin(db, org, email, name) {
     const insert = 'INSERT INTO logins VALUES (NULL, ?, ?, true, false, NULL, NULL)';

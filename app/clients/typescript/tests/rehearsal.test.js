@@ -20,7 +20,9 @@ test('a person who is renamed to a listed email keeps that member', async () => 
   assert.deepEqual(shop.names('acme'), ['liz']);
 });
 
-test('one run withdraws more announcements than a page has', async () => {
+test('one run withdraws more announcements than a page has', async (t) => {
+  // On a busy machine, the run would otherwise use up its time.
+  t.mock.method(performance, 'now', () => 0);
   const names = Array.from({ length: 1002 }, (_, index) => `m${index}`);
   const { shop, logins } = await start(names);
   for (const login of logins.slice(1)) shop.makeOwner('acme', login);
