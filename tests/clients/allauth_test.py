@@ -11,7 +11,7 @@ import pytest
 from packages import ROOT
 from postgres import postgres
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 
 def test_the_cases_pass_on_postgresql(tmp_path: Path) -> None:

@@ -8,7 +8,7 @@ from postgres import query
 from rollcall_client import Rollcall
 from rollcall_client.testing import FakeServer
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("database")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.usefixtures("database")]
 
 FAILS_AT_COMMIT = """
     PRAGMA foreign_keys = ON;

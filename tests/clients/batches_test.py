@@ -9,7 +9,11 @@ from postgres import pgbouncer, query
 from rig import OKTA, PROVISIONING, Application, calls, claims, failing
 from scim import refs, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(records=True, **PROVISIONING)]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("clients"),
+    pytest.mark.application(records=True, **PROVISIONING),
+]
 
 PEOPLE = 40
 STORY_STEPS = 120

@@ -8,6 +8,7 @@ from scim import events, request, same
 from staff import Staff
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.application(records=True, **PROVISIONING),
     pytest.mark.usefixtures("customer"),

@@ -5,7 +5,7 @@ from postgres import query
 from rig import OKTA, Application, Customer, claims, relay
 from scim import request, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
 
 
 def _connect(app, meanwhile):

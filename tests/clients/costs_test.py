@@ -9,7 +9,7 @@ from rig import OKTA, Customer, claims, sessions
 from scim import request, same
 from web import CLOSE, connections
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
 
 ACCOUNTS = int(os.environ.get("ACCOUNTS", 100))
 

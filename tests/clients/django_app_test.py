@@ -11,7 +11,7 @@ import pytest
 
 from postgres import postgres
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 ROOT = Path(__file__).resolve().parents[2]
 MODELS = """

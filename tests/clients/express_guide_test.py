@@ -11,7 +11,7 @@ import pytest
 from packages import install
 from postgres import postgres, query
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 HERE = Path(__file__).resolve().parent
 PAGE = (HERE.parents[1] / "docs/guides/express.md").read_text()

@@ -16,6 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 Run = Callable[..., object]
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.parametrize("language", ["python", "typescript"], scope="module"),
 ]

@@ -5,6 +5,7 @@ from rig import OKTA, calls, claims
 from scim import same
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.application(provision=True, records=True,
                             callbacks=["changed", "end_sessions", "failed", "warning"]),

@@ -6,6 +6,7 @@ from rig import PROVISIONING
 from scim import request
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.application(**PROVISIONING),
     pytest.mark.usefixtures("customer"),

@@ -11,7 +11,7 @@ from grants import *  # noqa: F401, F403
 from grants import PUBLIC_ROLES, Migrate, assert_private, host, run_as
 from postgres import query
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("server")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.usefixtures("server")]
 
 ROOT = Path(__file__).resolve().parents[2]
 PYTHON = f"""

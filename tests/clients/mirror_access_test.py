@@ -12,7 +12,7 @@ from harness import down, shell, up
 from scim import same
 from vendor import ask
 
-pytestmark = pytest.mark.needs("mirror")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror")]
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs/guides/mirror.md"
 CODE = re.search(r"<\?php // access.php\n(.*?)```", GUIDE.read_text(), re.S)[1]

@@ -31,7 +31,7 @@ from scripted import Scripted, hang_up, reply, reply_and_time_out, trickle, tunn
 
 DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
 
-pytestmark = pytest.mark.cluster(nodes=0)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0)]
 TYPESCRIPT = [pytest.mark.needs("npm")]
 
 TOKEN = "rc-0123456789abcdef"

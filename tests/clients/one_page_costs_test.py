@@ -40,6 +40,7 @@ def _statements_of_a_first_sync(kind: str) -> int:
     return count
 
 
+@pytest.mark.slow
 @pytest.mark.needs("clients")
 @pytest.mark.parametrize("framework", ["django", "express"])
 def test_a_first_sync_stays_within_its_statements(own_cluster: None, framework: str) -> None:

@@ -17,7 +17,7 @@ from scim import patch_body, same
 from vendor import ask
 from waiting import wait_until
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 BLOCKED = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
 SIGN_UP = "INSERT INTO logins (email, name, verified) VALUES (%s, 'Rival', %s)"

@@ -8,7 +8,7 @@ from one_page_customers import Holder, live_customer
 from scim import request, same
 from waiting import wait_until
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 LEAVERS = ["deactivated", "deleted"]
 

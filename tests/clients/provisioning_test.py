@@ -8,6 +8,7 @@ from rig_sender import Endpoint
 from scim import ENTERPRISE, Directory, events, refs, request, same
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("clients"),
     pytest.mark.application(records=True, **PROVISIONING),
     pytest.mark.usefixtures("customer"),

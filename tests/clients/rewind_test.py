@@ -5,7 +5,7 @@ from postgres import query
 from rig import OKTA, claims, signed
 from scim import request, same
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 
 @pytest.mark.parametrize("release", [False, True])

@@ -7,7 +7,7 @@ import pytest
 from rig import OKTA, Application, Customer, claims, relay, serve
 from scim import request, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
 
 ANN = claims("ann")
 EMAIL = ANN["email"]

@@ -22,7 +22,7 @@ from small_store import ROLES, SmallStore, row_of
 if TYPE_CHECKING:
     from sqlalchemy_app import Application
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 ASYNC_KINDS = ["AsyncSession", "async_scoped_session", "AsyncConnection"]
 KINDS = ["Session", "scoped_session", "Connection", *ASYNC_KINDS]

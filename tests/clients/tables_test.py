@@ -8,7 +8,7 @@ from postgres import query
 from rig import Application, Customer, claims, is_blocked, sessions
 from scim import request, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
 
 DROP = "DROP TABLE rollcall_accounts, rollcall_customers"
 INDEXED = ("user_id", "entered_key", "user_key", "subject", "address")

@@ -11,7 +11,7 @@ from rig import (OKTA, Application, Connection, Customer, backends, claims, is_b
 from scim import request, same
 from waiting import wait_until
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.usefixtures("customer")]
 
 REPEATABLE_READ = "ALTER ROLE application SET default_transaction_isolation = 'repeatable read'"
 

@@ -16,7 +16,7 @@ import pytest
 from job import CLIENTS, GO_VARIABLES, ROOT
 from random_facts import draw_facts
 
-pytestmark = pytest.mark.needs("mirror")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror")]
 
 COUNT = 10_000
 #: Each command reads cases.json, names the cases that differ, and prints "N of M cases agree".

@@ -6,7 +6,7 @@ import pytest
 
 from job import ROOT, guide_block
 
-pytestmark = pytest.mark.needs("mirror", "rails")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror", "rails")]
 
 
 def test_the_cases_pass(tmp_path: Path) -> None:

@@ -275,6 +275,7 @@ def mirror() -> Iterator[tuple[Shop, Job]]:
             yield shop, job
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_both_engines_tell_the_same_story(mirror: tuple[Shop, Job], seed: int) -> None:

@@ -13,7 +13,7 @@ from server import api, new_token, url_of
 from shop import on_postgresql
 from waiting import wait_until
 
-pytestmark = pytest.mark.needs("mirror")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror")]
 
 #: The guide's block for invitations is a statement, so it needs a function around it.
 ACCEPT = """package shop

@@ -9,6 +9,7 @@ from scim import same
 from shop import DATABASES, pairs
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", pairs(["go"], DATABASES), scope="module"),
 ]

@@ -10,6 +10,7 @@ from scim import same
 from shop import Shop
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", [("gorm", "postgresql")], scope="module"),

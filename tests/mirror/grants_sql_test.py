@@ -10,7 +10,7 @@ from grants import (PUBLIC_ROLES, Migrate, assert_private, expose, run_as,  # no
                     server, test_an_owner_with_a_public_name_keeps_its_tables,
                     test_new_tables_are_private)
 
-pytestmark = [pytest.mark.needs("mirror"), pytest.mark.usefixtures("server")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror"), pytest.mark.usefixtures("server")]
 
 FILES = {"library": "src/main/resources/rollcall/schema/postgresql.sql",
          "example": "example/src/main/resources/db/migration/V2__rollcall.sql"}

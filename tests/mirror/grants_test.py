@@ -11,6 +11,7 @@ from grants import *  # noqa: E402, F401, F403
 from grants import Migrate, run_as  # noqa: E402
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language", ["go", "ruby", "php"], scope="module"),
     pytest.mark.usefixtures("server"),

@@ -11,6 +11,7 @@ from server import url_of
 from shop import on_postgresql
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror")
 def test_the_guide_works_as_written(cluster):
     page = (ROOT / "docs/guides/provisioning.md").read_text()

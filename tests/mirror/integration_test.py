@@ -17,6 +17,7 @@ from shop import DATABASES
 
 LANGUAGES = ["go", "php", "ruby", pytest.param("java", marks=pytest.mark.needs("java"))]
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language", LANGUAGES, scope="module"),
 ]

@@ -5,6 +5,7 @@ from customer import EACH_LANGUAGE, JAVA, Customer
 from scim import same
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]

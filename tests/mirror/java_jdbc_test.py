@@ -11,6 +11,7 @@ from server import before, response
 from shop import pairs
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", pairs(["java"], ["postgresql", "mariadb"]),
                             scope="module"),

@@ -7,7 +7,7 @@ import pytest
 
 from needs import ROOT
 
-pytestmark = pytest.mark.needs("java")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("java")]
 
 JAVA = ROOT / "build/java"
 STORE = ROOT / "tests/mirror/kotlin/Store.kt"

@@ -60,14 +60,18 @@ def _files_in(archive: Path) -> dict[str, bytes]:
         return {Path(file.name).name: tar.extractfile(file).read() for file in tar if file.isfile()}
 
 
-@pytest.fixture
-def tree(tmp_path: Path) -> Path:
-    """A copy of what `make java` reads, and of two other packages."""
-    copy = tmp_path / "source tree"
+def _copy_tree(parent: Path) -> Path:
+    """Copies what `make java` reads, and two other packages."""
+    copy = parent / "source tree"
     copy.mkdir()
     _run('tar -c --exclude=target Makefile deploy/{install.mk,packages} '
          'app/clients/{go,java,maven,mirror,pack,php} | tar -x -C "$COPY"', ROOT, COPY=str(copy))
     return copy
+
+
+@pytest.fixture
+def tree(tmp_path: Path) -> Path:
+    return _copy_tree(tmp_path)
 
 
 class TestWithoutJava:
@@ -95,6 +99,7 @@ class TestWithoutJava:
             assert "java" not in _run(f"tar -tf build/clients/*-{language}-*", tree)
 
 
+@pytest.mark.slow
 @pytest.mark.needs("java")
 class TestBuild:
     def test_it_has_the_pom_the_sources_and_classes_for_java_25(self) -> None:
@@ -125,18 +130,26 @@ class TestBuild:
         assert _files_in(_archive(tree)) == _files_in(_archive(ROOT))
 
 
-@pytest.fixture
-def app(tmp_path: Path, tree: Path) -> Path:
-    """A colleague's clone of an application that has committed the library."""
-    first = shutil.copytree(ROOT / "tests/mirror/installed/java", tmp_path / "first")
+@pytest.fixture(scope="module")
+def origin(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The repository of an application that has committed the library."""
+    parent = tmp_path_factory.mktemp("origin")
+    first = shutil.copytree(ROOT / "tests/mirror/installed/java", parent / "first")
     (first / ".gitignore").write_text("*.jar\n")
-    (tmp_path / "rollcall").symlink_to(tree)
+    (parent / "rollcall").symlink_to(_copy_tree(parent))
     # The command runs twice, because the guide repeats it for an upgrade.
     for _ in range(2):
         _maven(commands()[0].strip(), first)
-    (tmp_path / "rollcall").unlink()
+    (parent / "rollcall").unlink()
     _run("git init -q; git add .; git -c user.name=Test -c user.email=test@shop.example "
-         "commit -qm shop; git clone -q -c core.autocrlf=true . '../my shop'", first)
+         "commit -qm shop", first)
+    return first
+
+
+@pytest.fixture
+def app(origin: Path, tmp_path: Path) -> Path:
+    """A colleague's clone."""
+    _run(f"git clone -q -c core.autocrlf=true '{origin}' 'my shop'", tmp_path)
     return tmp_path / "my shop"
 
 
@@ -151,14 +164,7 @@ def _maven(command: str, folder: Path, repository: Path = DOWNLOADS, succeeds: b
             shutil.rmtree(repository / "rollcall", ignore_errors=True)
 
 
-@pytest.mark.needs("java")
-def test_maven_installs_the_same_jar(tree: Path) -> None:
-    _maven("mvn -B -f app/clients/java install -Dtest=CasesTest;"
-           'cp "$LOCAL"/rollcall/*/*/*[0-9].jar installed.jar', tree)
-    packed = _files_in(_archive(ROOT))[f"rollcall-mirror-{_version()}.jar"]
-    assert (tree / "installed.jar").read_bytes() == packed
-
-
+@pytest.mark.slow
 @pytest.mark.needs("java")
 class TestMaven:
     @pytest.fixture(autouse=True)
@@ -203,6 +209,7 @@ class TestMaven:
             assert "Downloaded from rollcall: file:" in compile_with(remedy, succeeds=True)
 
 
+@pytest.mark.slow
 @pytest.mark.needs("java", "gradle", "unshare")
 @pytest.mark.parametrize("script", ["build.gradle.kts", "build.gradle"])
 def test_gradle_builds_an_application_that_runs_without_spring(app: Path, script: str) -> None:

@@ -18,6 +18,7 @@ from server import new_token, url_of
 from shop import Shop, pairs
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", pairs(["laravel"], ["mysql"]), scope="module"),

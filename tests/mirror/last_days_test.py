@@ -15,6 +15,7 @@ from shifted import shift_programs
 from waiting import wait_until
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", [
         pair for pair in EACH_LANGUAGE if pair[0] == "ruby"], scope="module"),

@@ -9,7 +9,7 @@ from scim import same
 from shop import pairs
 from web import PATIENCE_S
 
-pytestmark = pytest.mark.needs("mirror")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror")]
 #: MySQL limits a wait as MariaDB does.
 PAIRS = pairs(["php", "go", "ruby", "java"], ["postgresql", "mariadb"])
 LIMIT_S = 5

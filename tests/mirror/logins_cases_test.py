@@ -27,6 +27,7 @@ import sql_stores  # noqa: E402
 
 LANGUAGES = ["go", "php", "ruby", pytest.param("java", marks=pytest.mark.needs("java"))]
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language", LANGUAGES, scope="module"),
 ]

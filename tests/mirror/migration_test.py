@@ -8,6 +8,7 @@ from scim import same
 from server import api, before
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", [*EACH_LANGUAGE, *JAVA], scope="module"),
 ]

@@ -11,7 +11,7 @@ from scim import same
 from server import api
 from shop import pairs
 
-pytestmark = pytest.mark.needs("mirror")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror")]
 PAIRS = pairs(["go", "ruby", "php"], ["postgresql"])
 in_each_language = pytest.mark.parametrize("language, database", PAIRS + JAVA, scope="module")
 #: The JVM reads properties instead of variables, and JvmSettingsTest.java tests those.

@@ -9,6 +9,7 @@ from scim import same
 from server import api, before, response
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     # Only SQLite stores any bytes as text.
     pytest.mark.parametrize(

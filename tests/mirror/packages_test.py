@@ -82,6 +82,7 @@ def install() -> Install:
     return by_the_guide("php")
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror")
 def test_the_archive_for_go_is_the_module(tmp_path: Path) -> None:
     run(f"""{PACK} go
@@ -174,6 +175,7 @@ def install_and_run(c: Customer, language: str, source: str, parent: Path) -> No
     removes_a_leaver(c, app, language)
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror", "installers", "rails")
 @pytest.mark.parametrize("language, source", [*product(GUIDES, ["a_clone", "git", "the_package"])])
 def test_the_installed_package_removes_a_leaver(c: Customer, language: str, source: str,

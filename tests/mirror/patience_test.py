@@ -14,6 +14,7 @@ from web import PATIENCE_S
 #: These servers have separate limits for rows and tables. PostgreSQL has one, as in locks_test.py.
 PAIRS = pairs(["go", "php"], ["mariadb"]) + pairs(["ruby", "java"], ["mysql"])
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", PAIRS, scope="module"),
 ]

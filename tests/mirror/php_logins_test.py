@@ -7,6 +7,7 @@ from scim import same
 from shop import pairs
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", pairs(["php"], ["postgresql", "sqlite"]),
                             scope="module"),

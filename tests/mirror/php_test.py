@@ -10,6 +10,7 @@ from job import Job, Refused, raises
 from relays import relay, removes_ann
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror", "unshare"),
     pytest.mark.parametrize("language, database", [("php", "sqlite")], scope="module"),
 ]

@@ -7,6 +7,7 @@ from scim import ENTERPRISE, patch_body, request, same
 from server import api, back_up, before, delete, failing_requests, response, restore
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
     pytest.mark.cluster(ROLLCALL_ATTRIBUTES="costCenter=Cost center,manager=Manager"),

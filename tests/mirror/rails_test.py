@@ -12,6 +12,7 @@ from scim import same
 from server import api, delete
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror", "rails"),
     pytest.mark.parametrize("language, database", [("rails", "postgresql")], scope="module"),
 ]

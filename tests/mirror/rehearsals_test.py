@@ -126,6 +126,7 @@ class Rehearsal:
         return self.members() & {self.matches.get(key) for key in keys}
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module")

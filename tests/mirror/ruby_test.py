@@ -22,6 +22,7 @@ from server import new_token, url_of
 from web import CLOSE, PATIENCE_S
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", [("ruby", "sqlite")], scope="module"),
 ]

@@ -20,6 +20,7 @@ from spring_app import MIGRATIONS, PASSWORD, Instance, compile_quickly, guide_fi
 from waiting import wait_until
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror", "java"),
     pytest.mark.parametrize("boot, database", [(3, "postgresql"), (4, "mariadb")], scope="module"),
 ]

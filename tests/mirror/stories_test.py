@@ -399,6 +399,7 @@ class ShopInvitees(Invitees):
         return set(logins), set(self.shop.members(self.org))
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module")
