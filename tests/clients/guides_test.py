@@ -15,7 +15,11 @@ from scim import patch_body, same
 from vendor import ask
 from waiting import wait_until
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.usefixtures("own_cluster")]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("clients"),
+    pytest.mark.usefixtures("own_cluster"),
+]
 in_both_frameworks = pytest.mark.parametrize("framework", ["django", "express"])
 
 

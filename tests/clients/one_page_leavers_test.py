@@ -24,6 +24,7 @@ class _Cases:
         with deployed(guide, "new"), serving(guide, "new"):
             yield guide
 
+    @pytest.mark.slow
     def test_a_successor_does_not_readmit_somebody_who_left_before_connect(self) -> None:
         customer = live_customer()
         add_login(customer.ann)
@@ -32,6 +33,7 @@ class _Cases:
         same(customer.members(), [customer.ann])
         assert not former.gets_in()
 
+    @pytest.mark.slow
     def test_a_successor_in_a_second_workspace_does_not_readmit_the_leaver(self) -> None:
         first = live_customer()
         second = live_customer(first.domain)
@@ -51,6 +53,7 @@ class _Cases:
         same(customer.members(), [customer.ann])
         assert not leaver.gets_in()
 
+    @pytest.mark.slow
     def test_an_external_id_that_is_reused_during_a_pause_does_not_readmit_the_leaver(self) -> None:
         """Only a rehearsal resumes after a pause."""
         customer = Customer()
@@ -67,6 +70,7 @@ class _Cases:
         same(customer.members(), [customer.ann])
         assert not leaver.gets_in()
 
+    @pytest.mark.slow
     def test_the_store_hides_a_retired_email(self) -> None:
         customer = live_customer()
         user = customer.assign(customer.ann)
@@ -76,6 +80,7 @@ class _Cases:
         customer.change(user, "active", True)
         same(query("SELECT org FROM memberships WHERE login = %s", retired), [])
 
+    @pytest.mark.slow
     def test_a_sitting_member_keeps_the_password(self) -> None:
         customer = Customer()
         add_login(customer.ann, **{customer.org: "admin"})
@@ -89,6 +94,7 @@ class _Cases:
         assert not customer.accepts(ann.credentials["email"], guest=True)
         assert ann.gets_in()
 
+    @pytest.mark.slow
     def test_a_provider_ends_no_password_outside_its_domains(self) -> None:
         customer = live_customer()
         user = customer.assign(customer.consultant)
@@ -100,17 +106,20 @@ class _Cases:
         same(customer.members(), [customer.consultant])
         assert consultant.gets_in()
 
+    @pytest.mark.slow
     def test_the_invitation_of_a_deleted_person_is_void(self) -> None:
         customer = live_customer()
         customer.delete(customer.assign(customer.consultant))
         assert not customer.accepts(customer.consultant)
         assert not customer.accepts(customer.consultant, confirmed=True)
 
+    @pytest.mark.slow
     def test_the_invitation_of_a_deactivated_person_is_void(self) -> None:
         customer = live_customer()
         customer.change(customer.assign(customer.consultant), "active", False)
         assert not customer.accepts(customer.consultant)
 
+    @pytest.mark.slow
     def test_an_unassigned_person_joins_only_a_rehearsal_or_as_a_guest(self, guide: Guide) -> None:
         customer = Customer()
         customer.connect()
@@ -120,6 +129,7 @@ class _Cases:
         assert customer.accepts(customer.consultant, guest=True)
         same(len(status(guide, customer.org)["unmanaged"]), 1)
 
+    @pytest.mark.slow
     def test_an_invitation_expires(self) -> None:
         customer = live_customer()
         customer.assign(customer.consultant)
@@ -127,6 +137,7 @@ class _Cases:
         assert not customer.accepts(customer.consultant, days_left=-1, guest=True)
         assert customer.accepts(customer.consultant.upper())
 
+    @pytest.mark.slow
     def test_a_successor_needs_a_confirmation_and_locks_the_leaver_out(self) -> None:
         customer = live_customer()
         user = customer.assign(customer.ann)
@@ -138,6 +149,7 @@ class _Cases:
         assert customer.accepts(customer.ann, confirmed=True)
         assert not leaver.gets_in()
 
+    @pytest.mark.slow
     def test_a_removed_member_needs_a_confirmation(self) -> None:
         customer = live_customer()
         customer.assign(customer.ann)
@@ -147,6 +159,7 @@ class _Cases:
         assert not customer.accepts(customer.ann)
         assert customer.accepts(customer.ann, confirmed=True)
 
+    @pytest.mark.slow
     def test_accepting_locks_out_a_stranger_who_signed_up_with_the_email(self) -> None:
         customer = live_customer()
         add_login(customer.ann, verified=False)
@@ -157,6 +170,7 @@ class _Cases:
         customer.delete(user)
         same(customer.members(), [])
 
+    @pytest.mark.slow
     def test_not_even_a_guest_joins_while_the_directory_cannot_be_read(self, guide: Guide) -> None:
         customer = live_customer()
         customer.assign(customer.consultant)
@@ -173,6 +187,7 @@ class _Cases:
         finally:
             ask(200, "PATCH", f"/webhooks/{endpoint['id']}", {"paused": False})
 
+    @pytest.mark.slow
     def test_a_look_alike_does_not_get_the_login_of_another_person(self) -> None:
         customer = live_customer()
         add_login(f"kim@{customer.domain}")
@@ -181,6 +196,7 @@ class _Cases:
         same(customer.members(), [])
         assert kim.gets_in()
 
+    @pytest.mark.slow
     def test_neither_a_provider_nor_an_invitation_gets_a_staff_login(self, guide: Guide) -> None:
         customer = live_customer()
         column = "is_staff" if guide.framework == "django" else "staff"
@@ -201,6 +217,7 @@ class _Cases:
         ask(204, "DELETE", f"{customer.path}/scim/v2/Users/{user['id']}", None, customer.provider)
         assert members(customer.org) == {None: "contractor"}
 
+    @pytest.mark.slow
     def test_the_route_answers_a_refusal_of_connect_with_its_message(self) -> None:
         customer = live_customer()
         customer.assign(customer.ann)

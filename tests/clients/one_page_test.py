@@ -10,8 +10,11 @@ from scim import same
 from vendor import ask
 from waiting import wait_until
 
-pytestmark = [pytest.mark.needs("clients"),
-              pytest.mark.parametrize("framework", ["django", "express"])]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("clients"),
+    pytest.mark.parametrize("framework", ["django", "express"]),
+]
 
 
 def the_commands_take_a_customer_live(guide: Guide) -> None:

@@ -13,8 +13,11 @@ from postgres import query
 from scim import patch_body, same
 from vendor import ask, bearer
 
-pytestmark = [pytest.mark.needs("clients"),
-              pytest.mark.parametrize("framework", ["django", "express"])]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("clients"),
+    pytest.mark.parametrize("framework", ["django", "express"]),
+]
 
 SETTLED = {"owner": "owner", "ann": "admin", "cy": "member", "cy2": "member", "joiner": "member"}
 UNSETTLED = SETTLED | {"dee2": "member", "eve2": "member"}

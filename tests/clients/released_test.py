@@ -15,7 +15,7 @@ from postgres import postgres, query
 from scim import same
 from scripted import Scripted
 
-pytestmark = pytest.mark.needs("clients")
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 for_each_release = pytest.mark.parametrize("release", stored_releases("python.sql"))
 

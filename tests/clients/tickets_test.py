@@ -9,7 +9,11 @@ from rig import (Application, Connection, Customer, calls, claims, creating, is_
 from scim import request, same
 from waiting import wait_until
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(tickets=True, records=True)]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("clients"),
+    pytest.mark.application(tickets=True, records=True),
+]
 
 ANN = claims("ann")
 

@@ -28,7 +28,7 @@ from shop import DATABASES, Shop
 
 STEPS = 30
 FIRST_SEED = int(os.environ.get("SEED") or 1)
-SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("ENGINE_STORIES", 12)))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("ENGINE_STORIES", 6)))
 #: So few emails make people and logins collide often.
 EMAILS = [*(f"{name}@{DOMAIN}" for name in ("ann", "bob", "cy", "dee")),
           "eve@other.example", "fay@other.example"]

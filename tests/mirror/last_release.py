@@ -4,7 +4,7 @@ import pytest
 from needs import LAST_RELEASE
 
 
-def with_the_last_guides(**variables: object) -> list:
+def with_the_last_guides() -> list:
     """Returns the marks for tests whose applications come from the last release's guides."""
-    return [pytest.mark.needs("mirror", "last_release"),
-            pytest.mark.cluster(RELEASE=LAST_RELEASE, **variables)]
+    return [pytest.mark.slow, pytest.mark.needs("mirror", "last_release"),
+            pytest.mark.cluster(RELEASE=LAST_RELEASE)]

@@ -10,6 +10,7 @@ from shop import pairs
 PAIRS = [*pairs(["go", "java"], ["postgresql", "mysql"]), ("ruby", "sqlite"), ("php", "mariadb")]
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", PAIRS, scope="module"),

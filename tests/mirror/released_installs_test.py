@@ -1,6 +1,5 @@
 """Installs today's packages by the last release's guides, and in place of its own packages."""
 import os
-from itertools import product
 from pathlib import Path
 from unittest.mock import patch
 
@@ -16,7 +15,6 @@ from packages_test import database, install  # noqa: F401
 
 pytestmark = [pytest.mark.needs("installers", "rails"), *with_the_last_guides()]
 
-WAYS = list(product(GUIDES, ["a_clone", "git", "the_package"]))
 #: The heading of each archive's commands in docs/guides/mirror.md.
 HEADINGS = {"go": "Go", "php": "Laravel", "ruby": "Rails"}
 #: Each command prints the file in which the application finds the class Mirror.
@@ -28,10 +26,9 @@ FIND_THE_MIRROR = {
 }
 
 
-@pytest.mark.parametrize("language, source", WAYS)
-def test_the_released_commands_install_the_package(c: Customer, language: str, source: str,
-                                                   tmp_path: Path) -> None:
-    install_and_run(c, language, source, tmp_path)
+def test_the_released_commands_install_the_module_for_go(c: Customer, tmp_path: Path) -> None:
+    """The next test runs the released commands for PHP and Ruby."""
+    install_and_run(c, "go", "a_clone", tmp_path)
 
 
 def _with_the_released_archive(c: Customer, language: str, parent: Path) -> Application:

@@ -20,6 +20,7 @@ from server import api
 from takeovers import Silent
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
 ]

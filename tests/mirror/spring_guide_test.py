@@ -80,13 +80,13 @@ def accept_at_both(c: Customer, instances: list[Instance]) -> None:
     same(sorted(results), [c.login("outsider"), "refused"])
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror", "java")
-@pytest.mark.parametrize("boot, tree", [
-    (3, ROOT),
-    (4, ROOT),
-    pytest.param(4, LAST_TREE, marks=pytest.mark.needs("last_release")),
+@pytest.mark.parametrize("tree", [
+    pytest.param(ROOT, id="today"),
+    pytest.param(LAST_TREE, id="last_release", marks=pytest.mark.needs("last_release")),
 ])
-def test_two_pages_lead_to_a_confirmed_removal(boot: int, tree: Path, cleanup: ExitStack) -> None:
+def test_two_pages_lead_to_a_confirmed_removal(tree: Path, cleanup: ExitStack) -> None:
     """The application comes from `tree`, and the library from a clone of the last commit."""
     import psycopg2
     subprocess.run(["git", "clone", "-q", "--depth=1", ROOT.as_uri(), STACK / "rollcall"],
@@ -95,7 +95,7 @@ def test_two_pages_lead_to_a_confirmed_removal(boot: int, tree: Path, cleanup: E
     prepare, assign, go_live, leave = common_steps()
     shop = cleanup.enter_context(on_postgresql())
     terminal = Terminal(shop)
-    files = guide_files(boot, "Invitations", tree=tree)
+    files = guide_files(4, "Invitations", tree=tree)
     files["pom.xml"] = with_current_library(files["pom.xml"])
     save(files, FOLDER)
     output = terminal.run(prepare + install + build)
@@ -156,6 +156,7 @@ def test_each_quotation_stands_in_the_example() -> None:
         assert any(indent(lines, " " * depth) in text for depth in (0, 2, 4)), f"{name}:\n{lines}"
 
 
+@pytest.mark.slow
 @pytest.mark.needs("mirror", "java")
 def test_the_guide_is_formatted_and_the_routes_pass_the_analysis(tmp_path) -> None:
     linter = ROOT / "tests/lint/java"

@@ -1,4 +1,4 @@
-// This program serves ../logins_cases_test.py, and is built alone. Its store relays each call to that test, which
+// This program serves ../logins_cases.py, and is built alone. Its store relays each call to that test, which
 // answers with the statements to run.
 package main
 

@@ -1,6 +1,6 @@
 <?php
 
-// Serves the calls of ../logins_cases_test.py, which holds the store's SQL and plays app/clients/logins.json.
+// Serves the calls of ../logins_cases.py, which holds the store's SQL and plays app/clients/logins.json.
 
 declare(strict_types=1);
 

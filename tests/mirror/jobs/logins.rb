@@ -1,6 +1,6 @@
 # frozen_string_literal: true
 
-# Serves the calls of ../logins_cases_test.py with the store that ../relayed_store.py describes.
+# Serves the calls of ../logins_cases.py with the store that ../relayed_store.py describes.
 require 'rollcall_check'
 require_relative 'database'
 

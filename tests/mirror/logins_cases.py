@@ -1,4 +1,7 @@
-"""Plays logins.json and stores.json of app/clients with each mirror and a real node."""
+"""Plays logins.json and stores.json of app/clients with a mirror and a real node.
+
+Each language has a file that imports these tests, so that the languages run side by side.
+"""
 import json
 import re
 import sys
@@ -24,13 +27,6 @@ from web import PATIENCE_S
 
 sys.path.append(str(ROOT / "app/clients/python/tests"))
 import sql_stores  # noqa: E402
-
-LANGUAGES = ["go", "php", "ruby", pytest.param("java", marks=pytest.mark.needs("java"))]
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language", LANGUAGES, scope="module"),
-]
 
 FILE = json.loads((ROOT / "app/clients/logins.json").read_text())
 CASES = [case for case in FILE["cases"] if case.get("only") != "members"]

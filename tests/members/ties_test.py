@@ -13,7 +13,7 @@ from migration import migrate, old_user
 from rig import claims, failing
 from scim import request, same
 
-pytestmark = [pytest.mark.needs("clients"), pytest.mark.application(members=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("clients"), pytest.mark.application(members=True)]
 
 
 @pytest.fixture(params=["webhooks", "job alone"])

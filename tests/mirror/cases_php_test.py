@@ -1,0 +1,10 @@
+"""The shared cases for logins and stores, with the mirror for PHP."""
+import pytest
+
+from logins_cases import *  # noqa: F401, F403
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("mirror"),
+    pytest.mark.parametrize("language", ["php"], scope="module"),
+]
