@@ -49,3 +49,10 @@ def test_a_process_that_is_left_running_fails_its_part(run, monkeypatch):
     status, output = run("sleep 600 & echo 1 passed")
     assert (status, output.splitlines()[-1]) == (1, "1 passed, 1 failed")
     assert "left running by" in output
+
+
+@pytest.mark.parametrize("reason, status", [("as expected", 0), ("no browser", 1)])
+def test_a_release_permits_only_the_listed_skips(run, tmp_path, monkeypatch, reason, status):
+    (tmp_path / "skips").write_text("# A comment.\na/b: as expected$\n")
+    monkeypatch.setenv("EXPECTED_SKIPS", "skips")
+    assert run(f"echo '  SKIP  a/b: {reason}'")[0] == status
