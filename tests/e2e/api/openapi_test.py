@@ -676,17 +676,17 @@ def life():
 
 
 @pytest.mark.cluster(nodes=0, second=True, ROLLCALL_DOCTOR_INTERVAL_MS=3600000)
-def test_contract_and_outage(own_cluster):
+def test_the_document_describes_what_is_answered_and_nothing_else(own_cluster):
     contract()
     outage()
     finish()
 
 
-def test_pages(own_cluster):
+def test_the_document_has_the_version_of_the_programs_and_a_page_for_each_problem(own_cluster):
     pages()
     finish()
 
 
-def test_life(own_cluster):
+def test_the_document_leads_a_client_through_the_life_of_a_user(own_cluster):
     life()
     finish()

@@ -315,7 +315,7 @@ def load_until_halfway(name, node, interrupt):
 
 
 @pytest.mark.cluster(nodes=3)
-def test_interruptions():
+def test_a_move_survives_a_killed_leader_and_repeats_a_killed_load():
     d = filled("acme", 5000)
     before = contents("acme")
     shell("rollcallctl backup acme --directory acme && rollcallctl directory remove acme")
@@ -366,7 +366,7 @@ class Provider:
 
 
 @pytest.mark.cluster(nodes=3, second=True)
-def test_move():
+def test_a_move_loses_no_write_of_a_provider_between_two_clusters():
     second = int(os.environ["SECOND_PORT"])
     sockets = {"old cluster": SOCKET, "new cluster": os.environ["SECOND_DIR"] + "/node-1/raft.sock"}
     d = filled("acme", 20000)
@@ -495,7 +495,7 @@ class Cluster:
 
 
 @pytest.mark.cluster(second=True)
-def test_order():
+def test_a_move_keeps_a_receiver_equal_through_reclaims_and_restores():
     def expect(names):
         same(sorted(email.split("@")[0] for (email,) in db.execute("SELECT email FROM users")),
              names.split())
@@ -548,7 +548,7 @@ def test_order():
 
 
 @pytest.mark.cluster(second=True)
-def test_bound_endpoint():
+def test_a_bound_endpoint_drops_no_other_directory():
     """After a restore, its sync.directories drops no other customer of the same receiver."""
     with ExitStack() as exits:
         cluster = Cluster(os.environ["SECOND_DIR"], int(os.environ["SECOND_PORT"]), exits)

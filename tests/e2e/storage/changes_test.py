@@ -254,7 +254,7 @@ def test_verify_merges_what_came_back() -> None:
     assert re.search(r"verified only the local file \S+since_", run("--verify <key", copier))
 
 
-def test_thinning() -> None:
+def test_backups_outlast_days_of_thinning() -> None:
     os.environ |= {"ROLLCALL_BACKUP_KEEP_DAYS": "3", "ROLLCALL_BACKUP_INTERVAL_S": "60",
                    "ROLLCALL_BACKUP_KEEP": "2", "ROLLCALL_BACKUP_FULL_S": "86400"}
     hour_s, day_s = 3600, 86400
@@ -285,7 +285,7 @@ done"""
 
 
 @pytest.mark.parametrize("is_full", [False, True])
-def test_kills(acme: Directory, is_full: bool) -> None:
+def test_backups_outlast_a_kill_at_any_step(acme: Directory, is_full: bool) -> None:
     os.environ |= {"ROLLCALL_BACKUP_KEEP": "1", "ROLLCALL_BACKUP_RECIPIENTS": ""}
     (STACK / "killer").write_text(KILLER)
     scheduled()

@@ -75,7 +75,7 @@ def refuses(reason: str) -> None:
 
 
 @pytest.mark.cluster(**DOCTOR)
-def test_covered() -> None:
+def test_one_node_keeps_all_users_if_its_snapshot_covers_it() -> None:
     users = create_around_snapshot()
     kill("raft", "KILL")
     damage(1, 20)
@@ -84,7 +84,7 @@ def test_covered() -> None:
     heals(users)
 
 
-def test_last_write() -> None:
+def test_one_node_keeps_a_last_write_that_its_snapshot_has() -> None:
     create(1, 20)
     save_snapshot(1)
     kill("raft", "KILL")
@@ -97,7 +97,7 @@ def test_last_write() -> None:
     assert [user["name"] for user in get("/users").json] == [f"Sound {n:03}" for n in range(1, 22)]
 
 
-def test_old_copy() -> None:
+def test_one_node_refuses_an_old_copy_with_a_damaged_end() -> None:
     create(1, 20)
     shell("cp -a $N/wal kept")
     create(21, 21)
@@ -109,7 +109,7 @@ def test_old_copy() -> None:
     assert "is an old copy" in log_of(NODE)
 
 
-def test_uncovered() -> None:
+def test_one_node_refuses_it_after_the_snapshot() -> None:
     create_around_snapshot()
     kill("raft", "KILL")
     damage(1, 21)
@@ -119,7 +119,7 @@ def test_uncovered() -> None:
 
 @pytest.mark.slow
 @pytest.mark.cluster(**DOCTOR)
-def test_without_redis() -> None:
+def test_one_node_needs_redis_with_its_data() -> None:
     users = create_around_snapshot()
     down()
     damage(1)
@@ -144,7 +144,7 @@ def test_without_redis() -> None:
 
 @pytest.mark.slow
 @pytest.mark.cluster(nodes=3, **DOCTOR)
-def test_member() -> None:
+def test_a_member_drops_what_its_peers_have_dropped() -> None:
     for first in 1, 21:
         create(first, first + 19)
         for node in 1, 2, 3:

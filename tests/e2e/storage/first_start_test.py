@@ -75,7 +75,7 @@ def test_no_listing() -> None:
     refused(HOST | {"ROLLCALL_BACKUP_REMOTE": "/far"}, "ROLLCALL_BACKUP_REMOTE", "colon")
 
 
-def test_silent() -> None:
+def test_a_silent_remote_ends_the_start() -> None:
     prepare_host()
     with socket.create_server(("127.0.0.1", 0)) as server:
         log = refused({

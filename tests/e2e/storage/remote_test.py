@@ -178,7 +178,7 @@ def test_successor() -> None:
     deleting_ends("cluster_replaced")
 
 
-def test_outage() -> None:
+def test_an_outage_ends_no_finding() -> None:
     plant_successor()
     (FAR / FOREIGN).touch()
     for variables in "", "RCLONE_CONFIG_VAULT_TYPE=broken":
@@ -209,7 +209,7 @@ def test_verify() -> None:
     assert not list(NEAR.glob(".*.fetched"))
 
 
-def test_failed_verify() -> None:
+def test_a_failed_verify_removes_nothing() -> None:
     for _ in range(2):
         back_up(option="")
     for _ in range(2):
@@ -284,7 +284,7 @@ def test_lost_without_remote() -> None:
     assert not (WAL / "uncopied").exists() and not back_up(moving, "--if-due")
 
 
-def test_moved_away() -> None:
+def test_a_job_that_moves_backups_causes_few_more() -> None:
     def is_taken_again() -> bool:
         shell("rm -f near/*")
         return "saved" in back_up("ROLLCALL_BACKUP_REMOTE=", "--if-due")

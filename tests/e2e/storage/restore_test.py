@@ -427,7 +427,7 @@ def read_until(screen: int, text: str) -> str:
     return shown.decode(errors="replace")
 
 
-def test_pasted_keys() -> None:
+def test_a_terminal_keeps_no_key() -> None:
     """Whatever the command leaves unread goes to the operator's shell, and into its history."""
     _, newer = prepare_host()
     two_keys = "Public key: age1\n" + shell("age-keygen") + KEY
@@ -479,7 +479,7 @@ def test_secrecy() -> None:
     assert SECRET[20:40] not in said
 
 
-def test_kills() -> None:
+def test_a_kill_leaves_all_the_old_data_or_all_the_new() -> None:
     """Root restores, and is killed before each change in turn. The volume's owner comes next."""
     older, newer = prepare_host()
     shell(f"age -d -i key far/{older} >backups/plain")

@@ -107,7 +107,7 @@ def interruption() -> None:
     assert "was interrupted" in shell(f"{NODE} --dir cut 2>&1", 3)
 
 
-def test_trial_members() -> None:
+def test_a_trial_stays_alone() -> None:
     own, other = "127.0.0.1:$((P + 101))", "127.0.0.1:$((P + 102))"
     replace_cluster("--trial")
     for change in f"add 2 {other}", f"add 2 {other} --learner", f"replace 1 2 {other}":
@@ -128,7 +128,7 @@ def test_trial_members() -> None:
 
 @pytest.mark.slow
 @pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk")
-def test_trial_effects() -> None:
+def test_a_trial_delivers_and_runs_nothing() -> None:
     receiver = Receiver()
     add_source()
     old = Endpoint(receiver.url, None, sync=True)

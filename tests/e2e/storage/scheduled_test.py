@@ -438,7 +438,7 @@ def three_users():
     Path("users").write_bytes(request("GET", "/users").body)
 
 
-def test_slow_redis():
+def test_recover_reads_a_snapshot_for_as_long_as_redis_answers():
     """A proxy makes the first HSCAN take as long as reading a large snapshot does."""
     three_users()
     run("kill -USR1 $(cat node-1/raft.pid)")

@@ -63,7 +63,7 @@ def test_saves_at_each_node_of_three() -> None:
     saves()
 
 
-def test_restarted():
+def test_a_stop_after_a_restart_of_redis_saves_only_a_difference():
     saves()
     up()
     add_people("bob")
@@ -75,7 +75,7 @@ def test_restarted():
     assert logged("snapshot_loaded", "users")[-1] == str(3 * PEOPLE)
 
 
-def test_without_redis():
+def test_a_stop_ends_although_redis_is_down_or_hangs():
     add_people("ann")
     shell("kill -STOP $(cat $N/redis.pid)")
     kill("raft")
@@ -90,7 +90,7 @@ def test_without_redis():
 
 
 @pytest.mark.cluster(nodes=3)
-def test_loads():
+def test_a_stop_and_each_kind_of_load_keep_all_users():
     for count, stem in enumerate(("ann", "bob"), 1):
         add_people(stem)
         shell("kill -USR1 $(cat $D/node-*/raft.pid)")
