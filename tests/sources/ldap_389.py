@@ -1,6 +1,6 @@
 """The LDAP source against 389 Directory Server. ldap_isolated_test.py runs this file, as root:
 
-    deploy/packages dirsrv && make test T='ldap_389/*'
+    make test T=ldap_isolated/389
 """
 import uuid
 from functools import cache

@@ -1,6 +1,6 @@
 """The access review's file. In .ci/release, Chromium saves it and LibreOffice opens it:
 
-    deploy/packages calc && SPREADSHEET_CALC=yes make test T='review/its_file_*'
+    deploy/packages calc && SPREADSHEET_CALC=yes make test T='spreadsheet/*'
 """
 import csv
 import os
