@@ -6,3 +6,10 @@
     }
 #define TAILQ_HEAD(name, type)  LIST_HEAD(name, type)
 #define STAILQ_HEAD(name, type) LIST_HEAD(name, type)
+
+/* Debian 12's cppcheck knows only C11. It skips the few functions whose definitions begin with an
+ * attribute. */
+#define nullptr       ((void *)0)
+#define static_assert _Static_assert
+#define thread_local  _Thread_local
+#define constexpr     const
