@@ -99,24 +99,29 @@ export async function copy(page, what) {
 
 export const picture = (page, name) => page.screenshot({path: `${pictures}${name}.png`, fullPage: !name.includes('dialog')});
 
-// axe finds nothing and nothing is cut off: in light and dark, on a screen and on a phone. Leaves a picture of each.
+const VIEWS = [{colorScheme: 'light', width: 1280}, {colorScheme: 'dark', width: 400}];
+let checks = 0;
+
+// Nothing is cut off in light on a screen, nor in dark on a phone. Leaves a picture of each.
+// axe costs as much as the rest of a story, and the pages share their styles. So it judges the two views in turns.
 export async function isAccessible(page, name) {
-  const size = page.viewportSize();
+  const size = page.viewportSize(), judged = VIEWS[checks++ % VIEWS.length];
   await page.emulateMedia({reducedMotion: 'reduce'});
   if (!await page.evaluate('Boolean(window.axe)'))
     await page.evaluate(axe);
-  for (const colorScheme of ['light', 'dark'])
-    for (const width of [1280, 400]) {
-      await page.emulateMedia({colorScheme});
-      await page.setViewportSize({width, height: 900});
-      // The dark scheme changes only colours. Describing the elements that pass would cost more than checking them.
-      const options = {resultTypes: ['violations'], runOnly: colorScheme === 'dark' ? ['color-contrast', 'link-in-text-block'] : undefined};
-      const violations = await page.evaluate(`axe.run(${JSON.stringify(options)}).then(result => result.violations)`);
-      if (process.env.CONSOLE_PICTURES !== 'no')
-        await picture(page, `${name}-${colorScheme}-${width}`);
-      assert.deepEqual(violations.flatMap(({id, nodes}) => nodes.map(node => `${id}: ${node.html}: ${node.failureSummary}`)), []);
-      assert.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${name} is wider than ${width}`);
-    }
+  for (const view of VIEWS) {
+    const {colorScheme, width} = view;
+    await page.emulateMedia({colorScheme});
+    await page.setViewportSize({width, height: 900});
+    if (process.env.CONSOLE_PICTURES !== 'no')
+      await picture(page, `${name}-${colorScheme}-${width}`);
+    assert.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${name} is wider than ${width}`);
+    if (view !== judged)
+      continue;
+    // Describing the elements that pass would cost more than checking them.
+    const violations = await page.evaluate('axe.run({resultTypes: ["violations"]}).then(result => result.violations)');
+    assert.deepEqual(violations.flatMap(({id, nodes}) => nodes.map(node => `${id}: ${node.html}: ${node.failureSummary}`)), []);
+  }
   await page.emulateMedia({colorScheme: null, reducedMotion: null});
   await page.setViewportSize(size);
 }
