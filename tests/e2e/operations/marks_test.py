@@ -43,7 +43,7 @@ def test_each_wrong_mark_is_named(tmp_path: Path) -> None:
     for name in "support", "e2e":
         (tmp_path / name).symlink_to(ROOT / "tests" / name)
     (tmp_path / "some_test.py").write_text(TESTS)
-    command = [sys.executable, "-m", "pytest", "--collect-only", "some_test.py"]
+    command = [sys.executable, "-m", "pytest", "-qq", "--collect-only", "some_test.py"]
     done = subprocess.run(command, cwd=tmp_path, text=True,
                           capture_output=True, env=os.environ | {"PYTEST_ADDOPTS": ""})
     assert done.returncode == pytest.ExitCode.USAGE_ERROR, done.stdout
