@@ -13,12 +13,13 @@
 #define COMMON    ATTRIBUTE_COMMON
 
 /* clang-format off */
-#define STRING(name, flags, about)           {name, ATTRIBUTE_STRING, flags, nullptr, nullptr, about}
-#define CHOICE(name, flags, values, about)   {name, ATTRIBUTE_STRING, flags, nullptr, values, about}
-#define BOOLEAN(name, about)                 {name, ATTRIBUTE_BOOLEAN, 0, nullptr, nullptr, about}
-#define TIME(name, flags, about)             {name, ATTRIBUTE_TIME, flags, nullptr, nullptr, about}
-#define BINARY(name, about)                  {name, ATTRIBUTE_BINARY, EXACT, nullptr, nullptr, about}
-#define REFERENCE(name, flags, types, about) {name, ATTRIBUTE_REFERENCE, flags, nullptr, types, about}
+#define STRING(name, flags, about)         {name, ATTRIBUTE_STRING, flags, nullptr, nullptr, about}
+#define CHOICE(name, flags, values, about) {name, ATTRIBUTE_STRING, flags, nullptr, values, about}
+#define BOOLEAN(name, about)               {name, ATTRIBUTE_BOOLEAN, 0, nullptr, nullptr, about}
+#define TIME(name, flags, about)           {name, ATTRIBUTE_TIME, flags, nullptr, nullptr, about}
+#define BINARY(name, about)                {name, ATTRIBUTE_BINARY, EXACT, nullptr, nullptr, about}
+#define REFERENCE(name, flags, types, about) \
+    {name, ATTRIBUTE_REFERENCE, flags, nullptr, types, about}
 #define COMPLEX(name, flags, about, ...) \
     {name, ATTRIBUTE_COMPLEX, flags, (const struct attribute[]){__VA_ARGS__, {0}}, nullptr, about}
 

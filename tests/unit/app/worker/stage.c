@@ -137,7 +137,8 @@ void stage_app_start(struct stage *stage, struct stage_options options)
     /* clang-format off */
     char *argv[] = {"spawn-fcgi", "-n", "-s", stage->app_sock, "-b", "1024", "--", program,
                     "--node", node, "--pid-file", pids, "--deadline-ms", deadline,
-                    "--workers", workers, access, options.tokens != nullptr ? tokens : nullptr, nullptr};
+                    "--workers", workers, access,
+                    options.tokens != nullptr ? tokens : nullptr, nullptr};
     /* clang-format on */
     stage->app = spawn(log, argv);
     WAIT_UNTIL(stage_said(stage, "event=worker-up"), 10000);
