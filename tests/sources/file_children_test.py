@@ -19,7 +19,7 @@ from vendor import ask, bearer, configure, fitting
 from waiting import wait_until
 from web import CLOSE
 
-pytestmark = pytest.mark.cluster(nodes=1, ROLLCALL_WORKERS=2)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=1, ROLLCALL_WORKERS=2)]
 
 ROUTES = ["preview", "file"]
 INTERRUPTED = "The last file was interrupted"

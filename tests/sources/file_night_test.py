@@ -20,7 +20,7 @@ from harness import STACK, shell, up
 from scim import FRONT
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_WORKERS=2)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, ROLLCALL_WORKERS=2)]
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs/guides/files.md"
 STAFF, LEAVER = 40, "7"
@@ -119,7 +119,6 @@ def test_a_small_night_loses_no_file(own_cluster):
     play_night(customers=20, first_rows=2000, restarts_at_once=True)
 
 
-@pytest.mark.slow
 def test_a_full_night_loses_no_file(own_cluster):
     play_night(customers=200, first_rows=100_000, restarts_at_once=False)
 

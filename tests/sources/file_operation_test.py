@@ -13,7 +13,10 @@ from scim import FRONT, events, request
 from vendor import account, ask, bearer, configure, entry, map_group, unclaimed
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=50, ROLLCALL_ERASE_S=1)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=50, ROLLCALL_ERASE_S=1),
+]
 
 
 def ctl(*words):

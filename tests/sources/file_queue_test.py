@@ -18,7 +18,10 @@ from shifted import shift_programs
 from vendor import ask, bearer, configure
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=1, ROLLCALL_WORKERS=1, ROLLCALL_FILE_READERS=2)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.cluster(nodes=1, ROLLCALL_WORKERS=1, ROLLCALL_FILE_READERS=2),
+]
 
 FAILING = {"source": "failing"}
 

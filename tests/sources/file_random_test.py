@@ -33,7 +33,7 @@ GRACE = timedelta(minutes=2)  # A source is overdue a minute after its time.
 VICTIMS = ["child"] * 6 + ["worker"] * 2 + ["raft", "nginx"]
 restarting = threading.Lock()  # Only one node is down at a time.
 
-pytestmark = pytest.mark.cluster(nodes=3, ROLLCALL_FILE_READERS=4)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, ROLLCALL_FILE_READERS=4)]
 
 
 def has_ended(pid):
@@ -143,7 +143,6 @@ def test_a_few_companies_agree_with_the_model(own_cluster):
     assert run(companies=10, days=2).keys() >= {"confirmed join", "unattended leave", "last day"}
 
 
-@pytest.mark.slow
 def test_many_companies_agree_with_the_model(own_cluster):
     assert run(companies=40, days=6).keys() >= {
         "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other",

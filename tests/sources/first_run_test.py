@@ -21,7 +21,7 @@ from ldap_customer import Customer
 from scim import FRONT, request
 from waiting import wait_until
 
-pytestmark = pytest.mark.cluster(nodes=1)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=1)]
 
 LANES, LAST_IN_ORDER, OVERLAP_MIN = 16, 16, 64
 

@@ -136,7 +136,8 @@ Test(access, sighup_changes_the_tokens_and_a_bad_file_changes_nothing, .timeout 
     stack_stop(&stack);
 }
 
-Test(access, first_tokens_wait_for_an_up_which_says_so_and_takes_them, .timeout = 60)
+Test(access, first_tokens_wait_for_an_up_which_says_so_and_takes_them, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     char reader[160];
@@ -153,7 +154,8 @@ Test(access, first_tokens_wait_for_an_up_which_says_so_and_takes_them, .timeout 
     stack_stop(&stack);
 }
 
-Test(access, elsewhere_than_on_loopback_deploy_wants_to_know_who_may_ask, .timeout = 60)
+Test(access, elsewhere_than_on_loopback_deploy_wants_to_know_who_may_ask, .timeout = 60,
+     .description = "slow")
 {
     static const char *addresses[] = {"0.0.0.0",          "192.0.2.1",    "[::]",
                                       "[2001:db8::1]",    "host.example", "12.7.0.1",
@@ -187,7 +189,7 @@ Test(access, elsewhere_than_on_loopback_deploy_wants_to_know_who_may_ask, .timeo
 
 /* A configuration that listens everywhere, under workers that were started for loopback. */
 Test(access, a_worker_without_tokens_refuses_what_was_asked_elsewhere_and_says_what_to_set,
-     .timeout = 60)
+     .timeout = 60, .description = "slow")
 {
     static const char front[] = "GET /users HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                                 "Rollcall-Front-Address: 192.0.2.1\r\n\r\n";

@@ -23,7 +23,7 @@ from timeline import await_notes
 from vendor import ask, bearer
 from web import Answer
 
-pytestmark = pytest.mark.cluster(ROLLCALL_WORKERS=1)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(ROLLCALL_WORKERS=1)]
 
 SEED = int(os.environ.get("SEED", 1))
 STORIES, ROUNDS = 24, 16

@@ -190,7 +190,7 @@ Test(directories, tokens_expire_and_a_repeated_request_creates_one, .timeout = 6
     stack_stop(&stack);
 }
 
-Test(directories, over_the_quota_only_growth_is_refused, .timeout = 60)
+Test(directories, over_the_quota_only_growth_is_refused, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start();
     struct sender local = {.port = stack.port};
@@ -208,7 +208,8 @@ Test(directories, over_the_quota_only_growth_is_refused, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(directories, behind_a_public_url_need_a_token_also_on_loopback, .timeout = 60)
+Test(directories, behind_a_public_url_need_a_token_also_on_loopback, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     struct sender local = {.port = stack.port}, admin = new_token(&local, "\"role\":\"admin\"");
@@ -225,7 +226,7 @@ Test(directories, behind_a_public_url_need_a_token_also_on_loopback, .timeout = 
 }
 
 /* They fill more than one chunk of the node. */
-Test(directories, are_listed_whole_and_in_pages, .timeout = 120)
+Test(directories, are_listed_whole_and_in_pages, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(
@@ -241,7 +242,8 @@ Test(directories, are_listed_whole_and_in_pages, .timeout = 120)
 }
 
 /* nginx limits 127.0.0.2 once it trusts 127.0.0.1 alone. The polls outlast a try of the front. */
-Test(directories, allow_an_address_more_requests_than_the_root_does, .timeout = 120)
+Test(directories, allow_an_address_more_requests_than_the_root_does, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start_nodes(2);
     operator_does(&stack, 0, nullptr, "sed -i 's|127.0.0.0/8|127.0.0.1|' $D/guard.conf");
@@ -257,7 +259,7 @@ Test(directories, allow_an_address_more_requests_than_the_root_does, .timeout = 
     stack_stop(&stack);
 }
 
-Test(directories, whoami_tells_each_client_its_rights, .timeout = 60)
+Test(directories, whoami_tells_each_client_its_rights, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start();
 

@@ -114,7 +114,7 @@ Test(directory_feed, in_the_scim_view_carries_everything, .timeout = 180, .descr
     stack_stop(&stack);
 }
 
-Test(directory_feed, has_64_streams_at_a_node, .timeout = 180)
+Test(directory_feed, has_64_streams_at_a_node, .timeout = 180, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, nullptr, SHELL DIRECTORIES);
@@ -133,7 +133,7 @@ Test(directory_feed, has_64_streams_at_a_node, .timeout = 180)
     stack_stop(&stack);
 }
 
-Test(directory_feed, without_a_quorum_a_token_ends_in_503, .timeout = 180)
+Test(directory_feed, without_a_quorum_a_token_ends_in_503, .timeout = 180, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     operator_does(&stack, 0, nullptr, SHELL DIRECTORIES);

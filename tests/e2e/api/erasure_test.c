@@ -123,7 +123,8 @@ Test(erasure, is_overdue_while_redis_refuses_to_rewrite, .timeout = 120, .descri
     expect_gone(&stack);
 }
 
-Test(erasure, renews_the_dump_of_a_redis_without_an_append_only_file, .timeout = 120)
+Test(erasure, renews_the_dump_of_a_redis_without_an_append_only_file, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = start_with_a_person("");
     run(&stack, "redis-cli -s $N/redis.sock CONFIG SET appendonly no save '3600 1' && "
@@ -133,7 +134,7 @@ Test(erasure, renews_the_dump_of_a_redis_without_an_append_only_file, .timeout =
     stack_stop(&stack);
 }
 
-Test(erasure, renews_a_dump_that_an_earlier_redis_has_left, .timeout = 120)
+Test(erasure, renews_a_dump_that_an_earlier_redis_has_left, .timeout = 120, .description = "slow")
 {
     struct stack stack = start_with_a_person("");
     run(&stack, "redis-cli -s $N/redis.sock SAVE");

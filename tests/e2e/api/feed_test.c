@@ -67,7 +67,7 @@ Test(feed, tells_at_any_node_what_changed_since, .timeout = 120)
 
 /* Whoever waits when a worker is told to stop hears that nothing changed, and goes on after that.
  */
-Test(feed, ends_all_waits_at_a_stop, .timeout = 120)
+Test(feed, ends_all_waits_at_a_stop, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_enrols(stack.port, 1, 3);
@@ -87,7 +87,7 @@ Test(feed, ends_all_waits_at_a_stop, .timeout = 120)
 }
 
 /* A worker that dies takes its watchers along: nginx asks another one, for as long as they wait. */
-Test(feed, waits_through_the_death_of_a_worker, .timeout = 120)
+Test(feed, waits_through_the_death_of_a_worker, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_enrols(stack.port, 1, 1);
@@ -105,7 +105,7 @@ Test(feed, waits_through_the_death_of_a_worker, .timeout = 120)
 }
 
 /* Old workers of nginx go on until nobody waits for an answer there. */
-Test(feed, waits_through_a_reload_of_nginx, .timeout = 120)
+Test(feed, waits_through_a_reload_of_nginx, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_enrols(stack.port, 1, 1);
@@ -189,7 +189,7 @@ static bool nobody_watches(int port)
 
 /* A stream whose client does not read is cut; where it goes on from its last event nothing lacks.
  */
-Test(feed, leaves_nothing_out_for_a_slow_reader, .timeout = 200)
+Test(feed, leaves_nothing_out_for_a_slow_reader, .timeout = 200, .description = "slow")
 {
     struct stack stack = stack_start();
     struct client *client = client_open(stack.port + 1, true);
@@ -249,7 +249,7 @@ Test(feed, keeps_a_copy_through_a_storm, .timeout = 300, .description = "slow")
 }
 
 /* A restored cluster has another history: its feed begins anew, and says so. */
-Test(feed, begins_again_after_a_restore, .timeout = 200)
+Test(feed, begins_again_after_a_restore, .timeout = 200, .description = "slow")
 {
     struct stack first = stack_start(), second;
     operator_enrols(first.port, 1, 20);

@@ -214,7 +214,8 @@ static void create_one(struct model *m)
     answer_done(&answer);
 }
 
-Test(items, conditional_requests_are_answered_as_a_model_says, .timeout = 120)
+Test(items, conditional_requests_are_answered_as_a_model_says, .timeout = 120,
+     .description = "slow")
 {
     static struct model m;
     struct stack stack = stack_start();

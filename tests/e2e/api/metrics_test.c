@@ -102,7 +102,7 @@ Test(metrics, are_what_promtool_wants_and_move, .timeout = 90)
     stack_stop(&stack);
 }
 
-Test(metrics, are_there_when_the_node_is_not, .timeout = 60)
+Test(metrics, are_there_when_the_node_is_not, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start();
     int port = stack.port + 1;
@@ -129,7 +129,7 @@ Test(metrics, are_there_when_the_node_is_not, .timeout = 60)
     "grep -oE '(rollcall|process)_[a-z_]+' $ROOT/deploy/monitoring/" file " | grep -v '_$' | " \
     "sed -E 's/_(bucket|sum|count)$//' | sort -u >$D/names; comm -13 $D/families $D/names"
 
-Test(metrics, that_deploy_speaks_of_are_there, .timeout = 60)
+Test(metrics, that_deploy_speaks_of_are_there, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_prepare();
     const char *output;
@@ -157,7 +157,7 @@ Test(metrics, that_deploy_speaks_of_are_there, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(metrics, have_rules_that_promtool_wants, .timeout = 60, .description = "slow")
+Test(metrics, have_rules_that_promtool_wants, .timeout = 60)
 {
     struct stack stack = stack_prepare();
 

@@ -14,7 +14,8 @@ static bool says_why(void *stack)
                        nullptr, 0) == 0;
 }
 
-Test(address, a_node_waits_for_a_name_that_nobody_knows_and_says_so_once, .timeout = 180)
+Test(address, a_node_waits_for_a_name_that_nobody_knows_and_says_so_once, .timeout = 180,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -33,7 +34,8 @@ static bool warns(void *stack)
     return stack_shell(stack, "grep event=address_is_loopback $N/log/raft.log", nullptr, 0) == 0;
 }
 
-Test(address, a_name_that_is_loopback_at_home_is_said_to_be_no_use_to_others, .timeout = 180)
+Test(address, a_name_that_is_loopback_at_home_is_said_to_be_no_use_to_others, .timeout = 180,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -44,7 +46,7 @@ Test(address, a_name_that_is_loopback_at_home_is_said_to_be_no_use_to_others, .t
     stack_stop(&stack);
 }
 
-Test(address, a_port_that_is_taken_at_another_address_is_free, .timeout = 60)
+Test(address, a_port_that_is_taken_at_another_address_is_free, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -64,7 +66,8 @@ Test(address, a_port_that_is_taken_at_another_address_is_free, .timeout = 60)
     "set -f; . \"$ROOT/deploy/parts.sh\"; for pair in " pairs "; do " command \
     " ${pair%=*} ${pair#*=} $P || { echo $pair; exit 1; }; done"
 
-Test(address, a_port_is_called_taken_only_where_it_certainly_is, .timeout = 60)
+Test(address, a_port_is_called_taken_only_where_it_certainly_is, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 

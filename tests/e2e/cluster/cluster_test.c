@@ -48,7 +48,8 @@ static void expect_progress(struct clients *clients)
     expect_progress_but_at(clients, 0);
 }
 
-Test(cluster, a_killed_node_whoever_it_is_fails_no_request_at_the_others, .timeout = 120)
+Test(cluster, a_killed_node_whoever_it_is_fails_no_request_at_the_others, .timeout = 120,
+     .description = "slow")
 {
     struct cluster cluster = cluster_start();
     struct clients *clients = clients_start(&cluster, 2);

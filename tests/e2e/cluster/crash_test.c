@@ -17,7 +17,8 @@ static int kills(int usual)
     return setting != nullptr ? (int)strtol(setting, nullptr, 10) : usual;
 }
 
-Test(crash, a_node_killed_under_load_again_and_again_loses_no_acknowledged_user, .timeout = 1800)
+Test(crash, a_node_killed_under_load_again_and_again_loses_no_acknowledged_user, .timeout = 1800,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     struct load *load = load_start(stack.port, 4, true);

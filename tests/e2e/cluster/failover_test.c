@@ -314,18 +314,18 @@ Test(failover, kill_of_a_follower, .timeout = 1800, .description = "slow")
     measure("follower killed", KILL_FOLLOWER, (struct promise){.slowest_ms = 50});
 }
 
-Test(failover, stop_of_a_follower, .timeout = 1800)
+Test(failover, stop_of_a_follower, .timeout = 1800, .description = "slow")
 {
     measure("follower stopped", STOP_FOLLOWER, (struct promise){.slowest_ms = 50});
 }
 
 /* For comparison only: a leader that stops without dying, and the machine left alone. */
-Test(failover, stop_of_the_leader, .timeout = 1800)
+Test(failover, stop_of_the_leader, .timeout = 1800, .description = "slow")
 {
     measure("leader stopped", STOP_LEADER, (struct promise){0});
 }
 
-Test(failover, nothing_at_all, .timeout = 1800)
+Test(failover, nothing_at_all, .timeout = 1800, .description = "slow")
 {
     if (!in_earnest())
         cr_skip_test("only beside the figures of make failover");

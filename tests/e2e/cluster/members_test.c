@@ -127,7 +127,8 @@ Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300, .description = 
 
 /* nginx reads its files some time after SIGHUP, when the next command may be writing them. A hard
  * link stands for a file that nginx has opened. */
-Test(members, the_front_never_reads_a_file_that_is_being_written, .timeout = 60)
+Test(members, the_front_never_reads_a_file_that_is_being_written, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -157,7 +158,7 @@ Test(members, a_local_cluster_with_a_name_and_certificates_of_its_own_grows, .ti
     stack_stop(&stack);
 }
 
-Test(members, a_local_cluster_asks_a_node_that_runs, .timeout = 120)
+Test(members, a_local_cluster_asks_a_node_that_runs, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 
@@ -166,7 +167,8 @@ Test(members, a_local_cluster_asks_a_node_that_runs, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(members, a_new_host_that_asked_at_a_wrong_address_asks_at_the_right_one, .timeout = 120)
+Test(members, a_new_host_that_asked_at_a_wrong_address_asks_at_the_right_one, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 
@@ -181,7 +183,7 @@ Test(members, a_new_host_that_asked_at_a_wrong_address_asks_at_the_right_one, .t
     stack_stop(&stack);
 }
 
-Test(members, who_dies_unanswered_is_not_said_to_be_removed, .timeout = 120)
+Test(members, who_dies_unanswered_is_not_said_to_be_removed, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     operator_does(
@@ -197,7 +199,7 @@ Test(members, who_dies_unanswered_is_not_said_to_be_removed, .timeout = 120)
     CTL "drain --socket $D/node-" #i "/raft.sock & while kill -0 $! 2>/dev/null; do curl -s " \
         "localhost:$((P + " #i "))/readyz | grep drained && exit 9; done; wait $!"
 
-Test(members, a_host_is_drained, .timeout = 120)
+Test(members, a_host_is_drained, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 
@@ -231,7 +233,7 @@ Test(members, a_host_is_drained, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(members, who_joins_says_what_keeps_it, .timeout = 120)
+Test(members, who_joins_says_what_keeps_it, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, "no node", /* the edge is none */
@@ -243,7 +245,7 @@ Test(members, who_joins_says_what_keeps_it, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(members, commands_that_make_no_sense_say_so, .timeout = 120)
+Test(members, commands_that_make_no_sense_say_so, .timeout = 120, .description = "slow")
 {
     static const struct {
         int code;

@@ -109,7 +109,8 @@ Test(tls, what_does_not_fit_is_refused_and_the_old_certificate_holds, .timeout =
     "until " CTL "member list --socket $N/raft.sock | tee $D/list | grep '" text "'; " \
     "do sleep 0.2; done; "
 
-Test(tls, no_host_may_fail_until_expired_certificates_are_renewed, .timeout = 120)
+Test(tls, no_host_may_fail_until_expired_certificates_are_renewed, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_prepare_nodes(3);
 

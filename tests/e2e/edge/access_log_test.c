@@ -28,7 +28,8 @@ static bool log_has_the_failed_post(void *stack)
                        nullptr, 0) == 0;
 }
 
-Test(access_log, tells_of_a_request_by_its_id_and_where_it_stands_in_the_log, .timeout = 60)
+Test(access_log, tells_of_a_request_by_its_id_and_where_it_stands_in_the_log, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -104,7 +105,8 @@ static bool recipe_finds_each_write(void *stack)
     return stack_shell(stack, command, nullptr, 0) == 0;
 }
 
-Test(access_log, says_who_changed_a_user_among_concurrent_scim_writes, .timeout = 120)
+Test(access_log, says_who_changed_a_user_among_concurrent_scim_writes, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 

@@ -47,7 +47,7 @@ Test(crowd, writes_beyond_the_places_of_nginx_are_refused_and_not_executed, .tim
 }
 
 /* The access log names the upstream of a request that has asked for a place and found none. */
-Test(crowd, requests_that_a_client_can_prolong_take_no_place, .timeout = 120)
+Test(crowd, requests_that_a_client_can_prolong_take_no_place, .timeout = 120, .description = "slow")
 {
     static const char *const paths[] = {"/users", "/users?limit=1", "/users/1?min_index=1",
                                         "/users/2"};
@@ -68,7 +68,7 @@ Test(crowd, requests_that_a_client_can_prolong_take_no_place, .timeout = 120)
 }
 
 /* So few clients are never refused, even if nginx has lost all its places. */
-Test(crowd, requests_without_a_place_outlive_their_worker, .timeout = 120)
+Test(crowd, requests_without_a_place_outlive_their_worker, .timeout = 120, .description = "slow")
 {
     struct stack stack = start_with(NO_PLACES);
     struct load *load = load_start(stack.port + 1, NODE_BUSY_CROWDED, true);

@@ -176,7 +176,8 @@ Test(edge, what_is_too_long_is_refused_by_its_own_status, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(edge, chunks_and_an_expected_100_carry_a_body_like_any_other, .timeout = 60)
+Test(edge, chunks_and_an_expected_100_carry_a_body_like_any_other, .timeout = 60,
+     .description = "slow")
 {
     static const char chunks[] = "POST /users HTTP/1.1\r\n" H J "Transfer-Encoding: chunked\r\n" C
                                  "\r\n5\r\n{\"nam\r\n9\r\ne\":\"Ann\"}\r\n0\r\n\r\n";
@@ -197,7 +198,8 @@ Test(edge, chunks_and_an_expected_100_carry_a_body_like_any_other, .timeout = 60
     stack_stop(&stack);
 }
 
-Test(edge, no_other_header_and_no_malformed_id_makes_two_requests_one, .timeout = 60)
+Test(edge, no_other_header_and_no_malformed_id_makes_two_requests_one, .timeout = 60,
+     .description = "slow")
 {
     static const char *headers[] = {
         "X-Request-Id: 0123456789abcdef0123456789abcdef",
@@ -226,7 +228,8 @@ Test(edge, no_other_header_and_no_malformed_id_makes_two_requests_one, .timeout 
     stack_stop(&stack);
 }
 
-Test(edge, a_request_id_from_loopback_is_remembered_for_its_token_and_command, .timeout = 60)
+Test(edge, a_request_id_from_loopback_is_remembered_for_its_token_and_command, .timeout = 60,
+     .description = "slow")
 {
     static const char ann[] = "{\"name\":\"Ann\"}";
     struct stack stack = stack_prepare();

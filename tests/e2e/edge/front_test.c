@@ -216,7 +216,8 @@ Test(front, asks_another_node_when_one_does_not_know_what_became_of_a_write, .ti
     stop(&stack);
 }
 
-Test(front, passes_on_the_origin_and_the_proxy_headers_of_its_client, .timeout = 120)
+Test(front, passes_on_the_origin_and_the_proxy_headers_of_its_client, .timeout = 120,
+     .description = "slow")
 {
     int ports[FRONTS];
     struct stack stack = start(ports);
@@ -229,7 +230,8 @@ Test(front, passes_on_the_origin_and_the_proxy_headers_of_its_client, .timeout =
     stop(&stack);
 }
 
-Test(front, and_a_node_give_https_urls_to_a_proxy_that_ends_tls, .timeout = 120)
+Test(front, and_a_node_give_https_urls_to_a_proxy_that_ends_tls, .timeout = 120,
+     .description = "slow")
 {
     int ports[FRONTS];
     struct stack stack = start(ports);
@@ -245,7 +247,8 @@ Test(front, and_a_node_give_https_urls_to_a_proxy_that_ends_tls, .timeout = 120)
     stop(&stack);
 }
 
-Test(front, passes_on_the_503_of_the_doctor_and_asks_no_other_node, .timeout = 120)
+Test(front, passes_on_the_503_of_the_doctor_and_asks_no_other_node, .timeout = 120,
+     .description = "slow")
 {
     int ports[FRONTS];
     struct stack stack = start(ports);
@@ -261,7 +264,8 @@ Test(front, passes_on_the_503_of_the_doctor_and_asks_no_other_node, .timeout = 1
 }
 
 /* Reading leaves nothing behind that could be unknown. */
-Test(front, says_of_a_read_that_it_was_not_executed_however_long_it_waited, .timeout = 120)
+Test(front, says_of_a_read_that_it_was_not_executed_however_long_it_waited, .timeout = 120,
+     .description = "slow")
 {
     int ports[FRONTS];
     struct stack stack = start(ports);
@@ -297,7 +301,8 @@ static void expect_told(int port, const char *method, long status, const char *t
 }
 
 /* Workers that hang: nginx gives up, and knows of a write only that it sent it. */
-Test(front, and_a_node_tell_a_write_that_was_sent_from_a_read, .timeout = 120)
+Test(front, and_a_node_tell_a_write_that_was_sent_from_a_read, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     pid_t workers[2];
@@ -363,7 +368,8 @@ Test(front, and_a_node_wait_longer_than_what_they_ask, .timeout = 120, .descript
     stop(&stack);
 }
 
-Test(front, and_a_node_count_large_bodies_by_token_however_it_is_spelt, .timeout = 120)
+Test(front, and_a_node_count_large_bodies_by_token_however_it_is_spelt, .timeout = 120,
+     .description = "slow")
 {
     run_everywhere("spellings");
 }
@@ -374,7 +380,8 @@ Test(front, and_a_node_answer_since_now_while_connections_are_closed, .timeout =
     run_everywhere("since_now");
 }
 
-Test(front, keeps_the_429_of_a_second_try_unless_the_first_may_have_been_executed, .timeout = 120)
+Test(front, keeps_the_429_of_a_second_try_unless_the_first_may_have_been_executed, .timeout = 120,
+     .description = "slow")
 {
     int ports[FRONTS];
     struct stack stack = start(ports);

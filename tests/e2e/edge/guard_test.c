@@ -89,7 +89,7 @@ Test(guard, a_name_that_is_not_its_own_is_refused_and_every_other_way_to_ask_is_
     stack_stop(&stack);
 }
 
-Test(guard, a_name_that_is_none_is_refused_by_deploy, .timeout = 60)
+Test(guard, a_name_that_is_none_is_refused_by_deploy, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -123,7 +123,8 @@ static int count_of(const char *text, const char *part)
     return count;
 }
 
-Test(guard, a_client_that_asks_too_often_is_told_to_wait_and_no_neighbour_is, .timeout = 60)
+Test(guard, a_client_that_asks_too_often_is_told_to_wait_and_no_neighbour_is, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     char *requests = pipeline(1500, "GET /problems HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -218,7 +219,7 @@ Test(guard, a_client_has_so_many_requests_at_a_time_and_no_more, .timeout = 60)
 }
 
 /* Bodies that do not come hold places of their own: however many, nobody else is refused. */
-Test(guard, clients_that_are_slow_shut_out_nobody_else, .timeout = 60)
+Test(guard, clients_that_are_slow_shut_out_nobody_else, .timeout = 60, .description = "slow")
 {
     static const char *const many[] = {"127.0.0.3", "127.0.0.4", "127.0.0.5", "127.0.0.6",
                                        "127.0.0.7", "127.0.0.8", NEIGHBOUR};
@@ -302,7 +303,8 @@ Test(guard, what_is_for_this_machine_alone_is_given_to_nobody_else_by_either_doo
     stack_stop(&stack);
 }
 
-Test(guard, watchers_elsewhere_are_let_in_by_name_of_their_addresses, .timeout = 60)
+Test(guard, watchers_elsewhere_are_let_in_by_name_of_their_addresses, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -368,7 +370,7 @@ Test(guard, every_answer_tells_browsers_what_to_leave_alone_once, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(guard, nginx_own_405_names_the_methods_of_the_resource, .timeout = 60)
+Test(guard, nginx_own_405_names_the_methods_of_the_resource, .timeout = 60, .description = "slow")
 {
     static const struct {
         const char *path, *allow;
@@ -395,7 +397,8 @@ Test(guard, nginx_own_405_names_the_methods_of_the_resource, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(guard, the_list_is_compressed_for_who_asks_and_a_users_own_answer_never_is, .timeout = 60)
+Test(guard, the_list_is_compressed_for_who_asks_and_a_users_own_answer_never_is, .timeout = 60,
+     .description = "slow")
 {
     static const char *gzip = "Accept-Encoding: gzip";
     struct stack stack = stack_start();
@@ -452,7 +455,8 @@ static int sockets_of(const struct stack *stack, const char *pid_file)
  * Without a descriptor for the way to a worker nothing was executed: that is 503 and not 500. Some
  * of these find a connection that is kept; not all can.
  */
-Test(guard, nginx_without_descriptors_says_503_and_when_to_come_again, .timeout = 60)
+Test(guard, nginx_without_descriptors_says_503_and_when_to_come_again, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     int fds[40];
@@ -500,7 +504,7 @@ Test(guard, nginx_without_descriptors_says_503_and_when_to_come_again, .timeout 
 }
 
 /* A client may end its sending side when it has asked: it still wants the answer. */
-Test(guard, a_client_that_has_no_more_to_say_gets_its_answer, .timeout = 60)
+Test(guard, a_client_that_has_no_more_to_say_gets_its_answer, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start();
     static const char post[] = "POST /users HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"

@@ -64,7 +64,8 @@ Test(large, a_body_is_refused_before_it_is_sent, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(large, bodies_of_one_basic_password_have_three_keys_whatever_the_user_name, .timeout = 60)
+Test(large, bodies_of_one_basic_password_have_three_keys_whatever_the_user_name, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, nullptr,

@@ -19,6 +19,8 @@ import pytest
 from waiting import wait_until
 from web import CLOSE, send
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).resolve().parents[3]
 PORT = int(os.environ["P"])
 INCLUDE = "include site/server.conf;"
@@ -218,7 +220,6 @@ def test_the_files_have_the_lines_that_a_recent_nginx_needs():
     assert re.search(r"upstream fresh \{[^}]*keepalive_requests 1;", front)
 
 
-@pytest.mark.slow
 @pytest.mark.needs("nginx")
 class TestRecentNginx:
     @pytest.fixture(autouse=True)

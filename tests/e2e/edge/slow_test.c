@@ -140,7 +140,8 @@ static bool node_is_stopping(void *stack)
     return stack_shell(stack, "grep -q event=stopping $N/log/raft.log", nullptr, 0) == 0;
 }
 
-Test(slow, a_reader_does_not_hold_up_a_restart_and_sees_that_its_list_is_cut, .timeout = 120)
+Test(slow, a_reader_does_not_hold_up_a_restart_and_sees_that_its_list_is_cut, .timeout = 120,
+     .description = "slow")
 {
     enum { DEADLINE_MS = 5000 }; /* of a worker */
     static const char get[] = "GET /users HTTP/1.0\r\nAccept: application/x-ndjson\r\n\r\n";

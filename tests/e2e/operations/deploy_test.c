@@ -48,7 +48,8 @@ static int take_port(int port)
     return fd;
 }
 
-Test(deploy, a_taken_port_is_named_with_its_holder_and_nothing_is_left_running, .timeout = 60)
+Test(deploy, a_taken_port_is_named_with_its_holder_and_nothing_is_left_running, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
     char who[64];
@@ -67,7 +68,8 @@ Test(deploy, a_taken_port_is_named_with_its_holder_and_nothing_is_left_running, 
 }
 
 /* Nodes that did start have begun a log by then. */
-Test(deploy, a_first_start_that_failed_is_done_over_by_the_next, .timeout = 60)
+Test(deploy, a_first_start_that_failed_is_done_over_by_the_next, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare_nodes(3);
     int fd = take_port(stack.port + 2);
@@ -101,7 +103,7 @@ Test(deploy, another_port_is_that_of_clients_alone, .timeout = 120, .description
 
 /* Without one of two nobody could agree on its new address: the command comes first. A mistyped
  * address is harmless. */
-Test(deploy, a_node_of_two_moves, .timeout = 120)
+Test(deploy, a_node_of_two_moves, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start_nodes(2);
 
@@ -119,7 +121,8 @@ Test(deploy, a_node_of_two_moves, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(deploy, a_node_that_runs_otherwise_than_asked_is_not_said_to_be_up, .timeout = 60)
+Test(deploy, a_node_that_runs_otherwise_than_asked_is_not_said_to_be_up, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -130,7 +133,8 @@ Test(deploy, a_node_that_runs_otherwise_than_asked_is_not_said_to_be_up, .timeou
     stack_stop(&stack);
 }
 
-Test(deploy, a_node_whose_redis_is_elsewhere_has_none_of_its_own, .timeout = 60)
+Test(deploy, a_node_whose_redis_is_elsewhere_has_none_of_its_own, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -143,7 +147,8 @@ Test(deploy, a_node_whose_redis_is_elsewhere_has_none_of_its_own, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(deploy, a_redis_over_tcp_takes_user_password_and_authority, .timeout = 60)
+Test(deploy, a_redis_over_tcp_takes_user_password_and_authority, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -165,7 +170,7 @@ Test(deploy, a_redis_over_tcp_takes_user_password_and_authority, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(deploy, a_node_beyond_its_limit_of_file_size_says_so, .timeout = 60)
+Test(deploy, a_node_beyond_its_limit_of_file_size_says_so, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -174,7 +179,8 @@ Test(deploy, a_node_beyond_its_limit_of_file_size_says_so, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(deploy, a_node_that_refuses_to_start_is_quoted_and_nothing_is_left_running, .timeout = 60)
+Test(deploy, a_node_that_refuses_to_start_is_quoted_and_nothing_is_left_running, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -215,7 +221,7 @@ Test(deploy, bad_options_are_refused_by_name, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(deploy, a_pid_file_that_names_a_stranger_is_not_believed, .timeout = 60)
+Test(deploy, a_pid_file_that_names_a_stranger_is_not_believed, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start();
     char command[256];
@@ -251,7 +257,8 @@ static bool says_nothing(void *context)
 }
 
 /* deploy/local run is what `make run` becomes. */
-Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout = 120)
+Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -293,7 +300,8 @@ Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout =
  * Bash drops a SIGINT while it waits for a command substitution whose output has ended. This `stat`
  * sends one at that moment, when the start measures the proxy's log.
  */
-Test(deploy, starts_stop_on_ctrl_c_during_a_command_substitution, .timeout = 120)
+Test(deploy, starts_stop_on_ctrl_c_during_a_command_substitution, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -337,7 +345,8 @@ Test(deploy, up_twice_changes_nothing_and_down_twice_is_no_error, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(deploy, member_add_is_repeated_with_the_same_id_after_a_wrong_certificate, .timeout = 120)
+Test(deploy, member_add_is_repeated_with_the_same_id_after_a_wrong_certificate, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -377,7 +386,8 @@ Test(deploy, what_is_well_runs_when_a_part_or_a_node_does_not_start, .timeout = 
     stack_stop(&stack);
 }
 
-Test(deploy, a_node_serves_without_its_sender_and_up_brings_that_back, .timeout = 60)
+Test(deploy, a_node_serves_without_its_sender_and_up_brings_that_back, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -429,7 +439,8 @@ Test(deploy, a_folder_that_others_may_write_to_is_refused, .timeout = 60)
 }
 
 /* After a reboot the pid of a leader may be that of any session. */
-Test(deploy, strangers_in_the_session_of_a_stale_pid_file_are_left_alone, .timeout = 60)
+Test(deploy, strangers_in_the_session_of_a_stale_pid_file_are_left_alone, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -444,7 +455,7 @@ Test(deploy, strangers_in_the_session_of_a_stale_pid_file_are_left_alone, .timeo
     stack_stop(&stack);
 }
 
-Test(deploy, a_file_where_a_socket_is_to_be_is_left_alone, .timeout = 120)
+Test(deploy, a_file_where_a_socket_is_to_be_is_left_alone, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -462,7 +473,8 @@ Test(deploy, a_file_where_a_socket_is_to_be_is_left_alone, .timeout = 120)
 }
 
 /* By then a node that is alone has begun to lead, and ends the turn that makes it ready. */
-Test(deploy, a_node_that_refuses_its_socket_does_not_say_that_it_is_ready, .timeout = 60)
+Test(deploy, a_node_that_refuses_its_socket_does_not_say_that_it_is_ready, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
     const char *said = operator_does(
@@ -475,7 +487,7 @@ Test(deploy, a_node_that_refuses_its_socket_does_not_say_that_it_is_ready, .time
 }
 
 /* A body that is on its way when nginx is told to end. */
-Test(deploy, a_request_that_arrives_slowly_survives_a_down, .timeout = 120)
+Test(deploy, a_request_that_arrives_slowly_survives_a_down, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -497,7 +509,7 @@ Test(deploy, all_files_are_private, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(deploy, no_part_dumps_core, .timeout = 60)
+Test(deploy, no_part_dumps_core, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -508,7 +520,8 @@ Test(deploy, no_part_dumps_core, .timeout = 60)
     stack_stop(&stack);
 }
 
-Test(deploy, an_address_for_nodes_that_others_reach_is_refused_until_that_is_wanted, .timeout = 60)
+Test(deploy, an_address_for_nodes_that_others_reach_is_refused_until_that_is_wanted, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_prepare();
 
@@ -523,7 +536,8 @@ Test(deploy, an_address_for_nodes_that_others_reach_is_refused_until_that_is_wan
     stack_stop(&stack);
 }
 
-Test(deploy, a_folder_that_was_moved_while_it_ran_is_not_said_to_be_down, .timeout = 60)
+Test(deploy, a_folder_that_was_moved_while_it_ran_is_not_said_to_be_down, .timeout = 60,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -532,7 +546,7 @@ Test(deploy, a_folder_that_was_moved_while_it_ran_is_not_said_to_be_down, .timeo
     stack_stop(&stack);
 }
 
-Test(deploy, signals_that_mean_nothing_do_not_end_a_node, .timeout = 60)
+Test(deploy, signals_that_mean_nothing_do_not_end_a_node, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -549,7 +563,7 @@ Test(deploy, signals_that_mean_nothing_do_not_end_a_node, .timeout = 60)
 }
 
 /* The node is held up, as by a busy machine, so that it has not even seen the signal. */
-Test(deploy, up_starts_a_node_again_that_is_still_stopping, .timeout = 60)
+Test(deploy, up_starts_a_node_again_that_is_still_stopping, .timeout = 60, .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 

@@ -45,7 +45,7 @@ Test(exit, a_node_is_restarted_only_if_that_can_help, .timeout = 120)
 }
 
 /* A restored log begins after a snapshot. */
-Test(exit, a_node_whose_snapshot_is_missing_is_not_restarted, .timeout = 120)
+Test(exit, a_node_whose_snapshot_is_missing_is_not_restarted, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -60,7 +60,8 @@ Test(exit, a_node_whose_snapshot_is_missing_is_not_restarted, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(exit, a_file_size_limit_or_a_closed_pipe_is_an_error_and_no_signal, .timeout = 120)
+Test(exit, a_file_size_limit_or_a_closed_pipe_is_an_error_and_no_signal, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 

@@ -40,7 +40,8 @@ Test(import, that_is_killed_again_and_again_brings_everybody_once, .timeout = 30
 }
 
 /* It notes how far it is when it has read 16384 lines more: here, before the first is sent. */
-Test(import, that_is_killed_with_lines_under_way_sends_them_again, .timeout = 120)
+Test(import, that_is_killed_with_lines_under_way_sends_them_again, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, "created=501",
@@ -68,7 +69,8 @@ Test(import, goes_on_when_nodes_are_killed_under_it, .timeout = 300, .descriptio
     stack_stop(&stack);
 }
 
-Test(import, takes_no_more_from_standard_input_than_keys_are_remembered, .timeout = 120)
+Test(import, takes_no_more_from_standard_input_than_keys_are_remembered, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, "already=1",
@@ -78,7 +80,8 @@ Test(import, takes_no_more_from_standard_input_than_keys_are_remembered, .timeou
     stack_stop(&stack);
 }
 
-Test(import, refuses_lines_into_a_file_that_can_be_imported_once_put_right, .timeout = 120)
+Test(import, refuses_lines_into_a_file_that_can_be_imported_once_put_right, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(
@@ -150,7 +153,8 @@ Test(import, predicts_its_result_and_takes_a_corrected_file, .timeout = 120)
 }
 
 /* All rows of this array stand in one line, so their line number cannot be their key. */
-Test(import, of_a_json_array_that_is_killed_brings_everybody_once, .timeout = 120)
+Test(import, of_a_json_array_that_is_killed_brings_everybody_once, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, "refused=0",
@@ -220,7 +224,7 @@ Test(import, of_scim_resources_that_is_killed_keeps_members_and_managers, .timeo
     stack_stop(&stack);
 }
 
-Test(import, gives_attributes_and_links_nobody_to_a_stranger, .timeout = 120)
+Test(import, gives_attributes_and_links_nobody_to_a_stranger, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(&stack, 0, "",
@@ -274,7 +278,8 @@ static void put_file(const struct stack *stack, const char *name, const char *te
     cr_assert(fclose(file) == 0);
 }
 
-Test(import, leaves_each_old_id_with_its_resource_or_with_none, .timeout = 120)
+Test(import, leaves_each_old_id_with_its_resource_or_with_none, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
     put_file(
@@ -309,7 +314,7 @@ Test(import, leaves_each_old_id_with_its_resource_or_with_none, .timeout = 120)
 }
 
 /* The first kill comes when the ids are reserved, but the journal does not say so yet. */
-Test(import, that_is_killed_beside_a_provider_keeps_its_ids, .timeout = 120)
+Test(import, that_is_killed_beside_a_provider_keeps_its_ids, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     operator_does(
@@ -326,7 +331,7 @@ Test(import, that_is_killed_beside_a_provider_keeps_its_ids, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(import, loses_no_membership_silently, .timeout = 120)
+Test(import, loses_no_membership_silently, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     put_file(&stack, "groups",
@@ -381,7 +386,7 @@ Test(import, says_what_its_files_lack, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(import, takes_the_lists_of_other_directory_services, .timeout = 120)
+Test(import, takes_the_lists_of_other_directory_services, .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
     put_file(

@@ -72,7 +72,8 @@ Test(majority, that_joins_empty_waits_for_a_recovery, .timeout = 180, .descripti
     lose_majority_and_recover("--join", "1"); /* The others still wait to be let in. */
 }
 
-Test(majority, a_removed_host_does_not_hold_requests_for_its_node, .timeout = 120)
+Test(majority, a_removed_host_does_not_hold_requests_for_its_node, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
     operator_enrols(stack.port + 3, 1, 5);

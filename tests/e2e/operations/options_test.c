@@ -48,7 +48,8 @@ static bool founds_nothing_alone(void *stack)
                        nullptr, 0) == 0;
 }
 
-Test(options, an_emptied_node_waits_for_the_members_that_its_options_leave_out, .timeout = 180)
+Test(options, an_emptied_node_waits_for_the_members_that_its_options_leave_out, .timeout = 180,
+     .description = "slow")
 {
     struct stack stack = stack_start_nodes(3);
 

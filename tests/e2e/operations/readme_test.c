@@ -51,7 +51,7 @@ Test(guides, work_one_after_another_in_the_cluster_of_the_tutorial, .timeout = 3
          "follow deploy/examples/app/README.md 'A provider in your CI'");
 }
 
-Test(guides, a_customer_with_ldap_is_connected, .timeout = 300)
+Test(guides, a_customer_with_ldap_is_connected, .timeout = 300, .description = "slow")
 {
     type(1, "\"state\":\"ok\"", "follow_the_sources");
 }

@@ -8,7 +8,7 @@ import pytest
 
 from local_stack import ROOT
 
-pytestmark = pytest.mark.cluster(nodes=0)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=0)]
 
 
 def copy_tree(folder):

@@ -6,7 +6,7 @@ import pytest
 from harness import shell
 from local_stack import ROOT
 
-pytestmark = pytest.mark.cluster(nodes=3)
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3)]
 PAGES = [ROOT / "README.md", *ROOT.glob("docs/guides/*.md"), *ROOT.glob("app/clients/*/README.md"),
          *ROOT.glob("deploy/examples/*/README.md")]
 INSTALLS = re.compile(r"^ *(?:make|docker|pip|npm|pnpm|gem|bundle|composer|mvn|tar|mkdir|cp"

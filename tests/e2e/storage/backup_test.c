@@ -172,7 +172,8 @@ Test(backup, restored_twice_under_one_name_it_repeats_no_id_and_no_etag, .timeou
     "\"$ROOT/deploy/node\" up --id 1 --http 127.0.0.1:$((P + 10)) " \
     "--dir $D/x/d"
 
-Test(backup, restored_into_a_wrong_folder_it_starts_no_empty_directory, .timeout = 120)
+Test(backup, restored_into_a_wrong_folder_it_starts_no_empty_directory, .timeout = 120,
+     .description = "slow")
 {
     static const char *const of_local[] = {
         ".", "wal", "d", "d/wal", "d/node-1", "d/node-1/wal/wal", "d/node-4/wal", "d/node1/wal"};

@@ -191,7 +191,8 @@ Test(disk, a_full_ext4_does_the_same_and_a_node_killed_on_it_comes_back, .timeou
 
 /* `cp` gives the log's files the flags of the new folder, as if an earlier release had made them.
  */
-Test(disk, a_node_starts_and_writes_on_a_full_btrfs_also_with_an_existing_log, .timeout = 120)
+Test(disk, a_node_starts_and_writes_on_a_full_btrfs_also_with_an_existing_log, .timeout = 120,
+     .description = "slow")
 {
     char output[1024];
 
@@ -265,7 +266,7 @@ Test(disk, a_torn_sector_of_4096_bytes_loses_no_user, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(disk, a_log_opens_below_a_folder_that_cannot_be_synced, .timeout = 120)
+Test(disk, a_log_opens_below_a_folder_that_cannot_be_synced, .timeout = 120, .description = "slow")
 {
     char output[1024];
 

@@ -52,7 +52,8 @@ Test(redis_server, needs_only_the_acl_rules_that_the_node_names, .timeout = 120)
 
 #define KILL_REWRITE "kill -KILL $(pgrep -P $(cat $N/redis.pid)); "
 
-Test(redis_server, holds_no_snapshot_that_counts_before_its_first_rewrite_ends, .timeout = 120)
+Test(redis_server, holds_no_snapshot_that_counts_before_its_first_rewrite_ends, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -76,7 +77,8 @@ Test(redis_server, holds_no_snapshot_that_counts_before_its_first_rewrite_ends, 
 }
 
 /* USR1 ends the child as BGSAVE CANCEL does, which Redis 7 lacks. */
-Test(redis_server, holds_no_snapshot_that_counts_if_its_dumps_are_cancelled, .timeout = 120)
+Test(redis_server, holds_no_snapshot_that_counts_if_its_dumps_are_cancelled, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack = stack_start();
 

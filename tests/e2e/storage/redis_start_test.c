@@ -117,7 +117,8 @@ static struct stack start_restored(int nodes, int users)
 }
 
 /* A lone node whose log begins later: it waits for Redis to let it in, and says what to do. */
-Test(redis_start, behind_a_password_waits_and_calls_nothing_damaged, .timeout = 180)
+Test(redis_start, behind_a_password_waits_and_calls_nothing_damaged, .timeout = 180,
+     .description = "slow")
 {
     struct stack stack = start_restored(1, 20);
 

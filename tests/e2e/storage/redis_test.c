@@ -119,7 +119,8 @@ Test(redis, while_redis_is_away_service_goes_on_and_snapshots_catch_up_after, .t
     stack_stop(&stack);
 }
 
-Test(redis, a_node_killed_without_redis_comes_back_when_redis_does, .timeout = 120)
+Test(redis, a_node_killed_without_redis_comes_back_when_redis_does, .timeout = 120,
+     .description = "slow")
 {
     struct stack stack;
     struct at_least before = {&stack, 50};

@@ -190,7 +190,8 @@ Test(redis, emptied_under_a_running_node_it_holds_all_again, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(redis, changed_by_hand_under_a_running_node_it_is_put_right, .timeout = 120)
+Test(redis, changed_by_hand_under_a_running_node_it_is_put_right, .timeout = 120,
+     .description = "slow")
 {
     static const struct {
         const char *command, *line;
@@ -339,7 +340,7 @@ Test(redis, lost_at_all_nodes_while_down_is_told_to_clients_and_operators, .time
     stack_stop(&stack);
 }
 
-Test(redis, out_of_memory_it_costs_no_request_and_catches_up, .timeout = 120)
+Test(redis, out_of_memory_it_costs_no_request_and_catches_up, .timeout = 120, .description = "slow")
 {
     struct stack stack = start();
 
@@ -356,7 +357,8 @@ Test(redis, out_of_memory_it_costs_no_request_and_catches_up, .timeout = 120)
     stack_stop(&stack);
 }
 
-Test(redis, that_may_evict_or_keeps_no_file_is_told_what_to_be_set_to, .timeout = 120)
+Test(redis, that_may_evict_or_keeps_no_file_is_told_what_to_be_set_to, .timeout = 120,
+     .description = "slow")
 {
     static const struct {
         const char *wrong, *line, *right;
@@ -397,7 +399,7 @@ Test(redis, that_may_evict_or_keeps_no_file_is_told_what_to_be_set_to, .timeout 
 
 /* Redis 7.0 does not count a transaction against this limit; newer servers hang up. */
 Test(redis, with_a_small_query_buffer_gets_a_large_difference_as_a_complete_snapshot,
-     .timeout = 120)
+     .timeout = 120, .description = "slow")
 {
     struct stack stack = stack_start();
 
@@ -548,7 +550,8 @@ Test(redis, lost_while_its_node_was_down_the_state_comes_from_a_peer_through_cut
     cluster_stop(&cluster);
 }
 
-Test(redis, emptied_or_changed_while_its_node_was_down_is_told_and_mended, .timeout = 240)
+Test(redis, emptied_or_changed_while_its_node_was_down_is_told_and_mended, .timeout = 240,
+     .description = "slow")
 {
     static const struct {
         const char *damage, *line;

@@ -20,7 +20,7 @@ NODE = ('timeout 60 "$ROLLCALL_BIN"/rollcall-node --id 1 --cluster second --redi
         "--socket $D/other.sock")
 ACME = "/directories/acme"
 
-pytestmark = pytest.mark.usefixtures("own_cluster")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("own_cluster")]
 
 
 def ctl(words: str, code: int = 0) -> str:
@@ -126,7 +126,6 @@ def test_a_trial_stays_alone() -> None:
     shell(re.findall(r"(mkdir .*), or delete", said)[0] + " && test -e misplaced/node-1/wal/trial")
 
 
-@pytest.mark.slow
 @pytest.mark.cluster(ROLLCALL_DOCTOR_INTERVAL_MS=100, ROLLCALL_DOCTOR_IGNORE="disk")
 def test_a_trial_delivers_and_runs_nothing() -> None:
     receiver = Receiver()
