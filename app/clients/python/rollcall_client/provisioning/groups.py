@@ -13,7 +13,7 @@ from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
 
 # Import `Callbacks` only for type hints. The engine creates the instance and passes it in.
-from ..engine.callbacks import Callbacks  # pylint: disable=deprecated-module
+from ..engine.callbacks import Callbacks  # noqa: TID251
 from ..options import Group
 from ..rules.messages import GroupSummary, Json
 from ..storage.backlog import Backlog
