@@ -9,8 +9,8 @@
         app.call("receive", *customer.webhook())
         same(sessions(), [])
 
-The fixtures are in rig_fixtures.py, and run each test in both languages. A file's mark `application`
-has the options of `app`. Calls and options have Python's names, without `db`.
+The fixtures are in rig_fixtures.py, and run each test in both languages. A file's mark
+`application` has the options of `app`. Calls and options have Python's names, without `db`.
 LIBRARIES names a copy of app/clients to test instead, whose TypeScript is compiled.
 """
 import base64

@@ -41,7 +41,7 @@ def application_tokens(cluster: Path) -> None:
 
 @pytest.fixture(scope="module")
 def idle_applications(application_tokens: None,
-                       database: Server) -> Iterator[dict[str, rig.Application]]:
+                      database: Server) -> Iterator[dict[str, rig.Application]]:
     """A process is slow to start, so the tests of a file share one for each language."""
     idle: dict[str, rig.Application] = {}
     yield idle
