@@ -1,4 +1,4 @@
-"""Opens the stored tables of `Members`, and upgrades the library under the last release's guide.
+"""Opens the stored tables of `Members`.
 
 Cy, Dee and Eve each have a second login, whose email is their userName. A comparison has seen Cy's.
 Dee is deactivated and Eve is deleted before any has seen theirs, and then the library changes.
@@ -28,7 +28,7 @@ APPLICATION_ROWS = """
     FROM memberships ORDER BY 1"""
 
 
-class _Customer:
+class Customer:
     def __init__(self, org):
         self.org = org
         self.path = f"/directories/{org}"
@@ -56,7 +56,7 @@ class _Customer:
         self.scim(200, "PATCH", f"Users/{self.users[name]}", body)
 
     def members(self):
-        return _by_name(members(self.org))
+        return by_name(members(self.org))
 
     def fill(self):
         domain = f"{self.org}.example"
@@ -90,19 +90,19 @@ class _Customer:
         same(self.members(), SETTLED)
 
 
-def _by_name(by_email):
+def by_name(by_email):
     return {email.split("@")[0]: role for email, role in by_email.items()}
 
 
-def _deliver(is_on):
+def deliver(is_on):
     [endpoint] = ask(200, "GET", "/webhooks")
     ask(200, "PATCH", f"/webhooks/{endpoint['id']}", {"paused": not is_on})
 
 
-def _settle(guide, org):
+def settle(guide, org):
     """The unseen login of a deleted person may stay, but then `status` must name it."""
     request("POST", "/timer")
-    found = _by_name(roles(org))
+    found = by_name(roles(org))
     unmanaged = ["cy2", "eve2"] if found.pop("eve2", None) else ["cy2"]
     same(found, SETTLED)
     shown = status(guide, org)
@@ -111,69 +111,6 @@ def _settle(guide, org):
     same([shown["state"], shown["failing"], shown["pending"]], ["live", [], []])
     same([one["email"] for one in shown["waiting"]], ["guest@agency.example"])
     query("DELETE FROM memberships USING logins WHERE id = login AND email LIKE 'eve2@%'")
-
-
-def _lacks_an_owner(guide, org):
-    return any("last owner" in warning for warning in status(guide, org)["warnings"])
-
-
-def _hand_over(guide, org, first, second):
-    customer = _Customer(org)
-    with serving(guide, first):
-        _deliver(True)
-        customer.fill()
-    with serving(guide, second):
-        _settle(guide, org)
-        customer.connect()
-        same([customer.members(), _lacks_an_owner(guide, org)], [SETTLED, False])
-        customer.change("bob", "active", True)
-        customer.change("ann", "emails", [{"value": customer.email("anna")}])
-        customer.assign("late")
-        for name in "cy", "owner", "joiner":
-            customer.change(name, "active", False)
-        staying = {"anna": "admin", "bob": "member", "late": "member"}
-        same([customer.members(), _lacks_an_owner(guide, org)], [staying, True])
-    with serving(guide, first):
-        request("POST", "/timer")
-        same([customer.members(), _lacks_an_owner(guide, org)], [staying, True])
-        customer.change("late", "active", False)
-        customer.change("joiner", "active", True)
-        same(sorted(customer.members()), ["anna", "bob", "joiner"])
-
-
-def the_new_library_continues_on_the_released_rows(guide):
-    _hand_over(guide, "oak", "old", "new")
-
-
-def the_released_library_continues_on_the_new_rows(guide):
-    _hand_over(guide, "elm", "new", "old")
-
-
-def the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide):
-    customer = _Customer("ash")
-    with serving(guide, "new"):
-        customer.fill()
-        _settle(guide, "ash")
-        _deliver(False)
-        for name in "ann", "joiner":
-            customer.change(name, "active", False)
-        request("POST", "/timer")
-        same(sorted(_by_name(roles("ash"))), ["cy", "cy2", "owner"])
-    with serving(guide, "old"):
-        request("POST", "/timer")
-        same(sorted(_by_name(roles("ash"))), ["cy", "cy2", "owner"])
-        customer.change("ann", "active", True)
-        _deliver(True)
-        same(sorted(customer.members()), ["ann", "cy", "cy2", "owner"])
-
-
-@pytest.mark.needs("last_release")
-def test_both_libraries_share_the_rows(own_cluster, framework: str) -> None:
-    guide = Guide(framework, LAST_RELEASE)
-    with deployed(guide, "old", "new"):
-        the_new_library_continues_on_the_released_rows(guide)
-        the_released_library_continues_on_the_new_rows(guide)
-        the_released_library_gets_the_late_webhook_of_a_leaver_whom_the_timer_closed(guide)
 
 
 def _restore(release, writer):
@@ -193,10 +130,10 @@ def test_the_stored_tables_open_without_their_directory(own_cluster, framework: 
                 print("The tables of", release, "in", writer)
                 _restore(release, writer)
                 is_early = [*map(int, release.split("."))] < [0, 15]
-                same(_by_name(roles("birch")), UNSETTLED if is_early else SETTLED)
+                same(by_name(roles("birch")), UNSETTLED if is_early else SETTLED)
                 if release == "0.9.0":  # No later release writes such rows.
                     assert query("SELECT id FROM rollcall_items WHERE kind = 'departure'")
-                _settle(guide, "birch")
+                settle(guide, "birch")
 
 
 @pytest.mark.needs("last_release")
@@ -205,8 +142,8 @@ def write_released_tables(own_cluster, framework: str) -> None:
     guide = Guide(framework, LAST_RELEASE)
     with deployed(guide, "old"):
         with serving(guide, "old"):
-            _deliver(True)
-            _Customer("birch").fill()
+            deliver(True)
+            Customer("birch").fill()
         record_tables(guide.language, LAST_RELEASE)
         rows = "\n".join([*query(APPLICATION_ROWS), ""])
         (RELEASED / LAST_RELEASE / "members.sql").write_text(rows)

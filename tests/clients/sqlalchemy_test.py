@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
@@ -14,10 +14,9 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from driver_kinds import loop, transaction, wait
-from rig import DOMAIN, FRONT, OKTA, PATIENCE_S, Customer, claims, cleanup, relay, tokens
-from rollcall_client import AsyncMembers, Rollcall, Unavailable
-from scim import request, same
-from small_store import ROLES, SmallStore, row_of
+from rig import OKTA, PATIENCE_S, Customer, claims, cleanup, relay
+from rollcall_client import Rollcall, Unavailable
+from scim import same
 
 if TYPE_CHECKING:
     from sqlalchemy_app import Application
@@ -54,7 +53,7 @@ def app(engines: dict[tuple[str, bool], Any], kind: str, dialect: str) -> Iterat
         app = Application(kind, engines[dialect, kind in ASYNC_KINDS])
         with transaction(app.db):
             wait(app.rollcall.migrate(app.db))
-            wait(app.db.execute(_text("DELETE FROM calls")))
+            wait(app.db.execute(sql_text("DELETE FROM calls")))
         yield app
 
 
@@ -65,14 +64,9 @@ def customer(app: Application) -> Customer:
     return customer
 
 
-def _text(sql: str) -> Any:
+def sql_text(sql: str) -> Any:
     from sqlalchemy import text
     return text(sql)
-
-
-def _verify_domain(customer: Customer) -> None:
-    request("POST", f"{customer.root}/domains", {"name": DOMAIN})
-    request("PATCH", f"{customer.root}/domains/{DOMAIN}", {"verified": True})
 
 
 def test_a_leaver_loses_the_ticket(app: Application, customer: Customer) -> None:
@@ -121,92 +115,6 @@ def test_a_failure_to_end_sessions_fails_the_webhook(app: Application, customer:
     same(app.failures, [])
 
 
-def test_members_commit_by_themselves(app: Application, customer: Customer) -> None:
-    members = app.members()
-    _verify_domain(customer)
-    wait(members.connect(app.db, customer.name, provider="okta"))
-    assert customer.name in wait(members.customers(app.db))
-    customer.go_live()
-    for person in "ann", "bob":
-        customer.assign(person)
-    app.broken = {("add_member", "bob")}
-    body, headers = customer.webhook()
-    same(wait(members.webhook(app.db, body.encode(), headers)), 204)
-    same(wait(members.status(app.db, customer.name)).failing, ["bob"])
-    app.broken.clear()
-    wait(app.db.execute(_text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
-    wait(members.catch_up(app.db, customer.name))
-    same([app.committed("add_member"), app.committed("own")], [["ann", "bob"], ["kim"]])
-    same(wait(members.rollcall.get(app.db, customer.name, "kim")).id, "kim")
-    same(app.failures, ["IntegrityError"])
-
-
-@pytest.mark.parametrize("kind", ASYNC_KINDS)
-@pytest.mark.parametrize("dialect", ["postgresql"])
-def test_async_members_take_a_generator_and_a_transaction(
-        app: Application, customer: Customer) -> None:
-    class Store(SmallStore):
-        async def members(self, db: Any, org: str, ids: object) -> AsyncIterator[Any]:
-            for [person] in await db.execute(_text("SELECT 'kim'")):
-                yield row_of(org, person)
-
-    failures: list[Exception] = []
-    members = AsyncMembers(f"http://127.0.0.1:{FRONT}", tokens["admin"], roles=ROLES,
-                           logins=Store(read=lambda db: ["kim"]),
-                           failed=lambda error, _: failures.append(error))
-    wait(members.connect(app.db, customer.name, provider="okta", transaction=app.db.begin))
-    wait(members.catch_up(app.db, customer.name, transaction=app.db.begin))
-    same([wait(members.status(app.db, customer.name)).unmanaged, failures], [["kim"], []])
-
-
-@pytest.mark.parametrize("dialect", ["postgresql"])
-def test_members_inside_begin_name_the_cause(app: Application, customer: Customer) -> None:
-    async def disconnect() -> None:
-        async with app.db.begin():
-            await members.disconnect(app.db, customer.name)
-
-    members = app.members()
-    with pytest.raises(RuntimeError, match="commits by itself"):
-        if app.is_async:
-            wait(disconnect())
-        else:
-            with app.db.begin():
-                members.disconnect(app.db, customer.name)
-
-
-def test_members_admit_a_joiner_of_a_new_domain(app: Application, customer: Customer) -> None:
-    members = app.members()
-    customer.go_live()
-    customer.assign("ann")
-    body, headers = customer.webhook()
-    wait(members.receive(app.db, body.encode(), headers))
-    same(app.committed("add_member"), [])
-    _verify_domain(customer)
-    wait(members.catch_up(app.db, customer.name))
-    same([app.committed("add_member"), app.failures], [["ann"], []])
-
-
-def test_members_find_a_leaver_without_a_webhook(app: Application, customer: Customer) -> None:
-    """Each request to Rollcall is answered only once the event loop, if any, has had a turn."""
-    def await_loop(path: str) -> None:
-        if app.is_async:
-            asyncio.run_coroutine_threadsafe(asyncio.sleep(0), loop()).result(PATIENCE_S)
-
-    members = app.members(relay(await_loop))
-    _verify_domain(customer)
-    wait(members.catch_up(app.db, customer.name))
-    customer.go_live()
-    ann = customer.assign("ann")
-    body, headers = customer.webhook()
-    wait(members.receive(app.db, body.encode(), headers))
-    customer.deactivate(ann)
-    status = wait(members.status(app.db, customer.name))
-    same([status.failing, status.checked], [["ann"], True])
-    wait(members.catch_up(app.db, customer.name))
-    same(wait(members.rollcall.get(app.db, customer.name, "ann")).open, False)
-    same(app.failures, [])
-
-
 def test_an_engine_is_refused(app: Application, customer: Customer) -> None:
     with pytest.raises(TypeError, match=r"`db` must be .*Session.*, not \w*Engine"):
         wait(app.rollcall.get(app.engine, customer.name, "ann"))
@@ -223,7 +131,7 @@ def test_postgresql_stays_usable_after_a_lock_timeout(app: Application, customer
     holder = app.open()
     with transaction(holder), transaction(app.db):
         wait(app.rollcall.add(holder, customer.name, "ann"))
-        wait(app.db.execute(_text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
+        wait(app.db.execute(sql_text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
         with pytest.raises(Unavailable, match="locked"):
             wait(app.rollcall.add(app.db, customer.name, "bob"))
     same(app.committed("own"), ["kim"])
@@ -235,7 +143,7 @@ def test_postgresql_errors_cannot_be_swallowed(app: Application, customer: Custo
 
     def swallow(db: Any, account: Any) -> None:
         with suppress(DBAPIError):
-            db.execute(_text("SELECT 1 / 0"))
+            db.execute(sql_text("SELECT 1 / 0"))
 
     app.configure(changed=app.callback(swallow))
     customer.go_live()

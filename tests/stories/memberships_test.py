@@ -1,4 +1,4 @@
-"""Tells a few stories of memberships.py. `make stories` tells more."""
+"""Tells a story of each kind of memberships.py. tests/members and `make stories` tell more."""
 import os
 from collections.abc import Callable
 
@@ -17,21 +17,12 @@ def test_the_express_guide_keeps_the_right_members(script: Script) -> None:
 
 
 @pytest.mark.needs("clients")
-def test_the_django_guide_keeps_the_right_members(script: Script) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED, "--runs", "1",
-           "--kinds", "plain", "upsets", "invitations", "--library", "python")
+def test_the_job_keeps_the_right_members(script: Script) -> None:
+    script("tests/stories/memberships.py", "--seed", SEED, "--runs", "1", "--library", "python",
+           "--way", "job")
 
 
 @pytest.mark.needs("clients")
-@pytest.mark.parametrize("way", ["job", "late"])
-@pytest.mark.parametrize("library", ["python", "typescript"])
-def test_the_job_keeps_the_right_members(script: Script, library: str, way: str) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED, "--runs", "1", "--library", library,
-           "--way", way)
-
-
-@pytest.mark.needs("clients")
-@pytest.mark.parametrize("library", ["python", "typescript"])
-def test_a_rehearsal_keeps_the_right_members(script: Script, library: str) -> None:
+def test_a_rehearsal_keeps_the_right_members(script: Script) -> None:
     script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "rehearsal", "--runs", "1",
-           "--library", library)
+           "--library", "typescript")
