@@ -6,8 +6,8 @@ import pytest
 import local_stack
 from customer import Customer, Install, application, by_the_guide
 
-pytest.register_assert_rewrite("everyday", "faults", "handover", "life", "logins_cases", "stores",
-                               "takeovers", "verification")
+pytest.register_assert_rewrite("decisions", "everyday", "faults", "handover", "life",
+                               "logins_cases", "stores", "takeovers", "verification")
 
 
 @pytest.fixture(scope="module")

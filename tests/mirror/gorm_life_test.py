@@ -12,7 +12,6 @@ from shop import Shop
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.needs("mirror"),
-    pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", [("gorm", "postgresql")], scope="module"),
 ]
 

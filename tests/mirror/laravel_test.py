@@ -20,7 +20,6 @@ from shop import Shop, pairs
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.needs("mirror"),
-    pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", pairs(["laravel"], ["mysql"]), scope="module"),
 ]
 

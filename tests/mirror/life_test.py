@@ -1,13 +1,14 @@
-"""The scripted life, with the guide's tables and store.
+"""The whole scripted life in each language, with the guide's tables and store.
 
-gorm_life_test.py, rails_life_test.py and laravel_test.py each add one pair of client and database.
+mysql_life_test.py adds two pairs of client and database. gorm_life_test.py, rails_life_test.py and
+laravel_test.py each add one.
 """
 import pytest
 
 from life import *  # noqa: F401, F403
-from shop import pairs
+from decisions import *  # noqa: F401, F403  # These come last, because they restore the cluster.
 
-PAIRS = [*pairs(["go", "java"], ["postgresql", "mysql"]), ("ruby", "sqlite"), ("php", "mariadb")]
+PAIRS = [("go", "postgresql"), ("java", "postgresql"), ("ruby", "sqlite"), ("php", "mariadb")]
 
 pytestmark = [
     pytest.mark.slow,

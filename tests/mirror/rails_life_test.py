@@ -7,6 +7,5 @@ from rails_test import install  # noqa: F401
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.needs("mirror", "rails"),
-    pytest.mark.cluster(second=True),
     pytest.mark.parametrize("language, database", [("rails", "mariadb")], scope="module"),
 ]

@@ -8,7 +8,7 @@ from contextlib import ExitStack, suppress
 from customer import Customer
 from job import Crashed, Refused, raises
 from scim import same
-from server import answering_domains, failing_requests, response
+from server import answering_domains, api, response
 
 NewCustomer = Callable[[], Customer]
 
@@ -33,6 +33,18 @@ def test_an_accented_domain_is_not_the_verified_one(c: Customer) -> None:
     same(sorted(c.shop.members(c.org)), before)
     c.run()
     c.reports(waiting=["bob"], differing=["ann"])
+
+
+def test_an_international_domain_covers_both_spellings(c: Customer) -> None:
+    """The Unicode spelling of the second domain begins with the Kelvin sign."""
+    c.begin()
+    c.verify(f"xn--bcker-gra.{c.org}.example")
+    c.verify(f"xn--acme-ue8a.{c.org}.example")
+    api("POST", f"{c.root}/domains", {"name": f"xn--bcher-kva.{c.org}.example"})
+    for start in "ann@Bäcker", "bob@xn--bcker-gra", "cem@backer", "dan@kacme", "eve@bücher":
+        c.idp.join(c.idp.person("Kim Lee", f"{start}.{c.org}.example"))
+    c.ends_with("owner", "ann", "bob")
+    c.reports(waiting=["cem", "dan", "eve"])
 
 
 def test_a_former_employees_password_does_not_open_a_successors_login(c: Customer) -> None:
@@ -83,7 +95,7 @@ class Silent:
         return None
 
 
-def _stays_failing(new_customer: NewCustomer, interrupt: Callable[[Customer, str], None]) -> None:
+def stays_failing(new_customer: NewCustomer, interrupt: Callable[[Customer, str], None]) -> None:
     for cause in "leaving", "going live":
         c = new_customer()
         # Removals go by login. The first is stuck, so that a request for the second follows it.
@@ -107,29 +119,12 @@ def _stays_failing(new_customer: NewCustomer, interrupt: Callable[[Customer, str
         c.ends_with("owner")
 
 
-def test_a_stuck_leaver_stays_failing_after_a_failed_request(new_customer: NewCustomer) -> None:
-    def interrupt(c: Customer, login: str) -> None:
-        watch = Silent(login)
-        with failing_requests(lambda: watch.has_skipped) as url, raises(Refused, "503"):
-            c.run(watch=watch, url=url)
-
-    _stays_failing(new_customer, interrupt)
-
-
-def test_a_stuck_leaver_stays_failing_after_a_failed_list(new_customer: NewCustomer) -> None:
-    def interrupt(c: Customer, login: str) -> None:
-        with raises(Refused, "the test makes"):
-            c.run(watch=Silent(login, lambda: "fail"))
-
-    _stays_failing(new_customer, interrupt)
-
-
 def test_a_stuck_leaver_stays_failing_after_a_crash(new_customer: NewCustomer) -> None:
     def interrupt(c: Customer, login: str) -> None:
         with raises(Crashed, ""):
             c.run(watch=Silent(login, lambda: "crash"))
 
-    _stays_failing(new_customer, interrupt)
+    stays_failing(new_customer, interrupt)
 
 
 def test_a_stuck_leaver_stays_failing_after_a_lost_database(new_customer: NewCustomer) -> None:
@@ -142,7 +137,7 @@ def test_a_stuck_leaver_stays_failing_after_a_lost_database(new_customer: NewCus
             job.close()
         assert not watch.then, "the outage has not begun"
 
-    _stays_failing(new_customer, interrupt)
+    stays_failing(new_customer, interrupt)
 
 
 def test_a_stuck_leaver_stays_failing_after_another_run(new_customer: NewCustomer) -> None:
@@ -156,87 +151,7 @@ def test_a_stuck_leaver_stays_failing_after_another_run(new_customer: NewCustome
         assert not watch.then, "the other run has not begun"
         assert login in c.status["failing"], c.status
 
-    _stays_failing(new_customer, interrupt)
-
-
-def test_a_stuck_leaver_was_invited_again(new_customer: NewCustomer) -> None:
-    for verdict in "skip", "fail":
-        c = new_customer()
-        c.begin("ann")
-        c.leave("ann")
-        c.ends_with("owner")
-        c.invite("ann")
-        c.run(watch=lambda callback, **_: callback == "changed" and verdict)
-        c.reports(failing=["ann"])
-        c.join("ann")
-        c.ends_with("owner")
-        c.reports(waiting=["ann"])
-
-
-def test_a_stuck_leaver_stays_failing_with_a_new_provider(new_customer: NewCustomer) -> None:
-    for role in "member", "owner":
-        c = new_customer()
-        login = c.invite("ann", role)
-        c.begin("ann")
-        c.delete("ann")
-        c.run(watch=Silent(login))
-        c.change_provider("okta")
-        c.join("owner", "ann")
-        c.go_live()
-        c.run(watch=Silent(login))
-        c.reports(failing=["ann"], waiting=["ann"])
-        c.ends_with("owner")
-
-
-def _let_a_newcomer_arrive_first(c: Customer, role: str) -> str:
-    """Returns Lee's login, which still has the email that the providers give to the newcomer."""
-    login = c.invite("sam", role)
-    c.begin("sam")
-    c.rename("sam", "lee")
-    c.join("sam")
-    c.run(watch=Silent(login))
-    c.change_provider("okta")
-    c.join("owner", "sam")
-    c.run(watch=Silent(login))
-    return login
-
-
-def test_a_login_follows_its_renamed_person_to_a_new_provider(c: Customer) -> None:
-    login = _let_a_newcomer_arrive_first(c, "owner")
-    c.join("lee")
-    c.run()
-    c.go_live()
-    same(c.ends_with("owner", "sam")["sam"], [login, "owner"])
-    c.leave("lee")
-    c.ends_with("owner")
-    c.reports(waiting=["sam"])
-
-
-def test_a_new_provider_omits_the_renamed_person(new_customer: NewCustomer) -> None:
-    for role, named in ("member", {}), ("owner", {"unmanaged": ["sam"]}):
-        c = new_customer()
-        _let_a_newcomer_arrive_first(c, role)
-        c.go_live()
-        for _ in range(2):
-            c.run()
-            c.reports(waiting=["sam"], **named)
-
-
-def test_only_the_new_provider_assigns_the_former_email(new_customer: NewCustomer) -> None:
-    for role, named in ("member", {}), ("owner", {"unmanaged": ["sam"]}):
-        c = new_customer()
-        login = c.invite("sam", role)
-        c.begin("sam")
-        c.rename("sam", "lee")
-        for _ in range(2):
-            c.run(watch=Silent(login))
-        c.change_provider("okta")
-        c.join("owner", "sam")
-        c.run(watch=Silent(login))
-        c.go_live()
-        for _ in range(2):
-            c.run()
-            c.reports(waiting=["sam"], **named)
+    stays_failing(new_customer, interrupt)
 
 
 def test_a_login_that_was_renamed_in_the_application_follows_its_email(c: Customer) -> None:
