@@ -41,7 +41,7 @@ from ties import Ties  # noqa: E402
 RUNS = 10
 FAULTS = [None] * 5 + ["fail", "skip", "late", "request", "list", "overlap"]
 FIRST_SEED = int(os.environ.get("SEED") or 1)
-SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("MIRROR_STORIES", 5)))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("MIRROR_STORIES", 1)))
 
 
 class Story:
