@@ -6,8 +6,9 @@ import pytest
 import local_stack
 from customer import Customer, Install, application, by_the_guide
 
-pytest.register_assert_rewrite("decisions", "everyday", "faults", "handover", "life",
-                               "logins_cases", "stores", "takeovers", "verification")
+pytest.register_assert_rewrite("decisions", "everyday", "faults", "handover", "imported",
+                               "invitations", "life", "logins_cases", "skews", "stores",
+                               "takeovers", "tied", "uploads", "verification")
 
 
 @pytest.fixture(scope="module")

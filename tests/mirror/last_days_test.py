@@ -7,11 +7,11 @@ import pytest
 
 from customer import EACH_LANGUAGE, Customer
 from file_rows import UTC_OFFSET, Staff, day, person
-from files_test import upload
 from harness import STACK, down, up
 from scim import request
 from server import api
 from shifted import shift_programs
+from uploads import upload
 from waiting import wait_until
 
 pytestmark = [

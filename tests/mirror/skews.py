@@ -4,15 +4,10 @@ from email.utils import format_datetime
 
 import pytest
 
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from scim import same
 from server import before, failing_requests, response
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
-]
 YEAR_S = 365 * 86400
 SKEWS_S = [60, 3000, -YEAR_S]
 

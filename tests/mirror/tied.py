@@ -2,18 +2,12 @@
 import pytest
 
 import server
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from job import ConnectRefused, Crashed, Refused, raises
 from migration import migrate, old_user
 from scim import same
 from server import api, before, response
 from takeovers import Silent
-
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
-]
 
 
 def _tie(c: Customer, name: str, role: str = "member") -> str:

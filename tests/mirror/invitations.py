@@ -1,14 +1,6 @@
 """`accept`, with the stores of the guide and the examples."""
-import pytest
-
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from scim import same
-
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
-]
 
 
 def refusal(c: Customer, name: str, year: int = 2999, **flags: bool) -> str | None:

@@ -1,17 +1,11 @@
 """A mirror with a customer whose users were imported as docs/guides/migrate.md shows."""
 import pytest
 
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from job import ConnectRefused, raises
 from migration import FORMS, migrate, old_user, users_of_the_guide
 from scim import same
 from server import api, before
-
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", [*EACH_LANGUAGE, *JAVA], scope="module"),
-]
 
 
 def connect(c: Customer, **options: bool) -> None:

@@ -1,18 +1,10 @@
 """A customer without an identity provider sends files, and the mirror follows them."""
-import pytest
-
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from file_rows import Staff, csv_of, person
 from scim import request, same
 from server import api, new_token
 from waiting import wait_until
 from web import bearer
-
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
-]
 
 
 def upload(c: Customer, method: str, route: str, rows: Staff) -> dict:
