@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 from contextlib import chdir
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -17,7 +18,13 @@ from scripted import Scripted
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
-for_each_release = pytest.mark.parametrize("release", stored_releases("python.sql"))
+LAST = [LAST_RELEASE, f"{LAST_RELEASE}-admit"]
+#: Each library opens its own tables of every release, and the other's of the last one.
+OPENINGS = [(reader, writer, release) for release in stored_releases("python.sql")
+            for reader, writer in product(["python", "typescript"], repeat=2)
+            if reader == writer or release in LAST]
+#: The first schema, the first tables of today's schema for `admit` and for `Members`, and the last.
+REWRITTEN = ["0.7.0", "0.8.0", "0.9.0", *LAST]
 
 LATER_FIELDS = """
     ticket groups profile provided previous_id removed withheld owed owed_ending
@@ -84,8 +91,7 @@ def _for_each(accounts, call):
     return [[call, account["customer"], account["id"]] for account in accounts]
 
 
-@for_each_release
-@pytest.mark.parametrize("writer", ["python", "typescript"])
+@pytest.mark.parametrize("language, writer, release", OPENINGS)
 def test_the_stored_tables_open_whole_before_and_after_a_migration(run, language, release, writer):
     accounts = _restore(release, writer)
     before = _tables(release)
@@ -107,7 +113,7 @@ def test_the_tables_of_admit_are_stored_for_the_last_release(run, language):
 
 
 @pytest.mark.needs("last_release")
-@for_each_release
+@pytest.mark.parametrize("release", REWRITTEN)
 def test_both_libraries_rewrite_the_stored_rows_alike(run, language, release):
     outcomes = []
     for library in "new", "old":
