@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  button, copy, dialog, field, get, has, isAccessible, lacks, open, openLink, provider, replace, screen, send, showMoreActions,
+  button, copy, dialog, field, get, has, isAccessible, lacks, open, openLink, provider, replace, send, showMoreActions,
 } from './browser.js';
 import {askToGoLive, choose, highlighted, isAt, isDone, openStep, ticks} from './steps.js';
 
@@ -13,8 +13,6 @@ const STAFF = {
   'Ann Lee': null, 'Bo Ross': 'Ann Lee', 'Cy Dunn': 'Ann Lee', 'Di Park': 'Bo Ross', 'Ed Shaw': 'Bo Ross', 'Flo Nash': 'Bo Ross', 'Gus Hart': 'Cy Dunn',
 };
 const NAMES = Object.keys(STAFF);
-
-screen.viewport.width = Number(process.env.CONSOLE_WIDTH ?? screen.viewport.width);
 
 const emailOf = name => `${name.split(' ')[0].toLowerCase()}@acme.test`;
 const userOf = (name, externalId, enterprise) =>

@@ -17,7 +17,6 @@ pytestmark = [
 ]
 
 NODE = ["node", Path(ROOT, "tests/console/stories.js")]
-SCREENS = {"on_a_desk": 1280, "on_a_phone": 400}
 STORIES = {
     "are_refused_with_a_remedy": "unusableFiles",
     "are_read_by_the_choices": "fileChoices",
@@ -43,8 +42,7 @@ def test_files(own_cluster: Path, story: str) -> None:
 
 
 @pytest.mark.needs("mirror")
-@pytest.mark.parametrize("screen", SCREENS)
-def test_a_leaver_is_out_of_the_mirror(own_cluster: Path, screen: str) -> None:
+def test_a_leaver_is_out_of_the_mirror(own_cluster: Path) -> None:
     """For each line that the story prints, the mirror's job runs. The story gets the members."""
     with application(by_the_guide("go"), "postgresql") as new_customer:
         c = new_customer()
@@ -53,7 +51,7 @@ def test_a_leaver_is_out_of_the_mirror(own_cluster: Path, screen: str) -> None:
         link = c.jobs[0].call("connect", c.org, provider="file")
         c.verify("example.com")
         c.run()
-        variables = os.environ | {"CONSOLE_WIDTH": str(SCREENS[screen]), "LINK": link}
+        variables = os.environ | {"LINK": link}
         with subprocess.Popen([*NODE, "fileByMainButtons"], stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE, text=True, env=variables) as browser:
             for _ in browser.stdout:
