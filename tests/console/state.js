@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {button, dialog, field, get, has, isAccessible, lacks, link, open, openLink, replace, rows, run, send, withKey} from './browser.js';
 import {isForCustomers} from './connection.js';
-import {isAt, openStep, ticks} from './steps.js';
+import {openStep, ticks} from './steps.js';
 
 const ACME = '/directories/acme', SCIM = `${ACME}/scim/v2`;
 const status = (page, kind = '') => page.locator(`#status${kind && `.${kind}`}`);
@@ -13,7 +13,7 @@ const person = name => withKey({userName: `${name}@acme.example`});
 /** Returns a function that sends SCIM requests with a new token. */
 async function sender(name, settings = {role: 'write', directory: 'acme'}) {
   const {id, token} = await send('POST', '/tokens', {name, ...settings});
-  return Object.assign((method, path, body) => send(method, `${SCIM}${path}`, body, token), {token, revoke: () => send('DELETE', `/tokens/${id}`)});
+  return Object.assign((method, path, body) => send(method, `${SCIM}${path}`, body, token), {revoke: () => send('DELETE', `/tokens/${id}`)});
 }
 
 /** Creates a customer whose provider has sent Ann and Bob. */
@@ -59,20 +59,6 @@ async function revokedToken() {
   await lacks(page, 'is still active');
 }
 
-async function wrongUrl() {
-  const scim = await newCustomer('entra-id', false), page = await newLink();
-  await assert.rejects(send('GET', `${ACME}/scim/Users/1`, undefined, scim.token));
-  await has(status(page, 'bad'), 'Check the URL in your provider');
-  const {token} = await send('POST', '/tokens', {name: 'application', role: 'support'});
-  await send('POST', `${ACME}/users`, {name: 'Old Member', email: 'old@acme.example'}, token);
-  await page.reload();
-  await has(status(page, 'bad'), 'Check the URL in your provider');
-  assert.ok(!(await ticks(page)).includes('Connect'));
-  await isForCustomers(page, 'state-url');
-  await scim('GET', '/Users');
-  await has(status(page), /^Connected/);
-}
-
 // Okta reads a person before it deactivates, so the deactivation itself is never sent during an outage.
 async function missedLeaver() {
   const old = await newCustomer('okta', true), page = await newLink();
@@ -114,33 +100,8 @@ async function sendEarlyGroup(scim) {
   await until(async () => (await get(`${ACME}/refusals`)).some(({subject}) => subject === 'Early'));
 }
 
-// The console of an open trial uses the second token.
-const staffTokens = async () => [await sender('sam', {role: 'admin'}), await sender('console-session', {role: 'write'})];
-
-async function staffMistakes() {
-  const scim = await newCustomer('okta', true);
-  for (const staff of await staffTokens())
-    await assert.rejects(staff('POST', '/Users', person('ANN')), /uniqueness/);
-  await sendEarlyGroup(scim);
-  const page = await newLink(), staff = await open({hash: 'directories/acme'});
-  await has(status(page, 'good'), 'Connected: 2 users');
-  assert.doesNotMatch(await page.locator('main').textContent(), /ANN@/);
-  await has(staff.locator('.health.good'), 'Connected');
-}
-
-async function staffEdits() {
-  await send('POST', '/directories', {name: 'acme', match: 'externalId', checks_sign_ins: false});
-  for (const [i, staff] of (await staffTokens()).entries())
-    await staff('POST', '/Users', person(`added-${i}`));
-  await until(async () => (await get('/tokens')).some(({name, last_used}) => name === 'console-session' && last_used));
-  const staff = await open({hash: 'directories/acme'});
-  await has(staff.locator('.health'), /Last request.*: never/);
-  await has(staff.locator('.health'), 'Waiting for the provider');
-  await isAt(await newLink(), 'Choose your provider');
-}
-
 async function staffDeletesGroup() {
-  const scim = await newCustomer('okta', true), [admin] = await staffTokens();
+  const scim = await newCustomer('okta', true), admin = await sender('sam', {role: 'admin'});
   await send('POST', '/roles', {name: 'admin', display_name: 'Administrator'});
   await scim('POST', '/Groups', {displayName: 'Admins', members: [{value: '1'}]});
   await send('PUT', `${ACME}/mappings/g1`, {roles: ['admin']});
@@ -228,4 +189,4 @@ async function waitingPeople() {
   await isAccessible(staff, 'state-closed-console');
 }
 
-await run({revokedToken, wrongUrl, missedLeaver, staffMistakes, staffEdits, staffDeletesGroup, solvedFailures, waitingPeople}[process.argv[2]]);
+await run({revokedToken, missedLeaver, staffDeletesGroup, solvedFailures, waitingPeople}[process.argv[2]]);

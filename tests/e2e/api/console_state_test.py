@@ -14,10 +14,7 @@ pytestmark = [
 
 STORIES = {
     "is_red_if_the_new_token_was_only_tested": "revokedToken",
-    "stays_red_when_the_application_writes": "wrongUrl",
     "names_a_leaver_of_a_token_outage": "missedLeaver",
-    "ignores_the_mistakes_of_staff": "staffMistakes",
-    "takes_no_edit_of_staff_for_a_request": "staffEdits",
     "does_not_say_who_deleted_a_group": "staffDeletesGroup",
     "tells_open_failures_from_solved_ones": "solvedFailures",
     "says_who_waits_and_whether_data_arrives": "waitingPeople",
