@@ -85,22 +85,22 @@ export async function attributesArrive() {
 }
 
 // Employee numbers equal the SCIM IDs, except that two people have each other's. Only the last person reports to one of those two.
-// The long names shorten the pages on which managers are found.
+// A page has up to 1,000 people. The long names shorten the pages on which managers are found.
 export async function manyManagers() {
   await send('POST', '/directories', {name: 'acme', live: false, checks_sign_ins: false, manager_by: 'email'});
-  const people = Array.from({length: 3100}, (_, i) => JSON.stringify({
+  const people = Array.from({length: 1100}, (_, i) => JSON.stringify({
     schemas: ['urn:ietf:params:scim:schemas:core:2.0:User'], id: `${i + 1}`, externalId: `oid-${i}`, userName: `u${i}`, displayName: `Person ${i} ${'Longname '.repeat(20)}`,
-    [CUSTOM]: {badge: 'B'}, [`${EXTENSION}:enterprise:2.0:User`]: {employeeNumber: `${[1, 3, 2][i] ?? i + 1}`, manager: {value: i < 3099 ? '1' : '2'}}}));
+    [CUSTOM]: {badge: 'B'}, [`${EXTENSION}:enterprise:2.0:User`]: {employeeNumber: `${[1, 3, 2][i] ?? i + 1}`, manager: {value: i < 1099 ? '1' : '2'}}}));
   writeFileSync(`${process.env.D}/people.ndjson`, `${people.join('\n')}\n`);
   shell('"$ROLLCALL_BIN/rollcallctl" import $D/people.ndjson --directory acme --socket $D/node-1/raft.sock');
   const page = await openLink(await newUrl({may_map: true}));
   await openStep(page, STEP);
-  await has(row(page, BADGE), 'Received for 3,100 of 3,100 people');
-  await has(page, 'By SCIM ID 3,099 of 3,100 found');
-  await has(page, 'By employee number 3,099 of 3,100 found');
-  await has(page, 'Who is the manager of Person 3099');
+  await has(row(page, BADGE), 'Received for 1,100 of 1,100 people');
+  await has(page, 'By SCIM ID 1,099 of 1,100 found');
+  await has(page, 'By employee number 1,099 of 1,100 found');
+  await has(page, 'Who is the manager of Person 1099');
   await lacks(page, 'Find managers by');
-  await page.getByText('3,100 people have no manager', {exact: true}).click();
+  await page.getByText('1,100 people have no manager', {exact: true}).click();
   await button(page, 'Show more').click();
   await has(page.locator('.lacking'), 'Person 29 ');
   await button(page, 'Use this: by employee number').click();

@@ -147,9 +147,9 @@ export async function groups() {
   await has(page, '1 group');
 }
 
-// USERS may ask for more than 20,000, in a multiple of 1,000.
+// The page reads a group of up to 1,000 members whole. USERS may ask for more than 2,000, in a multiple of 1,000.
 export async function many() {
-  const number = Number(process.env.USERS ?? 20000), shown = number.toLocaleString('en'), scim = await provider();
+  const number = Number(process.env.USERS ?? 2000), shown = number.toLocaleString('en'), scim = await provider();
   const ids = Array.from({length: number}, (_, i) => `${i + 1}`), file = `${process.env.D}/users.csv`;
   writeFileSync(file, `name,email\n${ids.map(id => `Maximiliane Vandenberghe ${id},maximiliane.vandenberghe.${id}@example.org\n`).join('')}`);
   ctl(`import ${file}`);

@@ -178,23 +178,24 @@ export async function leaversSetting() {
   assert.deepEqual(await settings(), ['externalId', false, false]);
 }
 
+// The download reads pages of 1,000 accounts.
 export async function manyUnclaimed() {
   await rehearse();
   await account(`Long ${'w'.repeat(200)}`);
-  shell(`{ echo name,email; seq 2 5000 | sed 's/.*/User &,user&@acme.example/'; } >$D/users.csv &&
+  shell(`{ echo name,email; seq 2 1100 | sed 's/.*/User &,user&@acme.example/'; } >$D/users.csv &&
     "$ROLLCALL_BIN/rollcallctl" import $D/users.csv --directory acme --socket $D/node-1/raft.sock`);
   const page = await newLink({may_map: true});
   await openStep(page, 'Go live');
-  await has(page, /^10 of 5,000/);
+  await has(page, /^10 of 1,100/);
   await isForCustomers(page, 'path-many');
   await button(page, 'Show more accounts').click();
-  await has(page, '60 of 5,000');
+  await has(page, '60 of 1,100');
   await askToGoLive(page);
-  await has(dialog(page), 'and 4,995 more');
+  await has(dialog(page), 'and 1,095 more');
   await isForCustomers(page, 'dialog-path-many');
   const [file] = await Promise.all([page.waitForEvent('download'), button(dialog(page), 'Download the list').click()]);
-  assert.equal(readFileSync(await file.path(), 'utf8').match(/@acme/g).length, 5000);
-  await confirm(page, '5,000 accounts', {hasSignedIn: false});
+  assert.equal(readFileSync(await file.path(), 'utf8').match(/@acme/g).length, 1100);
+  await confirm(page, '1,100 accounts', {hasSignedIn: false});
   assert.equal((await get(ACME)).active_users, 0);
   await has(page, 'The connection is already live');
 }

@@ -112,16 +112,17 @@ export async function roles() {
   await has(dialog(page), 'removed meanwhile');
 }
 
+// A search reads pages of 1,000 groups, so the exact match for "sales" is on the second page.
 export async function manyGroups() {
   const scim = await acme();
   await scim('POST', '/Users', {userName: 'ann'});
   for (let i = 0; i < 64; i++)
     await send('POST', '/roles', {name: `role-${i}`.padEnd(i ? 0 : 63, 'w'), description: 'May do many things. '.repeat(i % 8 + 1).trim()});
-  for (let i = 0; i < 4998; i += 7)
+  for (let i = 0; i < 1197; i += 7)
     await Promise.all(Array.from({length: 7}, (_, j) => scim('POST', '/Groups', {displayName: `${j ? 'Sales' : 'Team'} ${i + j}`})));
   for (const displayName of [`Sales${'w'.repeat(200)}`, 'Sales'])
     await scim('POST', '/Groups', {displayName, members: [{value: '1'}]});
-  await send('PUT', '/directories/acme/mappings/g4999', {roles: ['role-0'.padEnd(63, 'w'), 'role-9']});
+  await send('PUT', '/directories/acme/mappings/g1198', {roles: ['role-0'.padEnd(63, 'w'), 'role-9']});
 
   const page = await newLink({may_map: true}), search = text => page.getByRole('searchbox').fill(text);
   await page.setViewportSize({width: 400, height: 800});
@@ -129,7 +130,7 @@ export async function manyGroups() {
   await has(groups(page, 'Groups with roles'), '1 active person');
   await button(page, 'Show more of the groups without roles').click();
   await groups(page, 'Groups without roles').nth(59).waitFor();
-  for (const [text, result] of [['team', '714 found'], ['nowhere', 'No such group'], ['LES 4997', /^1 found/], ['sales', '4,286 found']]) {
+  for (const [text, result] of [['team', '171 found'], ['nowhere', 'No such group'], ['LES 1196', /^1 found/], ['sales', '1,028 found']]) {
     await search(text);
     await has(page, result);
   }
@@ -139,7 +140,7 @@ export async function manyGroups() {
   await box(page, 'role-9').check();
   await isForCustomers(page, 'dialog-setup-many-roles');
   await save(page);
-  assert.deepEqual((await get('/directories/acme/mappings/g5000')).roles, ['role-9']);
+  assert.deepEqual((await get('/directories/acme/mappings/g1199')).roles, ['role-9']);
   await button(page, 'Change roles of Sales').click();
   await box(page, 'role-9').uncheck();
   await lacks(dialog(page), 'Checking who would lose a role');
