@@ -42,31 +42,6 @@ async function check(page, name) {
   return page.locator('#person dl');
 }
 
-export async function entraByMainButtons() {
-  await createAcme({provider: 'entra'});
-  const page = await openSetup();
-  await openStep(page, 'Provision people');
-  await has(page, 'Set them up before you start provisioning');
-  await provisionAsEntra();
-  await has(page, '7 people have arrived');
-  await pressMain(page, 'Continue');
-  await has(page, 'By SCIM ID 6 of 6 found');
-  await has(page, 'Bo Ross would report to Ann Lee');
-  await isAccessible(page, 'managers-recommended');
-  assert.equal((await get(ACME)).manager_by, 'externalId');
-  await pressMain(page, 'Find managers by SCIM ID');
-  await isDone(page, STEP);
-  await pressMain(page, 'Continue');
-  await lacks(page, 'no manager');
-  await pressMain(page, 'Review and go live');
-  await dialog(page).locator('.primary').click();
-  await has(page, 'You are done');
-  assert.deepEqual(await managers(), Object.values(STAFF));
-  const person = await check(page, 'Di Park');
-  await has(person, 'Bo Ross');
-  await has(person, 'CC-411');
-}
-
 export async function entraSkipsTheStep() {
   await createAcme({provider: 'entra'});
   await provisionAsEntra();

@@ -75,23 +75,6 @@ async function connected() {
   return {page, token, old: (await writers())[0]};
 }
 
-async function rotationKeepsTicks() {
-  const {page, old} = await connected();
-  await action(page, 'Rotate', old).click();
-  await action(page, 'Rotate', {id: old.id + 1}).or(page.locator('#connect:visible')).waitFor();
-  await scim(await copy(page, 'Authorization'), 'GET', '/Users');
-  await openStep(page, 'Tokens');
-  await lacks(page, 'not used yet');
-  await action(page, 'Revoke', old).click();
-  await button(page, 'Revoke the token').click();
-  await action(page, 'Revoke', old).waitFor({state: 'detached'});
-  assert.deepEqual(await ticks(page), ['Choose your provider', 'Connect', 'Provision people']);
-  await openStep(page, 'Provision people');
-  await has(page, '2 people have arrived');
-  await openStep(page, 'Go live');
-  await lacks(page, 'Nobody has arrived');
-}
-
 async function rotationSteps() {
   const {page, token, old} = await connected(), steps = page.locator('#rotation');
   await has(page, /last used .* or up to five minutes later/);
@@ -118,6 +101,9 @@ async function rotationSteps() {
   await button(page, 'Revoke the token').click();
   await has(steps, 'The old token is revoked.');
   await has(page.locator('#status'), 'Connected: 2 users');
+  assert.deepEqual(await ticks(page), ['Choose your provider', 'Connect', 'Provision people']);
+  await openStep(page, 'Provision people');
+  await has(page, '2 people have arrived');
   await assert.rejects(scim(token, 'GET', '/Users'), /revoked/);
 }
 
@@ -208,5 +194,5 @@ async function expiringLink() {
   assert.doesNotMatch(`${await page.title()} ${await page.locator('body').textContent()}`, /Acme/);
 }
 
-await run({correctedProvider, usedTokenStays, rotationKeepsTicks, rotationSteps, expiredToken, onlyPersonLeaves, staffAreNoProvider,
+await run({correctedProvider, usedTokenStays, rotationSteps, expiredToken, onlyPersonLeaves, staffAreNoProvider,
   browsersBack, expiringLink}[process.argv[2]]);

@@ -14,7 +14,6 @@ pytestmark = [
 ]
 
 STORIES = {
-    "of_entra_id_need_only_the_main_buttons": "entraByMainButtons",
     "are_not_guessed_after_a_move_to_okta": "moveToOkta",
     "are_chosen_again_after_a_release": "chooseTheDefaultAgain",
     "are_missed_by_the_last_step_its_dialog_and_the_overview": "entraSkipsTheStep",

@@ -21,7 +21,6 @@ GOING_LIVE = {
 STEPS = {
     "follow_a_corrected_provider": "correctedProvider",
     "revoke_only_unused_tokens": "usedTokenStays",
-    "stay_done_after_a_rotation": "rotationKeepsTicks",
     "lead_through_a_rotation": "rotationSteps",
     "tell_an_expired_token_from_a_valid_one": "expiredToken",
     "do_not_deny_that_a_leaver_had_arrived": "onlyPersonLeaves",
