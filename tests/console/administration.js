@@ -95,7 +95,6 @@ export async function connect() {
   await act(page, 'Freeze', {}, 'Freeze the directory');
   await has(page, 'until it is thawed');
   await has(page.locator('summary:focus'), 'More actions');
-  await isAccessible(page, 'frozen');
   await link(page, '1 user').click();
   await act(page, 'Add user', {'User name': 'bob'}, 'Save');
   await has(dialog(page), 'This directory is frozen, so nothing was changed.');

@@ -1,8 +1,8 @@
 // A customer corrects the list of who loses access, as the set-up page advises. The application uses `Members`.
 
 import assert from 'node:assert/strict';
-import {button, dialog, has, isAccessible, lacks, link, open, openLink, provider} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {button, dialog, has, lacks, link, open, openLink, provider} from './browser.js';
+import {speaksToCustomers} from './connection.js';
 import {askToGoLive, openStep} from './steps.js';
 import {startMembers} from './vendor.js';
 
@@ -23,11 +23,9 @@ async function staffSeeWithdrawals() {
   const page = await open({hash: 'directories/acme/history?type=user.deleted'});
   await has(page, 'Gus Diaz was withdrawn from the list of existing members by app');
   assert.doesNotMatch(await page.locator('#view').innerText(), /was deleted|erased/i);
-  await isAccessible(page, 'withdrawal-events');
   await link(page, 'Liz Moss').click();
   await has(page.locator('h1'), 'withdrawn');
   await has(page, 'Withdrawn from the list of existing members');
-  await isAccessible(page, 'withdrawal-user');
 }
 
 export async function corrections() {
@@ -48,7 +46,7 @@ export async function corrections() {
   await scim('POST', '/Users', person('ann'));
   await has(list, /^5 accounts$/);
   await has(list, 'Liz Moss liz@acme.example');
-  await isForCustomers(page, 'withdrawal-list');
+  await speaksToCustomers(page);
 
   table.get('bob').email = emailOf('robert');
   table.get('gus').role = 'guest';
@@ -56,7 +54,7 @@ export async function corrections() {
   await runJobUntil(members, has(list, /^1 account$/));
   await askToGoLive(page);
   await has(dialog(page), WAIT);
-  await isForCustomers(page, 'withdrawal-dialog');
+  await speaksToCustomers(page);
   await dialog(page).getByLabel('Deactivate 1 account').check();
   await button(dialog(page), 'Go live').click();
   await runJobUntil(members, has(page, 'It has 1 member whom your provider does not manage'));
@@ -69,7 +67,7 @@ export async function corrections() {
   await button(page, 'Show more changes').click();
   for (const name of ['Gus Diaz', 'An account'])
     await has(page, `${name} was taken off the list of accounts to deactivate`);
-  await isForCustomers(page, 'withdrawal-live');
+  await speaksToCustomers(page);
   await members.disconnect('acme');
   await has(page, 'Switched off in the application');
   await page.close();

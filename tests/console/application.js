@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {button, get, has, isAccessible, lacks, link, openLink, provider, replace, rows, send} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {openAs} from './warnings.js';
 
 const ACME = '/directories/acme';
@@ -54,7 +54,7 @@ async function says(page, state) {
 
 async function shows(page, state) {
   await says(page, state);
-  await isForCustomers(page, `report-${state}`);
+  await speaksToCustomers(page);
 }
 
 // The list of leavers has its own requests, so it can be newer than the report.
@@ -95,7 +95,7 @@ export async function reportSentences() {
     await scim('DELETE', `/Users/${id}`);
   await report({remaining: 2});
   await has(page, '2 people who had left still had access');
-  await isForCustomers(page, 'report-nobody');
+  await speaksToCustomers(page);
 }
 
 export async function staffReport() {
@@ -112,16 +112,13 @@ export async function staffReport() {
   const page = await openAs('support'), card = page.locator('#report');
   await has(rows(page), /acme.*removals under way.*birch.*switched off in the application.*cedar/);
   assert.deepEqual(await rows(page).locator('.state small').allTextContents(), ['removals under way', 'switched off in the application']);
-  await isAccessible(page, 'staff-list');
   await link(page, 'acme').click();
   await has(card, /unconfirmed since.*1 leaver.*2 members/);
   await isAccessible(page, 'staff-unconfirmed');
   await report();
   await has(card, 'has confirmed the removals');
-  await isAccessible(page, 'staff-confirmed');
   await report({connected: false});
   await has(page.locator('.health'), 'Switched off in the application');
-  await isAccessible(page, 'staff-disconnected');
 
   assert.deepEqual((await get(ACME)).warnings, []);
   await button(card, 'Dismiss report').click();
@@ -129,7 +126,6 @@ export async function staffReport() {
   await button(page, 'Dismiss the report').click();
   await has(card, 'No report has arrived');
   assert.equal((await get(`${ACME}/report`)).connected, null);
-  await isAccessible(page, 'staff-none');
 }
 
 export async function unconfirmedRemovals() {
@@ -148,7 +144,6 @@ export async function unconfirmedRemovals() {
   }
   await says(page, 'overdue');
   await isForCustomers(page, 'report-warning');
-  await isAccessible(staff, 'staff-warning');
   await button(staff, 'Dismiss').click();
   await button(staff, 'Dismiss the notice').click();
   await says(page, 'none');

@@ -28,11 +28,16 @@ async function expiredToken(directory, url, admin, seconds = 2) {
   return token;
 }
 
-export async function isForCustomers(page, name) {
-  await isAccessible(page, name);
+export async function speaksToCustomers(page) {
   assert.doesNotMatch(`${await page.title()} ${await page.locator('body').innerText()}`, /rollcall|cluster|\bnode|worker|raft|undefined|null/i);
   // Only the application knows whom it admits.
   assert.doesNotMatch(await page.locator('body').innerText(), /and can(not)? sign in|who may sign in|would lose access|take effect as/);
+}
+
+// Accessibility is costly to check. So one story calls this for each step or dialog, and the others check only the words.
+export async function isForCustomers(page, name) {
+  await isAccessible(page, name);
+  await speaksToCustomers(page);
 }
 
 // TOKENS has an `admin` token, and ROLLCALL_BRAND is set.
@@ -46,7 +51,7 @@ export async function setupLink() {
   await has(page.getByRole('banner'), 'Acme <Mills> & Co');
   await isAt(page, 'Choose your provider');
   await lacks(page, 'Google Workspace');
-  await isForCustomers(page, 'setup-fresh');
+  await speaksToCustomers(page);
 
   await send('GET', '/directories/acme/scim/v2/Users', undefined, admin);
   for (const [name, ...texts] of [['Entra ID', 'for users, map objectId to externalId', 'AssertiveAppRoleAssignmentsComplex', 'cleared title'],
@@ -97,7 +102,7 @@ export async function setupLink() {
   await has(status(page), 'Connected: 4 users, 1 group');
 
   await page.getByRole('button', {name: /^Revoke token \d+, okta/}).click();
-  await isForCustomers(page, 'dialog-setup-revoke');
+  await speaksToCustomers(page);
   await button(page, 'Revoke the token').click();
   await has(status(page), 'Not connected');
   assert.ok(!(await page.content()).includes(token));
@@ -108,7 +113,7 @@ export async function setupLink() {
   await page.getByText(/failed requests? needs? attention/).click();
   await has(page, 'The token “old” has expired');
   await lacks(page, 'token must be replaced');
-  await isForCustomers(page, 'setup-expired-token');
+  await speaksToCustomers(page);
   await choose(page, 'Entra ID');
   assert.equal(await copy(page, 'Tenant URL'), `${url}?aadOptscim062020`);
   await page.getByText('Use OAuth instead').click();
@@ -180,7 +185,7 @@ export async function credentials() {
   await has(page, 'The secret of the token “entra-id” came with a wrong client ID');
   await openStep(page, 'Tokens');
   await has(page, new RegExp(`Client ID ${fresh.id} .* not used yet`));
-  await isForCustomers(page, 'setup-client-id');
+  await speaksToCustomers(page);
   const access = await accessBy(fresh.id, secret);
   await send('GET', `${url}/Users`, undefined, access);
   await has(status(page), 'Connected: 1 user');
@@ -192,7 +197,7 @@ export async function credentials() {
   await has(support.locator('.health'), 'The provider uses a revoked token');
   await send('POST', `${url}/Users`, withKey({userName: 'bob'}), access);
   await has(status(page), /Nothing has arrived since for “.ann.”/);
-  await isForCustomers(page, 'setup-revoked');
+  await speaksToCustomers(page);
   await send('DELETE', `${url}/Users/1`, undefined, access);
   await has(status(page), 'Connected: 1 user');
   assert.equal((await get('/directories/acme/refusals')).length, 2);
@@ -235,7 +240,6 @@ export async function annIsMissing() {
   await has(row('idle'), 'never connected');
   await has(row('late'), 'token expires soon');
   await has(row('calm').locator('.badge.good'), 'Connected');
-  await isAccessible(page, 'attention');
   await search(page, 'org_19');
   await has(page, '1 found');
   await link(rows(page), '1').click();

@@ -51,7 +51,6 @@ export async function tabs() {
   await go(page, 'Users');
   await has(rows(page), 'deactivated');
   assert.equal(await page.title(), 'Users · birch · Rollcall');
-  await isAccessible(page, 'customer-users');
 
   await opensLinks(page);
   await go(page, 'Directories');
@@ -78,7 +77,6 @@ export async function byUserName() {
   await notice.getByText('How to move to external IDs').click();
   await send('POST', `${BIRCH}/scim/v2/Users`, {userName: 'ann', externalId: '00u1'}, token);
   await has(page.locator('.health'), 'Connected');
-  await isAccessible(page, 'by-user-name');
 
   const reader = await openAs('read');
   await has(rows(reader), 'matched by user name');

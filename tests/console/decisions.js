@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {button, dialog, get, has, lacks, open, openLink, provider, replace, run, send} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {askToGoLive, isAt, openStep} from './steps.js';
 
 const ACME = '/directories/acme';
@@ -36,7 +36,7 @@ async function refusedCreation() {
   await isForCustomers(page, 'dialog-decisions-refused');
   await button(dialog(page), 'Close').click();
   await has(page.locator('#attention'), /Provisioning failed for .ann@acme\.example/);
-  await isForCustomers(page, 'decisions-refused');
+  await speaksToCustomers(page);
 
   // The corrected retry finds Ann's account. Cy's creation fails while the dialog is open, and he is to lose his access.
   assert.equal((await scim('POST', '/Users', person('Ann'))).id, `${ann.id}`);
@@ -70,7 +70,7 @@ async function deactivatedAdministrator() {
   await has(page.locator('#attention'), /Nobody will have the role “.Administrator.”/);
   await button(dialog(page), 'Go live').click();
   await has(page.locator('#verdict'), /nobody has the role “.Administrator.”/);
-  await isForCustomers(page, 'decisions-no-administrator');
+  await speaksToCustomers(page);
   await scim('PATCH', '/Users/1', replace('active', true));
   await has(page.locator('#verdict.good'), 'You are done');
 }
@@ -89,7 +89,7 @@ async function growingList() {
   for (const text of ['The list of accounts has changed', 'This deactivates 3 accounts', 'Dee'])
     await has(dialog(page), text);
   assert.ok(!await dialog(page).getByLabel('Deactivate 3 accounts').isChecked());
-  await isForCustomers(page, 'dialog-decisions-changed');
+  await speaksToCustomers(page);
   await page.close();
 
   const staff = await open({hash: 'directories/acme'});
@@ -118,7 +118,7 @@ async function manyDoubts() {
   assert.equal(await step.locator('.marked:visible').count(), 1);
   await step.getByText('Who is waiting, and why').click();
   await has(step, 'bob@acme.example');
-  await isForCustomers(page, 'decisions-folded');
+  await speaksToCustomers(page);
   await step.getByText('4 more notices').click();
   for (const text of ['No removal has been seen', '2 people of 2 will have no role', 'cannot remove 2 members', 'may be demoted'])
     await has(step, text);

@@ -128,7 +128,6 @@ export async function missingLogins() {
     await has(dialog(page), text);
   const [file] = await Promise.all([page.waitForEvent('download'), button(dialog(page), 'Download these people').click()]);
   assert.equal(readFileSync(await file.path(), 'utf8').match(/@/g).length, 8);
-  await isAccessible(page, 'dialog-domains-live');
   await button(dialog(page), 'Go live').click();
   await openStep(plain, 'People and roles');
   for (const each of [page, plain])
@@ -140,7 +139,6 @@ export async function missingLogins() {
   await has(page.locator('#no-login'), '1 person gets no login');
   await button(page, 'Person 0').click();
   await has(page.locator('#person'), 'no new login is created');
-  await isAccessible(page, 'domains-live');
   await verifyAsStaff('acme', 'eu.acme.test');
   await has(page.locator('#verdict.good'), 'You are done');
   await lacks(page, /no (new )?login/);
@@ -226,5 +224,4 @@ export async function staffDomains() {
   for (const text of ['The domain gmail.com was deleted in acme', 'It is verified.', 'It is no longer verified.',
     'It had been verified.', 'DNS lookup changed from unchecked to missing'])
     await has(page, text);
-  await isAccessible(page, 'domains-audit');
 }

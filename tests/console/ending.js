@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 import {button, dialog, field, get, has, lacks, openLink, provider, replace, send} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {speaksToCustomers} from './connection.js';
 import {askToGoLive, choose, isAt, openStep} from './steps.js';
 
 const ACME = '/directories/acme';
@@ -42,7 +42,7 @@ export async function unremovableMembers() {
   const order = ['Who loses access', 'Old Timer', 'What needs attention', 'No removal', 'cannot remove', 'demoted', 'Review and go live'];
   assert.deepEqual(order.toSorted((a, b) => text.indexOf(a) - text.indexOf(b)), order);
   assert.doesNotMatch(text, /This is a rehearsal|shared login|In Okta/i);
-  await isForCustomers(page, 'ending-unremovable');
+  await speaksToCustomers(page);
 
   // The provider sends a renamed person as a new one.
   await assert.rejects(scim('POST', '/Users', {...person('bob'), userName: 'robert@acme.test'}));
@@ -51,7 +51,7 @@ export async function unremovableMembers() {
   await askToGoLive(page);
   await has(dialog(page).locator('.marked'), /may be unable to remove 4 members\. They may be owners, .* Ask help@notes\.example/);
   await has(dialog(page).locator('.marked'), /bob@acme\.test is still active and unchanged/);
-  await isForCustomers(page, 'dialog-ending-unremovable');
+  await speaksToCustomers(page);
   await dialog(page).getByLabel('Deactivate 1 account').check();
   await button(dialog(page), 'Go live').click();
   await isAt(page, 'People and roles');
@@ -64,7 +64,7 @@ export async function unremovableMembers() {
   await button(page, 'Check').click();
   await has(page.locator('#person'), 'This person may still have access');
   assert.equal(await page.locator('.result.good:visible').count(), 0);
-  await isForCustomers(page, 'ending-live');
+  await speaksToCustomers(page);
   await report(0);
   await lacks(page, 'This person may still have access');
 }
@@ -92,7 +92,7 @@ export async function rehearsedRemoval() {
   await has(step.locator('.marked'), 'has not yet confirmed the latest removals');
   await report(0, 1);
   await has(step.locator('.marked'), '1 person who had left still had access');
-  await isForCustomers(page, 'ending-remaining');
+  await speaksToCustomers(page);
   await askToGoLive(page);
   await has(dialog(page).locator('.marked'), '1 person who had left still had access');
   await button(dialog(page), 'Cancel').click();
@@ -116,7 +116,7 @@ async function downloadEffects(page, omissions) {
   await button(page, 'Download access review').click();
   await has(dialog(page), 'describes the directory, and not the application');
   await has(dialog(page), omissions);
-  await isForCustomers(page, 'dialog-ending-review');
+  await speaksToCustomers(page);
   await page.getByLabel('Separator').selectOption(';');
   const [file] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
   const rows = readFileSync(await file.path(), 'utf8').trim().split('\r\n').map(line => line.replaceAll('"', '').split(';'));
@@ -157,7 +157,7 @@ export async function otherProviderChosen() {
   const later = await newLink();
   await openStep(later, 'Choose your provider');
   await has(later, advice);
-  await isForCustomers(later, 'ending-known-as');
+  await speaksToCustomers(later);
   await later.getByRole('radio', {name: 'Okta', exact: true}).check();
   await lacks(later, advice);
 }

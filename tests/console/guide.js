@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import {
-  button, copy, dialog, get, has, isAccessible, lacks, link, lookUp, open, openLink, picture, provider, send,
+  button, copy, dialog, get, has, lacks, link, lookUp, open, openLink, picture, provider, send,
 } from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {choose, entry, isAt, isDone} from './steps.js';
 
 const ACME = '/directories/acme', SCREEN = {width: 1280, height: 800}, TABS_MAX = 60;
@@ -196,7 +196,7 @@ async function dismissesWarningsOnRoles(page, scim) {
   for (const title of titles)
     await has(plain.locator('#warnings'), title);
   assert.equal(await button(plain, 'Dismiss').count(), 0);
-  await isForCustomers(plain, 'guide-role-warnings');
+  await speaksToCustomers(plain);
   await plain.close();
   for (const name of titles) {
     await button(page.getByRole('region', {name}), 'Dismiss').click();
@@ -213,7 +213,6 @@ async function consoleBeginsWithHealth() {
   assert.deepEqual((await page.locator('#view h2:visible').allTextContents()).slice(0, 2), ['Connected', 'People']);
   assert.ok((await link(page, '7 users').boundingBox()).y < 500);
   await lacks(page, 'Steps for Okta');
-  await isAccessible(page, 'guide-console');
   await page.getByText('Connect a provider').click();
   await has(page, 'Steps for Okta');
   return page;
@@ -238,7 +237,7 @@ export async function cutOff() {
     await has(it.getByRole('region', {name: 'The provider is cut off'}), 'uses a token that was revoked');
   await support.close();
   await lacks(page, 'You are done');
-  await isForCustomers(page, 'guide-cut-off');
+  await speaksToCustomers(page);
   await button(page, 'Connect again').click();
   await button(page, 'Create a token').click();
   await send('DELETE', `${ACME}/scim/v2/Users/7`, undefined, await copy(page, 'Secret Token'));

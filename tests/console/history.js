@@ -65,7 +65,6 @@ export async function bob() {
   await has(page.locator('h1'), 'erased');
   await tells(page, ['Erased by console-session', 'Deleted by idp', ...story.filter(line => !line.includes('→'))]);
   assert.doesNotMatch(await page.content() + JSON.stringify(await get('/events')), /berg|bob@|00uB0B|Chef/i);
-  await isAccessible(page, 'bob-erased');
 
   // A user who is still there is erased too, and a history that is open forgets the name.
   const other = await open({hash: 'history?type=user.created'});
@@ -136,7 +135,6 @@ export async function past() {
   await page.unroute('**/events?*');
   await button(page, 'Pause auto-refresh').click();
   await has(page, /Events [\d,]+ to [\d,]+ of default expired before this page could show them/);
-  await isAccessible(page, 'history-lost');
   await page.getByLabel('Type of event').selectOption('Users created');
   await has(page, 'Nothing is kept from before');
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {
   act, button, copy, dialog, field, get, has, isAccessible, lacks, link, lookUp, openLink, provider, send, shell, showMoreActions,
 } from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {askToGoLive, choose, highlighted, isDone, openStep, stages, ticks} from './steps.js';
 import {openAs} from './warnings.js';
 
@@ -49,7 +49,7 @@ export async function wrongKeys() {
   await openStep(page, 'Go live');
   await has(page, 'wrong external IDs would lock everybody out');
   assert.deepEqual(await ticks(page), ['Choose your provider', 'Connect', 'Provision people', 'Give roles']);
-  await isForCustomers(page, 'keys-wrong');
+  await speaksToCustomers(page);
   await askToGoLive(page);
   await has(dialog(page), 'You cannot go live yet');
   await button(page, 'Show what to do').click();
@@ -65,7 +65,7 @@ export async function wrongKeys() {
   await askToGoLive(page);
   await button(dialog(page), 'Go live').click();
   await has(dialog(page), 'Sign in once first');
-  await isForCustomers(page, 'dialog-keys-unproven');
+  await speaksToCustomers(page);
   await button(page, 'Cancel').click();
 
   await signIn('ann');
@@ -109,7 +109,7 @@ export async function uncheckedSignIns() {
   await has(page.locator('#person'), 'has arrived, but the external IDs look wrong');
   await openStep(page, 'Go live');
   assert.deepEqual(await highlighted(page), ['Check the mapping']);
-  await isForCustomers(page, 'keys-unchecked');
+  await speaksToCustomers(page);
   await askToGoLive(page);
   await has(dialog(page), 'You cannot go live yet');
   await asksForNoSignIn(body);

@@ -6,7 +6,7 @@ import {createServer} from 'node:http';
 import {
   button, dialog, get, go, has, isAccessible, lacks, lookUp, open, openLink, provider, replace, send, showMoreActions,
 } from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {askToGoLive, openStep, ticks} from './steps.js';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -29,17 +29,17 @@ async function offersTheGroups(page) {
   await has(page, 'There are 12 groups. Search for that of your administrators first.');
   await has(page, 'Team 7');
   assert.doesNotMatch(await page.locator('#roles').innerText(), /ID here|Other groups|live before|has been live/);
-  await isForCustomers(page, 'knowledge-groups');
+  await speaksToCustomers(page);
 }
 
 /** @param {Page} page */
 async function warnsOfDemotions(page) {
   await openStep(page, 'Go live');
   await has(page, 'Existing administrators may be demoted.');
-  await isForCustomers(page, 'knowledge-go-live');
+  await speaksToCustomers(page);
   await askToGoLive(page);
   await has(dialog(page), /may be replaced.*Everybody gets the role “.Member.”/);
-  await isForCustomers(page, 'knowledge-dialog-roles');
+  await speaksToCustomers(page);
   await button(page, 'Cancel').click();
   await send('PUT', `${ACME}/mappings/g1`, {roles: ['admin']});
   await askToGoLive(page);
@@ -52,7 +52,7 @@ async function foldsWhatIsRare(page) {
   await page.getByText('If somebody is missing').click();
   for (const text of ['by mistake', 'owners or guests', 'may also decline'])
     await has(page, text);
-  await isForCustomers(page, 'knowledge-people');
+  await speaksToCustomers(page);
   await button(page, 'Download access review').click();
   await has(dialog(page), 'Separator');
   await isForCustomers(page, 'knowledge-dialog-review');
@@ -95,7 +95,6 @@ export async function pausedEndpoint() {
   const staff = await open({hash: 'directories/acme'});
   await has(staff.locator('.health.warn'), 'changes are held up');
   assert.doesNotMatch(await staff.locator('#view').innerText(), /Matching|Rehearse|Release external IDs|Freeze|reactivate|about \d/);
-  await isAccessible(staff, 'knowledge-overview');
   await showMoreActions(staff);
   await isAccessible(staff, 'knowledge-more-actions');
 
@@ -109,10 +108,9 @@ export async function pausedEndpoint() {
   assert.deepEqual(await get(`${ACME}/delivery`), {oldest_waiting: null, failing: false});
   await has(page, 'You are done');
   await lacks(page, 'may not be in the application');
-  await isForCustomers(page, 'knowledge-paused');
+  await speaksToCustomers(page);
   await go(staff, 'Directories');
   await has(staff, 'Endpoint 1 is paused');
-  await isAccessible(staff, 'knowledge-paused-list');
 
   await send('PATCH', '/webhooks/1', {paused: false});
   await lacks(staff, 'is paused');
@@ -132,8 +130,8 @@ export async function missOfAnother() {
   await askToGoLive(page);
   await has(page, '1 sign-in did not find a person');
   await has(dialog(page).getByRole('list', {name: 'Missed sign-ins'}), 'Bob');
-  await isForCustomers(page, 'knowledge-dialog-miss');
+  await speaksToCustomers(page);
   await button(dialog(page), 'Go live').click();
   await has(page, 'But check the people under “Sign in once”');
-  await isForCustomers(page, 'knowledge-miss-live');
+  await speaksToCustomers(page);
 }

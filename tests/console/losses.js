@@ -61,7 +61,6 @@ async function groupWithRole() {
   // Dee is an administrator in two ways, of which the API names one.
   await show(page, 'groups/g1');
   await has(page, 'Administrator, because this group is in Admins');
-  await isAccessible(page, 'group-roles');
   await button(page, 'Remove Dee Orr').click();
   await says(page, 'Nobody loses a role.');
   await cancel(page);
@@ -187,7 +186,6 @@ async function confirmedWhileCounting() {
   // A count that does not end keeps nobody from removing a leaver.
   await button(page, 'Deactivate').click();
   await says(page, 'This takes long.');
-  await isAccessible(page, 'dialog-counting');
   await button(page, 'Deactivate the user').click();
   await button(page, 'Reactivate').waitFor();
 }
@@ -238,7 +236,6 @@ async function meetsConflicts(page) {
   await map('g1', 'approver');
   await button(page, 'Save').click();
   await says(page, 'It now gives “Approver”.');
-  await isAccessible(page, `dialog-roles-conflict-${page.url().includes('/setup') ? 'setup' : 'console'}`);
   await box(page, 'Manager').check();
   await button(page, 'Save').click();
   await dialog(page).waitFor({state: 'detached'});

@@ -49,7 +49,6 @@ export async function entraSkipsTheStep() {
   await isAt(page, 'Go live');
   await has(page.locator('#attention .marked'), '7 of 7 people have no manager.');
   assert.deepEqual(await highlighted(page), ['Find managers by SCIM ID']);
-  await isAccessible(page, 'managers-last-step');
   await askToGoLive(page);
   await has(dialog(page).locator('.marked'), '7 of 7 people have no manager.');
   await button(dialog(page), 'Go live').click();
@@ -106,7 +105,6 @@ export async function moveToOkta() {
   await has(page, 'Gus Hart “6” was not found');
   await has(page, 'Ann Lee none was sent');
   assert.deepEqual(await highlighted(page), ['Continue']);
-  await isAccessible(page, 'managers-chosen');
   await send('PATCH', ACME, {live: true});
   assert.deepEqual(await managers(), [null, 'Ann Lee', 'Bo Ross', 'Bo Ross', 'Bo Ross', null]);
 
@@ -129,7 +127,6 @@ export async function placeholderManages() {
   await has(page, 'Received for 5 of 6 people, and found for 2.');
   await has(page, 'Di Park “bo@acme.test” was not found');
   await has(page, 'email passes to another person');
-  await isAccessible(page, 'managers-too-few');
   await openStep(page, 'Go live');
   await has(page, /4 of 6 people have no manager\. Most people lack the attribute “.Cost center.”/);
   await openStep(page, 'People and roles');

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {createServer} from 'node:http';
 import {at, button, dialog, field, get, has, lacks, link, lookUp, openLink, provider, replace, send, shell, visit} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {askToGoLive, choose, highlighted, isAt, isDone, openStep} from './steps.js';
 
 const ACME = '/directories/acme';
@@ -34,7 +34,7 @@ export async function mendedSignIn() {
   await has(page, 'signed in with the external ID “wrong”');
   assert.deepEqual(await highlighted(page), ['Sign in again']);
   assert.equal(await link(page, 'Sign in again').getAttribute('href'), 'https://app.example/');
-  await isForCustomers(page, 'outcome-wrong-id');
+  await speaksToCustomers(page);
   await openStep(page, 'Go live');
   await has(page, '1 sign-in did not find a person');
   assert.deepEqual(await highlighted(page), ['Sign in again']);
@@ -43,7 +43,7 @@ export async function mendedSignIn() {
   await askToGoLive(page);
   await has(dialog(page), 'cannot tell whether theirs have matched since');
   assert.doesNotMatch(await dialog(page).innerText(), /matched nobody/);
-  await isForCustomers(page, 'outcome-mended');
+  await speaksToCustomers(page);
   await button(dialog(page), 'Cancel').click();
 
   // Bob's sign-in is mended by provisioning him.
@@ -88,7 +88,7 @@ export async function lockedOut() {
   await has(page, 'A recent sign-in failed');
   await openStep(page, 'Sign in once');
   await has(page, 'Bob signed in with the external ID “wrong”');
-  await isForCustomers(page, 'outcome-locked-out');
+  await speaksToCustomers(page);
 
   await openStep(page, 'People and roles');
   await scim('PATCH', '/Users/2', replace('active', false));
@@ -116,7 +116,7 @@ async function staysHeldUpAfterARefusal(page) {
 async function isNotDoneDuringADelivery(page) {
   await page.route('**/delivery', route => route.fulfill({json: {oldest_waiting: new Date().toISOString(), failing: false}}));
   await has(page, 'on their way to the application');
-  await isForCustomers(page, 'outcome-on-the-way');
+  await speaksToCustomers(page);
   await page.unroute('**/delivery');
   await has(page, 'You are done');
 }
@@ -148,7 +148,7 @@ async function givesRoles(page) {
   await has(page, 'the step “Give roles” is still open');
   assert.deepEqual(await highlighted(page), ['Continue']);
   await has(page, 'No recent leavers');
-  await isForCustomers(page, 'outcome-open-step');
+  await speaksToCustomers(page);
   await button(page, 'Continue').click();
   await isAt(page, 'Give roles');
   await send('PUT', `${ACME}/mappings/g1`, {roles: ['admin']});
@@ -169,7 +169,7 @@ export async function offboarding() {
   await awaitsThePeople(page, scim);
   await scim('PATCH', '/Users/1', replace('active', false));
   await has(page, 'nobody has a role');
-  await isForCustomers(page, 'outcome-no-role');
+  await speaksToCustomers(page);
   await scim('PATCH', '/Users/1', replace('active', true));
   await has(page, 'You are done');
   await isNotDoneDuringADelivery(page);
@@ -200,7 +200,7 @@ export async function offboarding() {
   await has(page, 'You are done');
   await lacks(page, 'may not be in the application');
   await has(page, 'Bob is deactivated.');
-  await isForCustomers(page, 'outcome-done');
+  await speaksToCustomers(page);
   await scim('PATCH', '/Users/2', replace('active', true));
   await has(page, 'Bob was reactivated');
   await lacks(leavers, 'Bob');

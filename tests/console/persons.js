@@ -58,14 +58,12 @@ async function beforeAndAfterGoingLive() {
   await has(page, 'Member, by default');
   await show(page, 'users/2');
   await has(page, 'Going live will deactivate this account.');
-  await isAccessible(page, 'user-unmatched');
   await send('PATCH', ACME, {live: true});
   await has(page, 'Because the directory went live, and the provider had not sent this person.');
   await lacks(page, 'Going live will deactivate');
   await show(page, 'history');
   await has(page, 'ann was given the role Member');
   await has(page, 'Because the directory went live.');
-  await isAccessible(page, 'history-causes');
 }
 
 async function keptOut() {

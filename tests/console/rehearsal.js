@@ -6,7 +6,7 @@ import {
   act, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, lookUp, open, openLink, provider,
   replace, rows, search, send, shell, showMoreActions, titled,
 } from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {manage, play, signInAs, startExample} from './example.js';
 import {askToGoLive, choose, isAt, openStep, stages} from './steps.js';
 
@@ -67,7 +67,7 @@ export async function path() {
   await has(unclaimed, 'Ann Lee');
   await openStep(page, 'Choose your provider');
   await lacks(page, 'When people leave');
-  await isForCustomers(page, 'path-chosen');
+  await speaksToCustomers(page);
   await openStep(page, 'Connect');
   await button(page, 'Create a token').click();
   const url = await copy(page, 'SCIM connector base URL'), token = await copy(page, 'Authorization');
@@ -99,7 +99,7 @@ export async function path() {
   await check(page, 'cy@acme.example', 'would be deactivated');
   await askToGoLive(page);
   await has(dialog(page), 'Dee Moss');
-  await isForCustomers(page, 'dialog-path-live');
+  await speaksToCustomers(page);
   await button(dialog(page), 'Go live').click();
   await has(dialog(page), 'Tick the box');
   assert.deepEqual(await settings(), ['externalId', false, false]);
@@ -107,7 +107,7 @@ export async function path() {
   await has(page, 'You are done');
   await has(page.locator('#person'), 'is deactivated.');
   assert.deepEqual((await get(`${ACME}/users?active=false`)).map(({id}) => id), [3, 4]);
-  await isForCustomers(page, 'path-live');
+  await speaksToCustomers(page);
 
   await assert.rejects(scim('POST', '/Users', {userName: 'eve', externalId: undefined}));
   await assert.rejects(scim('PATCH', '/Users/1', replace('externalId', 'other')));
@@ -227,7 +227,6 @@ export async function forgotten() {
   await send('POST', '/roles', {name: 'admin'});
   await send('PUT', `${ACME}/mappings/g1`, {roles: ['admin']});
   await has(page, '1 account');
-  await isAccessible(page, 'rehearsal');
   await link(page, '1 account').click();
   await has(page, '1 found');
   await has(rows(page), 'Bob Ray');

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {button, dialog, get, has, isAccessible, lacks, open, openLink, provider, replace, send, shell} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {askToGoLive, choose, openStep} from './steps.js';
 
 const ACME = '/directories/acme';
@@ -44,14 +44,14 @@ export async function testRemoval() {
   await isForCustomers(page, 'removal-awaited');
   await askToGoLive(page);
   await has(dialog(page), AWAITED);
-  await isForCustomers(page, 'dialog-removal-awaited');
+  await speaksToCustomers(page);
   await button(dialog(page), 'Cancel').click();
 
   await scim('PATCH', `/Users/${tess.id}`, replace('active', false));
   const arrived = 'A removal has arrived: the provider deactivated Tess <b>Test</b> on';
   await has(step, arrived);
   await lacks(step, AWAITED);
-  await isForCustomers(page, 'removal-arrived');
+  await speaksToCustomers(page);
 
   // The person returns, the token is rotated, and staff's removals fill several pages of events.
   await scim('PATCH', `/Users/${tess.id}`, replace('active', true));

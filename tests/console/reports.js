@@ -1,8 +1,8 @@
 // Stories of signed SAML sign-ins that the library reports, because it cannot look them up.
 
 import assert from 'node:assert/strict';
-import {button, copy, dialog, has, isAccessible, lacks, link, openLink, send} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {button, copy, dialog, has, lacks, link, openLink, send} from './browser.js';
+import {speaksToCustomers} from './connection.js';
 import {askToGoLive, choose, isDone, openStep} from './steps.js';
 import {openAs} from './warnings.js';
 
@@ -40,7 +40,7 @@ export async function missingAttribute() {
   await has(stage.getByRole('list'), /^ann/);
   await has(stage, 'attribute statement named externalId with the value user.getInternalProperty("id")');
   await advisesNoNewStart(page);
-  await isForCustomers(page, 'report-no-claim');
+  await speaksToCustomers(page);
   await choose(page, 'authentik');
   await openStep(page, 'Sign in once');
   await has(stage, 'persistent NameID');
@@ -85,14 +85,13 @@ export async function otherIssuer() {
   await openStep(page, 'Sign in once');
   await has(page.locator('#sign-in'), 'An unknown person');
   await advisesNoNewStart(page);
-  await isForCustomers(page, 'report-other-issuer');
+  await speaksToCustomers(page);
 
   const support = await openAs('support');
   await link(support, 'acme').click();
   await has(support.getByRole('region', {name: 'People cannot sign in'}), 'In Okta, copy');
   for (const who of ['ann', 'An unknown person'])
     await has(support.getByRole('list', {name: 'Missed sign-ins'}), `${who} could not be looked up: unknown issuer`);
-  await isAccessible(support, 'support-other-issuer');
   await support.close();
 
   await button(warnings, 'Dismiss').click();

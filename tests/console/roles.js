@@ -5,7 +5,7 @@ import {setTimeout} from 'node:timers/promises';
 import {
   act, button, copy, dialog, get, go, goInto, has, isAccessible, lacks, link, open, openLink, provider, replace, rows, send, titled,
 } from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {openStep, stages} from './steps.js';
 import {listen} from './webhooks.js';
 
@@ -73,7 +73,7 @@ export async function roles() {
   await save(support);
   await hears('cy: member');
   await has(page, /Everybody else has the role “.Member.”/);
-  await isForCustomers(page, 'setup-roles');
+  await speaksToCustomers(page);
   await isAccessible(support, 'mappings');
   await go(support, 'Shared roles');
   await act(support, 'Delete notes:read', {}, 'Delete the role');
@@ -87,7 +87,6 @@ export async function roles() {
     await has(support, text);
   }
   await has(support, 'Given the role Admin by setup-link');
-  await isAccessible(support, 'user-roles');
 
   await button(page, 'Change roles of Engineering').click();
   await box(page, 'Admin').uncheck();
@@ -166,7 +165,7 @@ export async function massRemoval() {
     await scim('PATCH', `/Users/${id}`, replace('active', false));
   await has(status, 'Connected, but nobody is active');
   await has(page, '12 users were deactivated or deleted since');
-  await isForCustomers(page, 'setup-mass-removal');
+  await speaksToCustomers(page);
   await scim('PATCH', '/Users/2', replace('active', true));
   await has(status, 'Connected, but many users were removed');
 
@@ -174,12 +173,10 @@ export async function massRemoval() {
   await has(rows(support), 'mass removal');
   await link(support, 'Acme Mills').click();
   await has(support, '1 of 13 users active');
-  await isAccessible(support, 'mass-removal');
   await link(support, 'See who was removed').click();
   await titled(support, 'History');
   await has(events, 'user1 was deleted by idp');
   assert.equal(await events.count(), 12);
-  await isAccessible(support, 'removed');
   for (const [name, text] of [['Name of the token', 'okta'], ['From', '2200-01-01T00:00'], ['Until', '2001-01-01T00:00']]) {
     await support.getByLabel(name, {exact: true}).fill(text);
     await has(support, 'Nothing is found');

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {at, button, dialog, get, has, isAccessible, lacks, open, openLink, send} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {at, button, dialog, get, has, lacks, open, openLink, send} from './browser.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {highlighted, openStep} from './steps.js';
 import {
   ACME, activeUsers, APPLY, apply, column, CONFIRMATIONS, customerWithSample, isPreviewed, list, meaning, newCustomer, newLink, preview,
@@ -75,7 +75,7 @@ export async function fileMeanings() {
   const status = setting(page, 'Column with the status'), lastDay = setting(page, 'Column with the last day');
   await preview(page, text);
   await has(page.getByRole('alert'), 'Say which columns show that somebody has left');
-  await isForCustomers(page, 'file-undecided');
+  await speaksToCustomers(page);
   await choose(status, 'The file has no status');
   await choose(lastDay, 'The file has no last day');
   await has(page, 'only people who are missing from the file lose access');
@@ -91,7 +91,7 @@ export async function fileMeanings() {
   await totals(page, /^Lose access 0Get access 3Change 0$/);
   await has(list(page, 'without_access'), /Ed Fox.*2024-12-14.*status and date disagree.*Bo Ross.*Flo Gil/);
   assert.match(await list(page, 'last_days').textContent(), new RegExp(`Di Park.*${inDays(40)}`));
-  await isForCustomers(page, 'file-without-access');
+  await speaksToCustomers(page);
   await choose(meaning(page, 'Resigned - working notice'), 'Has no access');
   await totals(page, 'Get access 2');
   await apply(page, '2 people joined');
@@ -119,7 +119,7 @@ export async function fileAfterSample() {
   await preview(page, real);
   await totals(page, 'Questions 2');
   assert.equal(await column(page, 'Name').inputValue(), 'name');
-  await isForCustomers(page, 'file-after-sample');
+  await speaksToCustomers(page);
   await button(page, 'Remove them').click();
   await isForCustomers(page, 'file-sample-dialog');
   await button(dialog(page), 'Remove the sample').click();
@@ -237,7 +237,6 @@ export async function whoWaits() {
   await lacks(held, 'Person 1');
   const staff = await open({hash: 'directories/acme'});
   await has(staff.locator('.held'), 'Person 3');
-  await isAccessible(staff, 'file-staff-waits');
   await button(staff, 'Give access to Person 2').click();
   await lacks(held, 'Person 2');
   assert.equal(await activeUsers(), 14);
@@ -251,7 +250,7 @@ export async function whoWaits() {
   await has(page.locator('#headline'), 'A file is needed');
   await lacks(page, 'The file is applied');
   await hasOneNotice(page);
-  await isForCustomers(page, 'file-job-failed');
+  await speaksToCustomers(page);
 }
 
 export async function fileIds() {
@@ -263,7 +262,7 @@ export async function fileIds() {
   await choose(column(page, 'Badge'), 'Permanent ID');
   await has(page.getByRole('alert'), /is now “.Badge.”, and the last file had “.Staff ID.”/);
   assert.deepEqual([await column(page, 'Badge').inputValue(), await column(page, 'Staff ID').inputValue()], ['externalId', '']);
-  await isForCustomers(page, 'file-other-column');
+  await speaksToCustomers(page);
   await choose(column(page, 'Staff ID'), 'Permanent ID');
   await totals(page, /^Lose access 0Get access 0Change 0$/);
 
@@ -272,7 +271,7 @@ export async function fileIds() {
   const successor = text.replace('B4,Active,2020-01-06,', 'B4,Terminated,2020-01-06,2024-01-31') + csv('4,Zoe Quinn,zoe@acme.test,B5,Active,2024-06-03,');
   await preview(page, successor);
   await has(question, 'The file also says that Person 4 has left');
-  await isForCustomers(page, 'file-successor');
+  await speaksToCustomers(page);
   await question.getByLabel('Another person').check();
   await totals(page, 'Lose access 1Get access 1');
   await apply(page);

@@ -5,7 +5,7 @@ import {readFileSync} from 'node:fs';
 import {
   act, button, dialog, field, get, go, has, isAccessible, lacks, link, open, openLink, provider, rows, search, send,
 } from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {askToGoLive, openStep} from './steps.js';
 
 const ACME = '/directories/acme', REVIEW = 'Download access review', NURSES = 'Title is “Nurse”';
@@ -127,6 +127,6 @@ export async function rules() {
   await button(page, 'Check').click();
   await has(page.locator('#person'), /Editor \(ward-17\): .group “Night shift”., .rule Title is “Nurse”/);
   await reviewInPages(page);
-  await isForCustomers(page, 'setup-rules');
+  await speaksToCustomers(page);
   await useConsole(support);
 }

@@ -1,8 +1,8 @@
 // Stories of what the pages say about senders that have run against the server.
 
 import assert from 'node:assert/strict';
-import {act, button, copy, get, has, isAccessible, lacks, open, openLink, provider, replace, send} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {act, button, copy, get, has, lacks, open, openLink, provider, replace, send} from './browser.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {choose, isAt, openStep, ticks} from './steps.js';
 
 const ACME = '/directories/acme';
@@ -22,7 +22,7 @@ export async function triedSettings() {
   await choose(page, 'Pocket ID');
   await has(steps, 'Enable Self-Account Editing');
   await has(steps, 'An empty choice removes everybody.');
-  await isForCustomers(page, 'senders-pocket-id');
+  await speaksToCustomers(page);
 
   await choose(page, 'Other');
   await has(steps, /not supported: .*keycloak-scim2-storage/);
@@ -120,12 +120,11 @@ export async function clues() {
   await has(failures, /robert@acme.example.” could not be added: an active person has this external ID/);
   await has(failures, 'may have stopped its sync');
   await has(page.locator('#warnings'), 'Some changes failed');
-  await isForCustomers(page, 'senders-clues');
+  await speaksToCustomers(page);
 
   const staff = await open({hash: 'directories/acme'});
   await has(staff, lost);
   await has(staff, 'Ask support to delete that user');
-  await isAccessible(staff, 'senders-clues-console');
 
   await scim('PATCH', `/Users/${ann.id}`, replace('active', false));
   await lacks(staff, 'may have been lost');

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {button, dialog, field, get, has, isAccessible, lacks, link, open, openLink, replace, rows, run, send, withKey} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {openStep, ticks} from './steps.js';
 
 const ACME = '/directories/acme', SCIM = `${ACME}/scim/v2`;
@@ -48,7 +48,6 @@ async function revokedToken() {
 
   const staff = await open({hash: 'directories/acme'});
   await has(staff.locator('.health.bad'), 'The provider uses a revoked token');
-  await isAccessible(staff, 'state-revoked-console');
   await staff.close();
 
   // Another test of the new token ends the block, but does not remove Ann.
@@ -74,7 +73,7 @@ async function missedLeaver() {
   await field(page, 'User name or email').fill('ann@acme.example');
   await button(page, 'Check').click();
   await has(page.locator('#person'), 'This person is still active, and may have left');
-  await isForCustomers(page, 'state-missed');
+  await speaksToCustomers(page);
 
   const plain = await newLink(false);
   await has(plain, 'A failed request concerns 1 person');
@@ -118,7 +117,7 @@ async function solvedFailures() {
   const scim = await sender('entra-id'), page = await newLink();
   const [current, earlier] = ['#open-failures', '#earlier-failures'].map(id => page.locator(id));
   await has(status(page, 'waiting'), 'A mistyped token leaves no trace');
-  await isForCustomers(page, 'state-waiting');
+  await speaksToCustomers(page);
   await scim('POST', '/Users', person('ann'));
   await sendEarlyGroup(scim);
   await has(status(page, 'good'), 'Connected: 1 user, 1 group');
@@ -149,7 +148,6 @@ async function solvedFailures() {
   const staff = await open({hash: 'directories/acme'});
   await has(rows(staff).getByRole('row').filter({hasText: 'dee@'}), 'needs attention');
   await has(rows(staff).getByRole('row').filter({hasText: 'cy@'}), 'solved or outdated');
-  await isAccessible(staff, 'state-failures-console');
   await button(staff, 'Dismiss failed requests').click();
   await button(dialog(staff), 'Dismiss them').click();
   await has(staff.locator('.health.good'), 'Connected');
@@ -170,7 +168,7 @@ async function waitingPeople() {
     await button(page, 'Check').click();
     await has(page.locator('#person'), text);
   }
-  await isForCustomers(page, 'state-check');
+  await speaksToCustomers(page);
 
   const staff = await open({hash: 'directories/acme'}), card = staff.locator('#report');
   await has(card, /Left, but still has access: 1 person.*bob@acme.example.*No free seat: 2 people.*<b>cy<.b>@acme.example and 1 more/);
@@ -182,11 +180,10 @@ async function waitingPeople() {
   await report({connected: false});
   await has(status(page), 'keeps arriving here');
   await has(staff.locator('.health'), 'the provider’s data keeps arriving');
-  await isForCustomers(page, 'state-disconnected');
+  await speaksToCustomers(page);
   await send('POST', `${ACME}/close`);
   await has(staff.locator('.health'), 'This connection is closed');
   await lacks(staff, 'keeps arriving');
-  await isAccessible(staff, 'state-closed-console');
 }
 
 await run({revokedToken, missedLeaver, staffDeletesGroup, solvedFailures, waitingPeople}[process.argv[2]]);

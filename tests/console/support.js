@@ -62,7 +62,6 @@ async function coloursOfStates() {
     colours.add(await badge.evaluate(element => getComputedStyle(element).backgroundColor));
   }
   assert.equal(colours.size, 4);
-  await isAccessible(page, 'states');
   await search(page, 'provider cannot connect');
   await has(page, /^1 found/);
   await link(page, 'Alder Mills').click();
@@ -101,7 +100,6 @@ async function findsAPerson() {
   await page.goBack();
   await search(page, 'nobody@alder.example');
   await has(page, 'No customer and no person was found.');
-  await isAccessible(page, 'found-nobody');
 
   await Promise.all(Array.from({length: 26}, async (_, i) => {
     await send('POST', '/directories', {name: `c${i}`});
@@ -144,7 +142,6 @@ async function saysWhatRevokingLoses() {
   async function expectOf(name, text) {
     await button(page, name).click();
     await has(dialog(page), text);
-    await isAccessible(page, `dialog-${name.replace(/\W+/g, '-')}`);
     await button(dialog(page), 'Cancel').click();
   }
   await go(page, 'Tokens');
@@ -154,6 +151,7 @@ async function saysWhatRevokingLoses() {
   await expectOf(`Revoke token ${next.id}, next`, 'If the provider of Alder Mills still uses it');
   await button(page, 'Revoke token 2, sam').click();
   await has(dialog(page), 'you will be signed out');
+  await isAccessible(page, 'dialog-revoke');
   await button(dialog(page), 'Revoke the token').click();
   await has(dialog(page), 'That token is wrong, has expired, or was revoked.');
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {button, copy, dialog, get, has, lacks, openLink, replace, run, send, titled} from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {choose, isAt, isDone, openStep, ticks} from './steps.js';
 
 const ACME = '/directories/acme';
@@ -121,7 +121,7 @@ async function expiredToken() {
   await has(page.locator('#rotation'), 'A mistyped token leaves no trace');
   await scim(await copy(page, 'Authorization'), 'GET', '/Users');
   await has(page, 'The new token works.');
-  await isForCustomers(page, 'tokens-expired');
+  await speaksToCustomers(page);
 
   // The provider cannot fall back on the expired token.
   await action(page, 'Revoke', (await writers()).at(-1)).click();

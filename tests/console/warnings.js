@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {
   act, at, button, copy, field, get, go, has, isAccessible, lacks, link, menu, open, openLink, provider, replace, rows, send, shell, titled,
 } from './browser.js';
-import {isForCustomers} from './connection.js';
+import {isForCustomers, speaksToCustomers} from './connection.js';
 import {choose, openStep} from './steps.js';
 
 const ZETA = '/directories/zeta';
@@ -49,7 +49,6 @@ export async function rolesLost() {
   const support = await openAs('support');
   await has(rows(support).getByRole('row').first(), 'roles lost');
   assert.deepEqual(await menu(support), ['Directories', 'Shared roles', 'Tokens', 'Webhooks']);
-  await isAccessible(support, 'support-first-page');
   await link(support, 'Zeta Works').click();
   await has(support, /No group is left that gives anybody “.Administrator.”/);
   await has(support, 'write in zeta');
@@ -123,7 +122,7 @@ export async function groupReplaced() {
   const plain = await newLink(false);
   await has(plain, 'Connected, but a group with roles was sent with another ID');
   assert.equal(await button(plain, 'Dismiss').count(), 0);
-  await isForCustomers(plain, 'replaced-plain-link');
+  await speaksToCustomers(plain);
   await plain.close();
 
   const page = await newLink(true), support = await openAs('support');
@@ -132,7 +131,6 @@ export async function groupReplaced() {
   for (const it of [page, support])
     await has(it.locator('.warning'), /the group “.<b>IT<.b>.”. It gives the role “.Administrator.”/);
   await lacks(page, 'You are done');
-  await isAccessible(support, 'replaced-console');
   await support.close();
 
   await assert.rejects(scim('PATCH', '/Groups/g2', replace('externalId', '00g-berlin')));
@@ -142,7 +140,7 @@ export async function groupReplaced() {
   await has(page, 'it gives roles, so it keeps its external ID');
   await openStep(page, 'Give roles');
   await has(page.locator('#roles li'), /Writers.*sent with another ID/);
-  await isForCustomers(page, 'replaced-two');
+  await speaksToCustomers(page);
   await button(page.locator('.warning').filter({hasText: 'with another ID'}), 'Dismiss').click();
   await button(page, 'Dismiss the notice').click();
   await lacks(page, 'with another ID');
@@ -175,5 +173,4 @@ export async function restored() {
   await has(reader.locator('.warning'), 'Bob Lee');
   await reader.locator('.health time').waitFor();
   assert.deepEqual(await offered(reader), ['Download the list']);
-  await isAccessible(reader, 'reader-restored');
 }

@@ -164,7 +164,6 @@ export async function stuck() {
   await lacks(rows(list).getByRole('row', {name: 'default'}), 'events held up');
   await link(list, 'fernhill').click();
   await has(list, `Events for endpoint 1 are held up at ${words}.`);
-  await isAccessible(list, 'directory-held-up');
   await go(list, 'History');
   await has(list.getByRole('listitem').filter({hasText: 'was deactivated'}), 'event 2');
   await go(list, 'Directories');
@@ -193,7 +192,6 @@ export async function sync() {
   await has(page, '1 directory to go');
   await has(page, 'default, a page of the sync (sync.page)');
   assert.equal(await page.getByRole('button', {name: 'Skip'}).count(), 0);
-  await isAccessible(page, 'webhooks-sync');
   receiver.refuse = () => 0;
   await button(page, 'Retry now').click();
   await has(page, 'Finished');
