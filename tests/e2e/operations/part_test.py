@@ -30,7 +30,8 @@ def run(tmp_path: Path):
     (["false", "true"], 1, "1 passed, 1 failed"),
     (["echo 2 failed, 5 passed, 1 error in 1s; false"], 1, "5 passed, 3 failed"),
     (["echo 3 passed, 0 failed; kill -ABRT $$"], 1, "3 passed, 1 failed"),
-    (["echo 0 passed, 0 failed"], 1, "0 passed, 0 failed"),
+    (["echo 0 passed, 0 failed", "true"], 1, "1 passed, 1 failed"),
+    ([], 1, "0 passed, 0 failed"),
     (["echo '  SKIP  a/b: why'; echo 'SKIPPED [2] a.py:1: why'; echo 1 passed"], 0,
      "1 passed, 0 failed, 3 skipped"),
 ])
@@ -41,6 +42,11 @@ def test_the_closing_line_sums_all_parts(run, commands, status, closing_line):
 
 def test_a_failure_outside_the_parts_fails_the_run(run):
     status, output = run("true", then="false")
+    assert (status, output.splitlines()[-1]) == (1, "1 passed, 1 failed")
+
+
+def test_a_sum_within_a_sum_counts_each_part_once(run):
+    status, output = run("true", then="tests/sum tests/part inner false")
     assert (status, output.splitlines()[-1]) == (1, "1 passed, 1 failed")
 
 
