@@ -1,4 +1,4 @@
-"""The access review's file. In .ci/release, Chromium saves it and LibreOffice opens it:
+"""The access review's file. With this command, Chromium saves it and LibreOffice opens it:
 
     deploy/packages calc && SPREADSHEET_CALC=yes make test T='spreadsheet/*'
 """
