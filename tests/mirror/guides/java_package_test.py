@@ -16,10 +16,9 @@ from zipfile import ZipFile
 
 import pytest
 
-from needs import NAMESPACES
+from needs import NAMESPACES, ROOT
 from spring_app import EXAMPLE, commands
 
-ROOT = Path(__file__).resolve().parents[2]
 LIBRARY = ROOT / "app/clients/java"
 GUIDE = ROOT / "docs/guides/spring.md"
 #: This local repository keeps Maven's downloads between runs, but never the library.
