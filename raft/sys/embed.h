@@ -20,7 +20,7 @@
 static inline struct bytes embedded(const uint8_t *begin, const uint8_t *end)
 {
     /* cppcheck-suppress comparePointers; the linker lays them out, one after the other */
-    return bytes_of(begin, (size_t)(end - begin));
+    return bytes_of(begin, (size_t)(end - begin)); // NOLINT(clang-analyzer-security.PointerSub)
 }
 
 #endif

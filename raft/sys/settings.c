@@ -207,6 +207,7 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
             refuse(settings, &settings->row[row], true, value);
             return SETTINGS_REFUSED;
         }
+        // NOLINTNEXTLINE(clang-analyzer-core.BitwiseShift): getopt_long has stored the row.
         given |= UINT64_C(1) << row;
     }
     if (ret_given == nullptr && optind < argc) {

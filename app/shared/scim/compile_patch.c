@@ -126,8 +126,9 @@ static void remove_target(struct compiler *c, const struct scim_path *path)
 {
     if (compile_has(path->attribute, ATTRIBUTE_REQUIRED)) {
         bool is_first = !c->failed;
-        compile_refuse(c, "mutability", "`%s` is required, and cannot be removed",
-                       path->attribute->name);
+        // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): only an attribute can be required.
+        const char *name = path->attribute->name;
+        compile_refuse(c, "mutability", "`%s` is required, and cannot be removed", name);
         c->fault.lacks_name |= is_first;
         return;
     }

@@ -14,7 +14,7 @@ static struct writer read_log(const char *path)
     static uint8_t at[32u << 20];
     char command[256];
     snprintf(command, sizeof(command), "xz --decompress --stdout %s", path);
-    FILE *pipe = popen(command, "r");
+    FILE *pipe = popen(command, "r"); // NOLINT(bugprone-command-processor)
     must(pipe != nullptr);
     struct writer log = writer_of(at, sizeof(at));
     log.at += fread(at, 1, sizeof(at), pipe);

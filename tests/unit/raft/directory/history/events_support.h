@@ -34,7 +34,7 @@ static inline const char *padded(const char *start, size_t bytes, char letter)
 {
     static char document[RESOURCE_DOCUMENT_BYTES_MAX + 1];
     memset(document, letter, bytes);
-    memcpy(document, start, strlen(start));
+    memcpy(document, start, strlen(start)); // NOLINT(bugprone-not-null-terminated-result)
     memcpy(document + bytes - 2, "'}", 3);
     return document;
 }
