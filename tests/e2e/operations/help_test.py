@@ -13,7 +13,7 @@ ROOT = Path(os.environ["ROOT"])
 PROGRAMS = os.environ["ROLLCALL_BIN"]
 ABSENT = os.environ["D"] + "/absent"
 ENV = os.environ | {"PATH": f"{PROGRAMS}:{os.environ['PATH']}", "ROLLCALL_SOCKET": ABSENT}
-OPTIONS = dict(re.findall(r'\] =\s+{"([a-z-]+)", (?:NULL|"(.*?)")',
+OPTIONS = dict(re.findall(r'\] =\s+{"([a-z-]+)", (?:nullptr|"(.*?)")',
                           (ROOT / "app/ctl/arguments.c").read_text()))
 
 
