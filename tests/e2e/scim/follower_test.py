@@ -79,7 +79,8 @@ def _kill_leader():
     os.kill(int(Path(os.environ["D"], f"node-{leader}/raft.pid").read_text()), signal.SIGKILL)
 
 
-def test_a_directory_is_copied_by_the_example_follower_while_it_and_the_leader_are_killed(d):
+def test_a_directory_is_copied_by_the_example_follower_while_it_and_the_leader_are_killed(cluster):
+    d = Directory("acme")
     assert "not complete" in _ask("acme", "anybody")
     same(_start(d.bearer["Authorization"].split()[1]).wait(), 1)  # It is bound to one directory.
     token = request("POST", "/tokens", {"name": "app", "role": "read"}).json["token"]
