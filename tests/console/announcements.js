@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import {button, dialog, has, lacks, link, open, openLink, provider} from './browser.js';
 import {speaksToCustomers} from './connection.js';
 import {askToGoLive, openStep} from './steps.js';
-import {startMembers} from './vendor.js';
 
 const JOB_MS = 500, WAIT = 'wait until the name has gone from the list', KEPT = 'This list may not change when you correct an email';
 const NAMES = {ann: 'Ann Lee', liz: 'Liz Moss', bob: 'Bob Ray', gus: 'Gus Diaz', max: null, old: 'Old Timer'};
@@ -29,6 +28,8 @@ async function staffSeeWithdrawals() {
 }
 
 export async function corrections() {
+  // The other stories need neither SAML nor the compiled library.
+  const {startMembers} = await import('./vendor.js');
   const table = new Map(Object.entries(NAMES).map(([id, name]) => [id, {name, email: emailOf(id)}]));
   const members = await startMembers(table), url = await members.connect('acme', {provider: 'okta'});
   const scim = await provider('acme'), liz = await scim('POST', '/Users', person('elizabeth'));
