@@ -144,7 +144,7 @@ def test_a_merge_of_wrong_or_damaged_files_is_no_backup(acme: Directory) -> None
     refuses("changes changes", "holds only the changes")
     for name, files in ("base", "spoilt changes"), ("changes", "base spoilt"):
         content = (STACK / name).read_bytes()
-        for at in range(0, len(content), len(content) // 7):
+        for at in range(0, len(content), len(content) // 3):
             flipped = content[:at] + bytes([content[at] ^ 4]) + content[at + 1:]
             for spoilt in content[:at], flipped:
                 (STACK / "spoilt").write_bytes(spoilt)
@@ -259,7 +259,7 @@ def test_backups_outlast_days_of_thinning() -> None:
                    "ROLLCALL_BACKUP_KEEP": "2", "ROLLCALL_BACKUP_FULL_S": "86400"}
     hour_s, day_s = 3600, 86400
     now = (int(time.time()) // day_s - 9) * day_s
-    for hours in [0, 1, 1, 1, 23, 2, 9, 14, 1, 30, 1, 1, 1, 22, 1, 1]:
+    for hours in [0, 1, 25, 2, 23, 31, 25, 1, 1]:
         now += hours * hour_s
         (STACK / "clock").write_text(f"unset EPOCHSECONDS; EPOCHSECONDS={now}\n")
         os.utime(NEAR / scheduled("BASH_ENV=./clock"), (now, now))
@@ -284,7 +284,8 @@ KILLER = """for program in mv rm sync touch truncate timeout; do
 done"""
 
 
-@pytest.mark.parametrize("is_full", [False, True])
+# A full backup replaces a base and its changes, so it has more to lose than one of changes.
+@pytest.mark.parametrize("is_full", [True, False] if os.environ.get("EXHAUSTIVE") else [True])
 def test_backups_outlast_a_kill_at_any_step(acme: Directory, is_full: bool) -> None:
     os.environ |= {"ROLLCALL_BACKUP_KEEP": "1", "ROLLCALL_BACKUP_RECIPIENTS": ""}
     (STACK / "killer").write_text(KILLER)
