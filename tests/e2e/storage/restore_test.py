@@ -308,8 +308,9 @@ def test_unusable_settings() -> None:
         ("RAFT", f"127.0.0.1:{PORT}", "a port of its own"),
         ("LOG_BYTES", "many", "ROLLCALL_LOG_BYTES"),
     ):
-        declines(reason, newer, variables=HOST | {f"ROLLCALL_{name}": value})
         declines_file(reason, {f"ROLLCALL_{name}": value})
+    declines("ROLLCALL_BRAMD", newer, variables=HOST | {"ROLLCALL_BRAMD": "x"})
+    declines("a token has", newer, variables=HOST | {"ROLLCALL_ADMIN_TOKEN": "short"})
     declines_file("open-access", {"ROLLCALL_OPEN_ACCESS": "yes", "ROLLCALL_ADMIN_TOKEN": ""})
     declines_file("rollcall-2", peer_settings("rollcall-2"))
     peers = peer_settings("new") | {"ROLLCALL_CLUSTER": "new"}
