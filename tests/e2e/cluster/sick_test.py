@@ -1,7 +1,7 @@
-"""Makes a leader and a follower sick with each fault of sick_host.py.
+"""Makes a leader sick with each fault of sick_host.py, and a follower with a slow disk.
 
 Each case has namespaces of its own, whose end removes its processes and mounts. SICK_TIMES names a
-file for the measured times.
+file for the measured times, and gives the follower every fault too.
 """
 import os
 import subprocess
@@ -14,7 +14,8 @@ import pytest
 import sick_host
 from needs import NAMESPACES
 
-SICKNESSES = [f"{role}-{fault}" for fault in sick_host.FAULTS for role in ("leader", "follower")]
+SICKNESSES = [f"{role}-{fault}" for fault in sick_host.FAULTS for role in ("leader", "follower")
+              if role == "leader" or fault == "disk_slow" or "SICK_TIMES" in os.environ]
 Runs = dict[str, subprocess.Popen[str]]
 
 pytestmark = [
