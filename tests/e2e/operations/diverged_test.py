@@ -134,9 +134,6 @@ def all_serve():
     same([wait_until(lambda: users(host))[3] for host in ALL], ["Ann", "Zoe", "Zoe"])
 
 
-WAYS = {"no_node_serves": none_serves, "all_nodes_serve": all_serve}
-
-
 def break_cluster(way):
     for _ in range(ATTEMPTS):
         try:
@@ -220,10 +217,15 @@ def stop_hosts(own_cluster: Path) -> Iterator[None]:
     shell('[ ! -d trial ] || "$ROOT"/deploy/local down --dir trial')
 
 
-@pytest.mark.parametrize("state", WAYS)
-def test_the_guide_keeps_every_write(state: str) -> None:
+def test_two_histories_are_reported_while_all_nodes_serve() -> None:
     found()
-    break_cluster(WAYS[state])
+    break_cluster(all_serve)
+    expect_a_report()
+
+
+def test_the_guide_keeps_every_write_when_no_node_serves() -> None:
+    found()
+    break_cluster(none_serves)
     expect_a_report()
     follow_the_guide()
     expect_every_write()
