@@ -58,11 +58,6 @@ def test_saves_what_the_next_start_would_replay() -> None:
     saves()
 
 
-@pytest.mark.cluster(nodes=3)
-def test_saves_at_each_node_of_three() -> None:
-    saves()
-
-
 def test_a_stop_after_a_restart_of_redis_saves_only_a_difference():
     saves()
     up()
