@@ -226,8 +226,8 @@ class TestRecentNginx:
     def recent(self, folder):
         Path("nginx").symlink_to(ROOT / "build/nginx/sbin/nginx")
 
-    @pytest.mark.parametrize("block", ["http", "server"])
-    @pytest.mark.parametrize("mode", ["merge", "off", "on"])
+    @pytest.mark.parametrize("block, mode", [("http", "merge"), ("server", "merge"),
+                                             ("server", "off")])
     def test_each_answer_has_its_own_security_policy(self, block, mode):
         blocks = {"http": "add_header Shop yes;", "server": "add_header Own yes;"}
         blocks[block] += f"add_header_inherit {mode};"

@@ -28,8 +28,8 @@ def run(tree, command, code=0):
     return done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("name", ["My Projects/josé", "R&D (O'Brien)", "long" * 20,
-                                  '"$x" #1 50% a:b|c\\t', "Projects [old]"])
+@pytest.mark.parametrize("name", [
+    "long" * 20, """josé [old]/R&D (O'Brien) "$x" #1 50% a:b|c\\t"""], ids=["long", "signs"])
 def test_the_state_is_reached_through_a_link_and_deleted_with_its_folder(own_cluster, name):
     tree = copy_tree(own_cluster / name)
     try:

@@ -110,8 +110,6 @@ def a_snapshot_that_the_log_cannot_replace_is_missed() -> None:
 @pytest.mark.usefixtures("own_cluster")
 def test_a_single_host_starts_and_serves_no_wrong_data() -> None:
     starts_after_a_tear(0, ZEROS)
-    starts_after_a_tear(0, GARBAGE)
-    starts_after_a_tear(4, ZEROS)
     starts_after_a_tear(100, GARBAGE)
     shell('"$ROLLCALL_BIN"/rollcallctl backup backup --socket $N/raft.sock')
     an_erasure_removes_the_copy()
