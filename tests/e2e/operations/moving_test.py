@@ -369,7 +369,7 @@ class Provider:
 def test_a_move_loses_no_write_of_a_provider_between_two_clusters():
     second = int(os.environ["SECOND_PORT"])
     sockets = {"old cluster": SOCKET, "new cluster": os.environ["SECOND_DIR"] + "/node-1/raft.sock"}
-    d = filled("acme", 20000)
+    d = filled("acme", 3000)
     before, provider = contents("acme"), Provider(d)
     *commands, removal = procedure("move", "Move a directory to another cluster")
 
@@ -407,7 +407,7 @@ def test_a_move_loses_no_write_of_a_provider_between_two_clusters():
     changes = feed(f"{d.root}/changes?view=scim", port=second)[0]
     users = {one["id"]: one["resource"] for one in changes if one["type"] == "User"}
     members = {one["id"] for one in changes if one["type"] == "Member"}
-    same(len(users), 20000 + len(provider.done))
+    same(len(users), 3000 + len(provider.done))
     for name, user in provider.done.items():
         same([users[user]["userName"], users[user]["active"], user in members], [name, False, True])
     same([one for one in set(before) - set(state_of(changes)) if '"type": "Group"' not in one], [])

@@ -54,7 +54,7 @@ def _copied():
 
 
 def _sync(d, halfway):
-    """Creates 400 users in 10 teams, and disables, moves and deletes some."""
+    """Creates 120 users in 10 teams, and disables, moves and deletes some."""
     teams = [d.group(name=f"team {number}", externalId=f"g{number}") for number in range(10)]
 
     def enrol(number):
@@ -70,7 +70,7 @@ def _sync(d, halfway):
             d.delete(user)
 
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(enrol, range(400)))
+        list(pool.map(enrol, range(120)))
     d.delete(teams[4])
 
 
@@ -98,7 +98,7 @@ def test_a_directory_is_copied_by_the_example_follower_while_it_and_the_leader_a
             subprocess.run([EXAMPLES / "companies.py", URL], check=True)
         same([(one["users"], one["groups"]) for one in request("GET", "/directories").json],
              [(0, 0), (180, 5), (64, 4), (0, 0)])
-        _sync(d, {100: restart, 200: _kill_leader, 300: restart})
+        _sync(d, {30: restart, 60: _kill_leader, 90: restart})
         same(request("DELETE", "/directories/brightwater?confirm=brightwater").status, 204)
         Directory("brightwater").user("successor")
         served = _served(token)

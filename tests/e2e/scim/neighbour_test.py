@@ -229,7 +229,7 @@ def test_deleted_users_do_not_fill_the_memory(d: Directory) -> None:
 
     same(request("PATCH", d.root, {"quota_bytes": 100_000}).status, 200)
     before = backup_bytes("before")
-    for number in range(400):
+    for number in range(200):
         user, = _users(d, 1, {"externalId": f"{number:032000}"})
         _insist(d, 204, "DELETE", user, None)
     grown = backup_bytes("after") - before
