@@ -1,4 +1,4 @@
-// Stories of the application's report. tests/e2e/api/console_application_test.py runs them, and moves the clock.
+// Stories of the application's report.
 
 import assert from 'node:assert/strict';
 import {once} from 'node:events';

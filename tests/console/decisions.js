@@ -1,4 +1,4 @@
-// Stories in which going live must apply to what the customer saw. tests/e2e/api/console_setup_test.py runs them.
+// Stories in which going live must apply to what the customer saw. tests/e2e/api/console_setup_test.py runs the main ones.
 
 import assert from 'node:assert/strict';
 import {button, dialog, get, has, lacks, open, openLink, provider, replace, run, send} from './browser.js';

@@ -1,4 +1,4 @@
-// Stories of verified domains. tests/e2e/api/console_domains_test.py runs them beside a DNS server.
+// Stories of verified domains. tests/e2e/api/console_domains_test.py runs the main ones beside a DNS server.
 
 import assert from 'node:assert/strict';
 import {readFileSync, readSync, writeSync} from 'node:fs';

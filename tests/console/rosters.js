@@ -1,4 +1,4 @@
-// Stories of an HR administrator who must see, and decide, what a file does. tests/e2e/api/console_files_test.py runs them.
+// Stories of an HR administrator who must see, and decide, what a file does. tests/e2e/api/console_files_test.py runs the main ones.
 
 import assert from 'node:assert/strict';
 import {setTimeout as sleep} from 'node:timers/promises';

@@ -1,4 +1,4 @@
-// Stories in which the pages must tell the truth about a connection. tests/e2e/api/console_state_test.py runs them.
+// Stories in which the pages must tell the truth about a connection. tests/e2e/api/console_state_test.py runs the main ones.
 
 import assert from 'node:assert/strict';
 import {button, dialog, field, get, has, isAccessible, lacks, link, open, openLink, replace, rows, run, send, withKey} from './browser.js';

@@ -1,4 +1,4 @@
-// Stories of the set-up page's tokens, and of the ticks of its steps. tests/e2e/api/console_setup_test.py runs them.
+// Stories of the set-up page's tokens, and of the ticks of its steps. tests/e2e/api/console_setup_test.py runs the main ones.
 
 import assert from 'node:assert/strict';
 import {button, copy, dialog, get, has, lacks, openLink, replace, run, send, titled} from './browser.js';

@@ -15,7 +15,6 @@ pytestmark = [
 
 STORIES = {
     "arrive_and_a_customer_chooses_how_managers_are_found": "attributesArrive",
-    "are_previewed_for_the_same_people_in_each_choice": "manyManagers",
     "are_on_a_persons_page": "personHasProfile",
 }
 

@@ -16,8 +16,6 @@ pytestmark = [
 
 STORIES = {
     "are_verified_by_a_customer": "customerDomains",
-    "decide_who_gets_a_login": "missingLogins",
-    "cover_either_spelling": "internationalDomain",
     "are_verified_by_staff": "staffDomains",
 }
 

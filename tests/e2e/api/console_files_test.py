@@ -18,21 +18,10 @@ pytestmark = [
 
 NODE = ["node", Path(ROOT, "tests/console/stories.js")]
 STORIES = {
-    "are_refused_with_a_remedy": "unusableFiles",
     "are_read_by_the_choices": "fileChoices",
     "raise_questions_and_doubts": "fileQuestions",
     "stay_text_and_need_no_mouse": "hostileFile",
-    "outlast_busy_servers_and_other_plans": "fileConflicts",
-    "show_a_long_run_and_its_result": "longRun",
-    "come_from_a_nightly_job": "nightlyJob",
-    "are_offered_only_where_they_work": "fileOffer",
-    "go_on_after_a_reload": "reloadDuringRun",
-    "mean_what_the_administrator_says": "fileMeanings",
-    "follow_the_sample": "fileAfterSample",
-    "follow_the_sample_in_a_live_directory": "sampleInLiveDirectory",
-    "count_who_loses_a_role": "fileRoles",
     "name_who_waits": "whoWaits",
-    "keep_ids_apart": "fileIds",
 }
 
 

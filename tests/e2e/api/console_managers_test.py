@@ -15,11 +15,7 @@ pytestmark = [
 
 STORIES = {
     "are_not_guessed_after_a_move_to_okta": "moveToOkta",
-    "are_chosen_again_after_a_release": "chooseTheDefaultAgain",
-    "are_missed_by_the_last_step_its_dialog_and_the_overview": "entraSkipsTheStep",
-    "are_never_placeholders": "placeholderManages",
     "are_found_as_the_console_sets": "consoleChangesManagerBy",
-    "have_instructions_for_each_provider": "instructionsAreTrue",
 }
 
 

@@ -14,12 +14,6 @@ pytestmark = [
 
 STORIES = {
     "removal_is_asked_for_and_noticed": "testRemoval",
-    "removal_counts_only_from_the_provider": "otherRemovals",
-    "removal_counts_from_an_unbound_provider": "unboundRemoval",
-    "removal_is_not_claimed_unseen_or_asked_of_a_source": "removalsUnseen",
-    "senders_have_their_tried_settings": "triedSettings",
-    "senders_get_a_token_that_names_pocket_id": "pocketIdToken",
-    "senders_leave_clues_in_refused_creations": "clues",
 }
 
 

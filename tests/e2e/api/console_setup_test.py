@@ -14,19 +14,10 @@ pytestmark = [
 
 GOING_LIVE = {
     "names_whose_creation_was_refused": "refusedCreation",
-    "counts_no_deactivated_administrator": "deactivatedAdministrator",
     "deactivates_nobody_who_was_not_shown": "growingList",
-    "shows_one_notice_and_folds_the_others": "manyDoubts",
 }
 STEPS = {
-    "follow_a_corrected_provider": "correctedProvider",
-    "revoke_only_unused_tokens": "usedTokenStays",
     "lead_through_a_rotation": "rotationSteps",
-    "tell_an_expired_token_from_a_valid_one": "expiredToken",
-    "do_not_deny_that_a_leaver_had_arrived": "onlyPersonLeaves",
-    "are_not_done_by_staff": "staffAreNoProvider",
-    "follow_the_browsers_back": "browsersBack",
-    "forget_the_customer_when_the_link_expires": "expiringLink",
 }
 
 

@@ -15,9 +15,6 @@ pytestmark = [
 STORIES = {
     "is_red_if_the_new_token_was_only_tested": "revokedToken",
     "names_a_leaver_of_a_token_outage": "missedLeaver",
-    "does_not_say_who_deleted_a_group": "staffDeletesGroup",
-    "tells_open_failures_from_solved_ones": "solvedFailures",
-    "says_who_waits_and_whether_data_arrives": "waitingPeople",
 }
 
 

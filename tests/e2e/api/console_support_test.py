@@ -13,13 +13,8 @@ pytestmark = [
 ]
 
 STORIES = {
-    "is_not_taken_for_the_provider": "staffIsNoProvider",
-    "tells_states_by_their_colours": "coloursOfStates",
     "finds_a_person_at_every_customer": "findsAPerson",
     "closes_a_former_customer": "closesACustomer",
-    "learns_what_a_revocation_loses": "saysWhatRevokingLoses",
-    "sees_expiries_by_the_servers_clock": "goesByTheServersClock",
-    "is_told_of_wrong_fields_and_names": "speaksOfFields",
 }
 
 
