@@ -34,7 +34,7 @@ def world():
 
 @pytest.fixture
 def c(server, world, request):
-    """The imported tests do not use the application."""
+    """The tests of other files do not use the application."""
     kind = AppCustomer if request.function.__module__ == __name__ else Customer
     return kind(world, server)
 
@@ -154,6 +154,5 @@ def test_the_employee_id_stands_in_for_the_number(c, s):
     assert profiles(c.world, c.path) == {"oda": ("I1", None), "pia": ("N2", None)}
 
 
-# These come last, because the first test reads the whole domain.
-from ldap_faults_test import *  # noqa: E402, F401, F403
-from managers_test import test_an_ldap_manager_is_followed  # noqa: E402, F401
+# This comes last, because the first test reads the whole domain.
+from ldap_faults_test import test_disabled_people_leave_also_outside_the_scope  # noqa: E402, F401

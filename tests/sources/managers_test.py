@@ -35,7 +35,7 @@ def profiles(world, directory):
 
 
 def test_an_ldap_manager_is_followed(c, s):
-    """ldap_samba.py runs this test too."""
+    """directory_servers/ldap_samba_faults.py runs this test too."""
     def manager_after_run():
         c.run()
         c.run(says="writes 0,")

@@ -1,6 +1,6 @@
-"""The LDAP source against 389 Directory Server. ldap_isolated_test.py runs this file, as root:
+"""The LDAP source against 389 Directory Server. servers_test.py runs this file, as root:
 
-    make test T=ldap_isolated/389
+    make test T=tests/sources/directory_servers
 """
 import uuid
 from functools import cache
