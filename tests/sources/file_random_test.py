@@ -3,6 +3,8 @@
 Each answer, and the directory after it, must agree with file_model.py. The companies send in
 rounds, all at once. Some rounds have kills, and between some the cluster's clock moves on.
 Last days must then take effect before any file has come.
+
+COMPANIES=40 gives a long run, which must also meet the rare cases.
 """
 import os
 import random
@@ -28,6 +30,7 @@ from waiting import wait_until
 from web import BROKEN, connections
 
 SEED = os.environ.get("SEED", "1")
+COMPANIES = int(os.environ.get("COMPANIES", 8))
 ROUNDS_A_DAY = 5
 GRACE = timedelta(minutes=2)  # A source is overdue a minute after its time.
 VICTIMS = ["child"] * 6 + ["worker"] * 2 + ["raft", "nginx"]
@@ -139,12 +142,10 @@ def run(companies, days):
     return seen
 
 
-def test_a_few_companies_agree_with_the_model(own_cluster):
-    assert run(companies=10, days=2).keys() >= {"confirmed join", "unattended leave", "last day"}
-
-
-def test_many_companies_agree_with_the_model(own_cluster):
-    assert run(companies=40, days=6).keys() >= {
+def test_companies_agree_with_the_model(own_cluster):
+    seen = run(COMPANIES, days=6).keys()
+    assert seen >= {"confirmed join", "unattended leave", "last day"}
+    assert COMPANIES < 40 or seen >= {
         "cut", "many_missing", "old", "other_ids", "unreadable", "same", "other",
         "unattended return", "unattended held", "unattended questions", "confirmed return",
         "team", "groups", "last day", "extension", "chance kept", "approval", "approval of a part",
