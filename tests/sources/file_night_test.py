@@ -1,5 +1,8 @@
 """A hard night: all customers run the manual's command at the same second, beside two large first
-files, and a node is killed. Afterwards each leaver must be out, or the customer has a warning."""
+files, and a node is killed. Afterwards each leaver must be out, or the customer has a warning.
+
+NIGHT=full gives a night of full size, in which the node stays down. It takes minutes.
+"""
 import os
 import re
 import signal
@@ -23,6 +26,8 @@ from waiting import wait_until
 pytestmark = [pytest.mark.slow, pytest.mark.cluster(nodes=3, ROLLCALL_WORKERS=2)]
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs/guides/files.md"
+NIGHTS = {"small": dict(customers=20, first_rows=2000, restarts_at_once=True),
+          "full": dict(customers=200, first_rows=100_000, restarts_at_once=False)}
 STAFF, LEAVER = 40, "7"
 #: A run that died with its node raises the warning after five minutes.
 SILENCE_S = 300
@@ -115,12 +120,8 @@ def play_night(customers, first_rows, restarts_at_once):
     print(f"{sum(map(is_out, nightly))} of {customers} leavers are out")
 
 
-def test_a_small_night_loses_no_file(own_cluster):
-    play_night(customers=20, first_rows=2000, restarts_at_once=True)
-
-
-def test_a_full_night_loses_no_file(own_cluster):
-    play_night(customers=200, first_rows=100_000, restarts_at_once=False)
+def test_a_night_loses_no_file(own_cluster):
+    play_night(**NIGHTS[os.environ.get("NIGHT", "small")])
 
 
 class ScriptedServer(BaseHTTPRequestHandler):
