@@ -8,21 +8,15 @@ pytestmark = pytest.mark.slow
 
 Script = Callable[..., str]
 SEED = os.environ.get("SEED") or "1"
+RUNS = os.environ.get("STORY_RUNS") or "1"  # of each kind
 
 
 @pytest.mark.needs("clients")
 def test_the_express_guide_keeps_the_right_members(script: Script) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED, "--runs", "1",
-           "--kinds", "plain", "upsets", "invitations")
+    script("tests/stories/memberships.py", "--seed", SEED, "--runs", RUNS)
 
 
 @pytest.mark.needs("clients")
 def test_the_job_keeps_the_right_members(script: Script) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED, "--runs", "1", "--library", "python",
-           "--way", "job")
-
-
-@pytest.mark.needs("clients")
-def test_a_rehearsal_keeps_the_right_members(script: Script) -> None:
-    script("tests/stories/memberships.py", "--seed", SEED, "--kinds", "rehearsal", "--runs", "1",
-           "--library", "typescript")
+    script("tests/stories/memberships.py", "--seed", SEED, "--runs", RUNS, "--library", "python",
+           "--way", "job", "--kinds", "upsets")
