@@ -20,7 +20,6 @@ pytestmark = [
     pytest.mark.needs("clients"),
     pytest.mark.usefixtures("own_cluster"),
 ]
-in_both_frameworks = pytest.mark.parametrize("framework", ["django", "express"])
 
 
 @contextmanager
@@ -244,7 +243,7 @@ def without_rollcall_only_a_guest_enters(app):
     same([app.post("/password", [account])[0] for account in (ANN, KIM)], [503, 303])
 
 
-def _follow_a_customer(framework: str, plan: str, release: str | None = None) -> None:
+def follow_a_customer(framework: str, plan: str, release: str | None = None) -> None:
     with running(framework, plan, release) as app:
         the_host_makes_the_calls_of_the_guide(app)
         an_unsigned_webhook_is_refused(app)
@@ -263,27 +262,15 @@ def _follow_a_customer(framework: str, plan: str, release: str | None = None) ->
 
 
 def test_the_wheel_serves_four_processes_of_django() -> None:
-    _follow_a_customer("django", "guide")
+    follow_a_customer("django", "guide")
 
 
 def test_the_tarball_serves_four_processes_of_express() -> None:
-    _follow_a_customer("express", "guide")
+    follow_a_customer("express", "guide")
 
 
 @pytest.mark.needs("last_release")
-@in_both_frameworks
-def test_the_guide_of_the_last_release_runs_unchanged(framework: str) -> None:
-    _follow_a_customer(framework, "upgraded", LAST_RELEASE)
-
-
-@pytest.mark.needs("last_release")
-@in_both_frameworks
-def test_processes_share_the_tables_with_the_last_release(framework: str) -> None:
-    _follow_a_customer(framework, "mixed", LAST_RELEASE)
-
-
-@pytest.mark.needs("last_release")
-@in_both_frameworks
+@pytest.mark.parametrize("framework", ["django", "express"])
 def write_released_tables(framework: str) -> None:
     """Brings accounts into many states, and stores the tables. See released/README.md."""
     with running(framework, "record", LAST_RELEASE) as app:
