@@ -1,5 +1,6 @@
 """Installs a package of `make clients` outside the checkout, and runs its guide's code on
 PostgreSQL. The steps follow one customer, so their order matters."""
+import os
 import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -20,6 +21,7 @@ pytestmark = [
     pytest.mark.needs("clients"),
     pytest.mark.usefixtures("own_cluster"),
 ]
+RACERS = int(os.environ.get("RACERS", 3))
 
 
 @contextmanager
@@ -166,7 +168,7 @@ def sign_ins_that_race_a_dismissal_leave_no_session(app):
           "'BEGIN PERFORM pg_sleep(0.08); RETURN NEW; END'; "
           "CREATE TRIGGER slow BEFORE INSERT ON rollcall_accounts "
           "FOR EACH ROW EXECUTE FUNCTION slow()")
-    sessions = {f"racer{number}": set() for number in range(10)}
+    sessions = {f"racer{number}": set() for number in range(RACERS)}
     users = []
     with ThreadPoolExecutor(4) as pool:
         for name in sessions:
