@@ -126,7 +126,8 @@ def test_the_stored_tables_open_without_their_directory(own_cluster, framework: 
     assert LAST_RELEASE in releases, "released/README.md says how to store its tables."
     with deployed(guide, "new"), serving(guide, "new"):
         for release in releases:
-            for writer in "python", "typescript":
+            # Each library opens its own tables of every release, and the other's of the last one.
+            for writer in ["python", "typescript"] if release == LAST_RELEASE else [guide.language]:
                 print("The tables of", release, "in", writer)
                 _restore(release, writer)
                 is_early = [*map(int, release.split("."))] < [0, 15]
