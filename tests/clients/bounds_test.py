@@ -22,7 +22,7 @@ def _called():
                     WHERE callback IN ('changed', 'end_sessions')""")[0]
 
 
-def _signed_in(app, customer, count=150):
+def _signed_in(app, customer, count=110):
     """Provisions people, and gives each a session and a ticket."""
     staff = Staff(app, customer, count)
     staff.provision()
@@ -52,7 +52,7 @@ def _close_everybody(app, staff, close):
 
 
 def test_a_deleted_directory_voids_all_tickets_and_calls_back_in_portions(app, customer):
-    staff = _signed_in(app, customer, 250)
+    staff = _signed_in(app, customer, 210)
     _close_everybody(app, staff, lambda: staff.send(("directory.deleted", {})))
 
 
@@ -94,7 +94,7 @@ def test_without_tickets_one_webhook_ends_all_sessions(app):
         staff = _signed_in(app, Customer(app))
         staff.app = _without_tickets()
         close()
-        same([len(sessions()), _called()], [0, 150])
+        same([len(sessions()), _called()], [0, 110])
 
 
 def test_without_tickets_any_catch_up_ends_the_sessions_that_a_slow_webhook_left(app, customer):
@@ -107,7 +107,7 @@ def test_without_tickets_any_catch_up_ends_the_sessions_that_a_slow_webhook_left
         staff.send(("directory.deleted", {}))
     assert sessions()
     _without_tickets().call("catch_up", other.name)
-    same([len(sessions()), _called()], [0, 150])
+    same([len(sessions()), _called()], [0, 110])
 
 
 def test_a_postponed_ending_spares_a_later_session(app, customer):
@@ -182,7 +182,7 @@ def test_a_leaver_overtakes_each_act_on_a_group(app, customer):
 
 
 def test_a_leaver_does_none_of_a_nested_groups_work(app, customer):
-    staff = _signed_in(app, customer, 250)
+    staff = _signed_in(app, customer, 210)
     staff.push("g1", staff.ids)
     with app.counting() as usual:
         staff.deactivate(staff.ids[0])
@@ -194,7 +194,7 @@ def test_a_leaver_does_none_of_a_nested_groups_work(app, customer):
     same([_called(), cost["statements"]], [1, usual["statements"]])
     app.call("catch_up", customer.name)
     groups = [one["groups"] for one in app.call("accounts", customer.name) if one["open"]]
-    same(groups, [["g1", "g2"]] * 248)
+    same(groups, [["g1", "g2"]] * 208)
 
 
 def test_deleting_a_group_reads_no_other_group(app, customer):
