@@ -1,4 +1,4 @@
-"""Runs each case for each kind of `db`, on PostgreSQL and SQLite.
+"""Runs the cases for the kinds of `db`, on PostgreSQL and SQLite.
 
 pytest must be able to import this file without SQLAlchemy.
 """
@@ -25,6 +25,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("clients")]
 
 ASYNC_KINDS = ["AsyncSession", "async_scoped_session", "AsyncConnection"]
 KINDS = ["Session", "scoped_session", "Connection", *ASYNC_KINDS]
+#: The library treats a scoped session like its session, so only some cases run with one.
+unscoped = pytest.mark.parametrize("kind", [kind for kind in KINDS if "scoped" not in kind])
 
 
 @pytest.fixture(scope="module")
@@ -79,6 +81,7 @@ def test_a_leaver_loses_the_ticket(app: Application, customer: Customer) -> None
     same(app.committed("end_sessions"), ["ann"])
 
 
+@unscoped
 def test_a_rollback_undoes_a_sign_in(app: Application, customer: Customer) -> None:
     customer.assign("ann")
     with suppress(InterruptedError), transaction(app.db):
@@ -103,6 +106,7 @@ def test_a_failing_callback_is_rolled_back_alone(app: Application, customer: Cus
     same(app.committed("changed"), ["ann", "bob", "kim"])
 
 
+@unscoped
 def test_a_failure_to_end_sessions_fails_the_webhook(app: Application, customer: Customer) -> None:
     from sqlalchemy.exc import IntegrityError
 
@@ -115,17 +119,20 @@ def test_a_failure_to_end_sessions_fails_the_webhook(app: Application, customer:
     same(app.failures, [])
 
 
+@unscoped
 def test_an_engine_is_refused(app: Application, customer: Customer) -> None:
     with pytest.raises(TypeError, match=r"`db` must be .*Session.*, not \w*Engine"):
         wait(app.rollcall.get(app.engine, customer.name, "ann"))
 
 
+@unscoped
 def test_autocommit_is_refused(app: Application, customer: Customer) -> None:
     with pytest.raises(RuntimeError, match="in a transaction"):
         wait(app.rollcall.add(app.open(isolation_level="AUTOCOMMIT"), customer.name, "ann"))
 
 
 @pytest.mark.parametrize("dialect", ["postgresql"])
+@unscoped
 def test_postgresql_stays_usable_after_a_lock_timeout(app: Application, customer: Customer) -> None:
     app.configure(lock_timeout=0.2)
     holder = app.open()
@@ -138,6 +145,7 @@ def test_postgresql_stays_usable_after_a_lock_timeout(app: Application, customer
 
 
 @pytest.mark.parametrize("dialect", ["postgresql"])
+@unscoped
 def test_postgresql_errors_cannot_be_swallowed(app: Application, customer: Customer) -> None:
     from sqlalchemy.exc import DBAPIError
 
