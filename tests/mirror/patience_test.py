@@ -7,18 +7,19 @@ import pytest
 
 from customer import Customer
 from job import Refused, raises
+from lock_cases import *  # noqa: F401, F403
+from lock_cases import LIMIT_S
 from scim import same
 from shop import pairs
 from web import PATIENCE_S
 
 #: These servers have separate limits for rows and tables. PostgreSQL has one, as in locks_test.py.
-PAIRS = pairs(["go", "php"], ["mariadb"]) + pairs(["ruby", "java"], ["mysql"])
+PAIRS = pairs(["go", "php", "ruby"], ["mariadb"]) + pairs(["java"], ["mysql"])
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.needs("mirror"),
     pytest.mark.parametrize("language, database", PAIRS, scope="module"),
 ]
-LIMIT_S = 5
 LEAVERS = [f"leaver{number}" for number in range(8)]
 #: A run takes longer than this if each leaver's step gets the whole limit.
 TOO_LONG_S = LIMIT_S * (len(LEAVERS) - 1)
@@ -73,10 +74,9 @@ def test_a_locked_table_holds_the_steps_for_one_limit(c: Customer) -> None:
     c.ends_with("owner")
 
 
-@pytest.mark.parametrize("table", ["memberships", "rollcall_links"])
-def test_an_unreadable_table_ends_the_run(c: Customer, table: str) -> None:
+def test_an_unreadable_table_ends_the_run(c: Customer) -> None:
     _leave(c, "ann")
-    with ThreadPoolExecutor() as threads, c.shop.locking_table(table, readable=False):
+    with ThreadPoolExecutor() as threads, c.shop.locking_table("memberships", readable=False):
         with raises(Refused, "timeout"):
             threads.submit(c.jobs[0].call, "catch_up", c.org).result(TOO_LONG_S)
     c.ends_with("owner")

@@ -1,17 +1,11 @@
 """Attributes and managers by login: rule 18 of app/clients/mirror/README.md."""
 import pytest
 
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from job import Refused, raises
 from scim import ENTERPRISE, patch_body, request, same
 from server import api, back_up, before, delete, failing_requests, response, restore
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
-    pytest.mark.cluster(ROLLCALL_ATTRIBUTES="costCenter=Cost center,manager=Manager"),
-]
 WITH_BOB = {"owner": None, "ann": "bob", "bob": None}
 WITHOUT_BOB = {"owner": None, "ann": None}
 

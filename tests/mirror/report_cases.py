@@ -8,7 +8,7 @@ from threading import Event
 import pytest
 
 import server
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from harness import STACK, down, up
 from job import Refused, raises
 from scim import request, same
@@ -17,12 +17,6 @@ from shifted import shift_programs
 from takeovers import Silent
 from waiting import wait_until
 from web import bearer
-
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
-]
 
 
 def counts(c: Customer, remaining: int = 0, unmanaged: int = 0) -> None:

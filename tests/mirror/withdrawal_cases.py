@@ -4,27 +4,21 @@ from collections.abc import Callable
 import pytest
 
 import server
-from customer import EACH_LANGUAGE, JAVA, Customer
+from customer import Customer
 from scim import request, same
 from server import api, before, response
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.needs("mirror"),
-    pytest.mark.parametrize("language, database", EACH_LANGUAGE + JAVA, scope="module"),
-]
+in_rehearsal = pytest.mark.usefixtures("rehearsal")
 
 
 @pytest.fixture
-def c(new_customer: Callable[[], Customer]) -> Customer:
-    """A rehearsal in which Ann is assigned, and Liz and Tom are listed."""
-    c = new_customer()
+def rehearsal(c: Customer) -> None:
+    """Ann is assigned, and Liz and Tom are listed."""
     for name in "ann", "liz", "tom":
         c.invite(name)
     c.connect()
     c.join("ann")
     lists(c, "liz", "tom")
-    return c
 
 
 def run_both(c: Customer) -> None:
@@ -54,6 +48,7 @@ def withdraw_liz_after(c: Customer, act: Callable[[], object]) -> None:
     assert not acts, "nothing was withdrawn"
 
 
+@in_rehearsal
 def test_the_list_follows_corrections_and_spares_later_invitations(c: Customer) -> None:
     c.invite("gil")
     c.invite("rob")
@@ -69,6 +64,7 @@ def test_the_list_follows_corrections_and_spares_later_invitations(c: Customer) 
     lists(c)
 
 
+@in_rehearsal
 def test_nothing_is_withdrawn_if_the_option_report_is_off(c: Customer) -> None:
     """A second application with the same token name has announced Bea."""
     bearer = {"Authorization": "Bearer " + server.new_token("support")}
@@ -79,6 +75,7 @@ def test_nothing_is_withdrawn_if_the_option_report_is_off(c: Customer) -> None:
     same(c.unassigned(), ["bea", "gil", "liz", "tom"])
 
 
+@in_rehearsal
 def test_the_provider_can_rename_a_person_to_a_listed_email(c: Customer) -> None:
     c.join("elizabeth")
     c.rename("elizabeth", "liz")
@@ -88,12 +85,14 @@ def test_the_provider_can_rename_a_person_to_a_listed_email(c: Customer) -> None
     c.ends_with("ann")
 
 
+@in_rehearsal
 def test_a_second_login_with_an_assigned_email_is_not_listed(c: Customer) -> None:
     c.rename("ann", "liz")
     lists(c, "tom")
     goes_live_with(c, "ann", "liz")
 
 
+@in_rehearsal
 def test_a_match_just_before_the_deletion_stays(c: Customer) -> None:
     withdraw_liz_after(c, lambda: c.join("liz"))
     c.invite("liz")
@@ -103,6 +102,7 @@ def test_a_match_just_before_the_deletion_stays(c: Customer) -> None:
     c.ends_with("ann")
 
 
+@in_rehearsal
 def test_an_invitation_just_before_the_deletion_is_listed_again(c: Customer) -> None:
     withdraw_liz_after(c, lambda: (c.invite("liz"), c.jobs[1].call("catch_up", c.org)))
     c.jobs[1].call("catch_up", c.org)
@@ -110,17 +110,20 @@ def test_an_invitation_just_before_the_deletion_is_listed_again(c: Customer) -> 
     goes_live_with(c, "ann")
 
 
+@in_rehearsal
 def test_a_second_job_may_withdraw_first(c: Customer) -> None:
     withdraw_liz_after(c, lambda: c.jobs[1].call("catch_up", c.org))
     lists(c, "tom")
     goes_live_with(c, "ann", "liz")
 
 
+@in_rehearsal
 def test_going_live_just_before_the_deletion_spares_the_guest(c: Customer) -> None:
     withdraw_liz_after(c, c.go_live)
     c.ends_with("ann", "liz")
 
 
+@in_rehearsal
 def test_a_failed_withdrawal_is_repeated(c: Customer) -> None:
     c.invite("gil")
     withdraw_liz_after(c, lambda: response({}, 503))
@@ -134,6 +137,7 @@ def test_a_failed_withdrawal_is_repeated(c: Customer) -> None:
     lists(c, "gil", "tom")
 
 
+@in_rehearsal
 def test_a_customer_connects_again_after_a_withdrawal(c: Customer) -> None:
     c.invite("liz", "guest")
     lists(c, "tom")
@@ -146,6 +150,7 @@ def test_a_customer_connects_again_after_a_withdrawal(c: Customer) -> None:
     assert c.is_confirmed()
 
 
+@in_rehearsal
 def test_a_restored_database_loses_no_member(c: Customer) -> None:
     with c.shop.set_back():
         c.shop.expel(c.org, c.login("liz"))
@@ -154,6 +159,7 @@ def test_a_restored_database_loses_no_member(c: Customer) -> None:
     lists(c, "liz", "tom")
 
 
+@in_rehearsal
 def test_users_of_staff_and_of_another_token_stay(c: Customer) -> None:
     api("POST", f"{c.root}/users", {"name": "Imported", "email": c.email("imported")})
     bearer = {"Authorization": "Bearer " + server.new_token("support", name="other")}
@@ -162,6 +168,7 @@ def test_users_of_staff_and_of_another_token_stay(c: Customer) -> None:
     lists(c, "imported", "other", "tom")
 
 
+@in_rehearsal
 def test_users_whose_keys_are_released_stay(c: Customer) -> None:
     c.join("liz", "new")
     c.shop.expel(c.org, c.login("liz"))
@@ -169,6 +176,7 @@ def test_users_whose_keys_are_released_stay(c: Customer) -> None:
     lists(c, "ann", "liz", "new", "tom")
 
 
+@in_rehearsal
 def test_a_matched_user_that_a_restore_has_made_an_announcement_stays(c: Customer) -> None:
     server.back_up()
     c.join("liz")
@@ -183,6 +191,7 @@ def test_a_matched_user_that_a_restore_has_made_an_announcement_stays(c: Custome
     same([sorted(c.members().values()), len(logins)], [logins, 3])
 
 
+@in_rehearsal
 def test_an_inactive_users_email_is_announced_only_after_the_deletion(c: Customer) -> None:
     c.join("rob")
     c.leave("rob")
