@@ -1,5 +1,8 @@
 """A file of tests sets the parameters `language` and `database`, with the scope of its module."""
+import os
 from collections.abc import Callable, Iterator
+from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
@@ -7,8 +10,20 @@ import local_stack
 from customer import Customer, Install, application, by_the_guide
 
 pytest.register_assert_rewrite("decisions", "everyday", "faults", "handover", "imported",
-                               "invitations", "life", "logins_cases", "skews", "stores",
-                               "takeovers", "tied", "uploads", "verification")
+                               "invitations", "life", "lock_cases", "logins_cases", "profile_cases",
+                               "report_cases", "skews", "stores", "takeovers", "tied", "uploads",
+                               "verification", "withdrawal_cases")
+
+#: Ruby starts with cached bytecode, and with a heap that holds Active Record without collections.
+RUBY_VARIABLES = {"RUBYLIB": str(Path(__file__).parent), "RUBYOPT": "-rcompile_cache",
+                  "RUBY_GC_HEAP_INIT_SLOTS": "600000", "RUBY_GC_MALLOC_LIMIT": "64000000",
+                  "RUBY_GC_OLDMALLOC_LIMIT": "64000000"}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _quick_ruby(_surroundings: None) -> Iterator[None]:
+    with patch.dict(os.environ, RUBY_VARIABLES):
+        yield
 
 
 @pytest.fixture(scope="module")
