@@ -1,10 +1,13 @@
 """The whole scripted life in each language, with the guide's tables and store.
 
-mysql_life_test.py adds two pairs of client and database. gorm_life_test.py, rails_life_test.py and
-laravel_test.py each add one.
+Five more pairs of client and database run only life.py: two in mysql_life_test.py, and one each in
+gorm_life_test.py, rails_life_test.py and laravel_test.py.
 """
 import pytest
 
+from everyday import *  # noqa: F401, F403
+from faults import *  # noqa: F401, F403
+from takeovers import *  # noqa: F401, F403
 from life import *  # noqa: F401, F403
 from decisions import *  # noqa: F401, F403  # These come last, because they restore the cluster.
 

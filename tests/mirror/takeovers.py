@@ -95,8 +95,10 @@ class Silent:
         return None
 
 
-def stays_failing(new_customer: NewCustomer, interrupt: Callable[[Customer, str], None]) -> None:
-    for cause in "leaving", "going live":
+def stays_failing(new_customer: NewCustomer, interrupt: Callable[[Customer, str], None],
+                  causes: tuple[str, ...] = ("leaving", "going live")) -> None:
+    """An interruption that ends the job's process gets one cause, because each start is slow."""
+    for cause in causes:
         c = new_customer()
         # Removals go by login. The first is stuck, so that a request for the second follows it.
         login, name = min((c.invite(name), name) for name in ("sam", "tom"))
@@ -119,27 +121,6 @@ def stays_failing(new_customer: NewCustomer, interrupt: Callable[[Customer, str]
         c.ends_with("owner")
 
 
-def test_a_stuck_leaver_stays_failing_after_a_crash(new_customer: NewCustomer) -> None:
-    def interrupt(c: Customer, login: str) -> None:
-        with raises(Crashed, ""):
-            c.run(watch=Silent(login, lambda: "crash"))
-
-    stays_failing(new_customer, interrupt)
-
-
-def test_a_stuck_leaver_stays_failing_after_a_lost_database(new_customer: NewCustomer) -> None:
-    def interrupt(c: Customer, login: str) -> None:
-        # A driver that reconnects lets the run end without an error.
-        with ExitStack() as stack, suppress(Refused):
-            watch = Silent(login, lambda: stack.enter_context(c.shop.outage()))
-            c.run(watch=watch)
-        for job in c.jobs:
-            job.close()
-        assert not watch.then, "the outage has not begun"
-
-    stays_failing(new_customer, interrupt)
-
-
 def test_a_stuck_leaver_stays_failing_after_another_run(new_customer: NewCustomer) -> None:
     def interrupt(c: Customer, login: str) -> None:
         def overtake() -> None:
@@ -152,6 +133,27 @@ def test_a_stuck_leaver_stays_failing_after_another_run(new_customer: NewCustome
         assert login in c.status["failing"], c.status
 
     stays_failing(new_customer, interrupt)
+
+
+def test_a_stuck_leaver_stays_failing_after_a_crash(new_customer: NewCustomer) -> None:
+    def interrupt(c: Customer, login: str) -> None:
+        with raises(Crashed, ""):
+            c.run(watch=Silent(login, lambda: "crash"))
+
+    stays_failing(new_customer, interrupt, causes=("going live",))
+
+
+def test_a_stuck_leaver_stays_failing_after_a_lost_database(new_customer: NewCustomer) -> None:
+    def interrupt(c: Customer, login: str) -> None:
+        # A driver that reconnects lets the run end without an error.
+        with ExitStack() as stack, suppress(Refused):
+            watch = Silent(login, lambda: stack.enter_context(c.shop.outage()))
+            c.run(watch=watch)
+        for job in c.jobs:
+            job.close()
+        assert not watch.then, "the outage has not begun"
+
+    stays_failing(new_customer, interrupt, causes=("leaving",))
 
 
 def test_a_login_that_was_renamed_in_the_application_follows_its_email(c: Customer) -> None:
