@@ -12,7 +12,7 @@ from server import api
 from shop import pairs
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror")]
-PAIRS = pairs(["go", "ruby", "php"], ["postgresql"])
+PAIRS = pairs(["go", "ruby", "php"], ["sqlite"])
 in_each_language = pytest.mark.parametrize("language, database", PAIRS + JAVA, scope="module")
 #: The JVM reads properties instead of variables, and JvmSettingsTest.java tests those.
 except_in_java = pytest.mark.parametrize("language, database", PAIRS, scope="module")
@@ -31,17 +31,11 @@ def left(c: Customer) -> Customer:
 
 
 @in_each_language
-def test_each_request_names_the_language_and_version(left: Customer, language: str) -> None:
+def test_a_run_names_its_version_and_uses_one_connection(left: Customer, language: str) -> None:
     [version] = re.findall(r"^VERSION *:= (.*)", (ROOT / "Makefile").read_text(), re.M)
     with relay() as front:
         removes_ann(left, front)
     assert set(front.agents) == {f"rollcall-mirror-{language}/{version}"}
-
-
-@in_each_language
-def test_a_run_uses_one_connection(left: Customer) -> None:
-    with relay() as front:
-        removes_ann(left, front)
     same(front.connections, 1)
 
 

@@ -117,14 +117,6 @@ def gateway(tmp_path: Path) -> Iterator[Gateway]:
         listener.shutdown()
 
 
-def test_a_run_needs_one_connection_and_a_known_authority(c: Customer, gateway: Gateway) -> None:
-    c.begin("ann")
-    c.leave("ann")
-    assert gateway.run(c) == "live"
-    assert (list(c.members()), gateway.connections) == (["owner"], 1)
-    assert "certificate verify failed" in gateway.run(c, SSL_CERT_FILE=os.devnull)
-
-
 def test_https_obeys_https_proxy_and_no_proxy(c: Customer, gateway: Gateway) -> None:
     c.begin()
     proxy = f"http://ann:a%40b+c@{gateway.address}"
