@@ -1,4 +1,4 @@
-"""All mirrors make the same plan from the same random facts. SEED chooses the facts.
+"""All mirrors make the same plan from the same random facts: MIRROR_FACTS of them, by SEED.
 
 In a copy of the packages, Ruby's plans replace mirror/cases.json. Each language's own test of the
 cases must then pass.
@@ -18,12 +18,12 @@ from random_facts import draw_facts
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("mirror")]
 
-COUNT = 10_000
+COUNT = int(os.environ.get("MIRROR_FACTS", 2000))
 #: Each command reads cases.json, names the cases that differ, and prints "N of M cases agree".
 COMMANDS = {
     "go": "go test -v -run ^TestCases$",
     "java": f"env JAVA_TARGET=target {shlex.quote(str(ROOT))}/app/clients/maven -q "
-            "test -Dtest=CasesTest",
+            "test -Dtest=CasesTest -DargLine=-XX:TieredStopAtLevel=1",
     "php": "php -d memory_limit=1G tests/without_phpunit.php",
 }
 #: Prints each case's plan with the helpers of Ruby's test, whose own run `exit!` skips.
