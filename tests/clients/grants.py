@@ -36,16 +36,18 @@ def server() -> Iterator[Server]:
 
 def host(roles: list[str], schema: str = "public") -> None:
     """Empties the database, and grants each new table and sequence as Supabase does."""
-    query('DROP SCHEMA IF EXISTS public, "My shop" CASCADE')
+    statements = ['DROP SCHEMA IF EXISTS public, "My shop" CASCADE']
     for role in query("SELECT rolname FROM pg_roles WHERE rolname !~ '^(pg_|postgres)'"):
-        query(f"DROP OWNED BY {role}; DROP ROLE {role}")
-    query(f'CREATE SCHEMA "{schema}"; GRANT ALL ON SCHEMA "{schema}" TO PUBLIC')
+        statements.append(f"DROP OWNED BY {role}; DROP ROLE {role}")
+    statements.append(f'CREATE SCHEMA "{schema}"; GRANT ALL ON SCHEMA "{schema}" TO PUBLIC')
     for role in "shop", "stranger", "service_role", *roles:
-        query(f'CREATE ROLE {role} LOGIN; ALTER ROLE {role} SET search_path = "{schema}"')
+        statements.append(f'CREATE ROLE {role} LOGIN')
+        statements.append(f'ALTER ROLE {role} SET search_path = "{schema}"')
     for kind in "TABLES", "SEQUENCES":
-        query(f"""ALTER DEFAULT PRIVILEGES FOR ROLE shop IN SCHEMA "{schema}"
-                  GRANT ALL ON {kind} TO {', '.join(["service_role", *roles])}""")
-    query(f'SET ROLE shop; CREATE TABLE "{schema}".{OWN_TABLE} ()')
+        statements.append(f"""ALTER DEFAULT PRIVILEGES FOR ROLE shop IN SCHEMA "{schema}"
+                              GRANT ALL ON {kind} TO {', '.join(["service_role", *roles])}""")
+    statements.append(f'SET ROLE shop; CREATE TABLE "{schema}".{OWN_TABLE} ()')
+    query(";".join(statements))
 
 
 def open_to(role: str) -> list[str]:
