@@ -11,8 +11,8 @@ from customer import Customer, Install, application, by_the_guide
 
 pytest.register_assert_rewrite("decisions", "everyday", "faults", "handover", "imported",
                                "invitations", "life", "lock_cases", "logins_cases", "profile_cases",
-                               "report_cases", "skews", "stores", "takeovers", "tied", "uploads",
-                               "verification", "withdrawal_cases")
+                               "rehearsals", "report_cases", "skews", "stores", "takeovers",
+                               "tied", "uploads", "verification", "withdrawal_cases")
 
 #: Ruby starts with cached bytecode, and with a heap that holds Active Record without collections.
 RUBY_VARIABLES = {"RUBYLIB": str(Path(__file__).parent), "RUBYOPT": "-rcompile_cache",

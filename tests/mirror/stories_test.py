@@ -30,8 +30,9 @@ from contextlib import nullcontext
 
 import pytest
 
-from customer import EACH_LANGUAGE, JAVA
+from customer import EACH_LANGUAGE, JAVA, Customer
 from job import ROOT, Refused
+from rehearsals import Rehearsal
 from server import failing_requests
 
 sys.path.append(str(ROOT / "tests/stories"))
@@ -409,3 +410,17 @@ def test_a_story_keeps_the_rules(c, seed):
         story.tell()
     finally:
         print(f"SEED={seed}:", "; ".join(story.log), dict(story.seen))
+
+
+@pytest.mark.slow
+@pytest.mark.needs("mirror")
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module")
+def test_a_rehearsal_keeps_the_rules(c: Customer, seed: int) -> None:
+    story = Rehearsal(c, seed)
+    try:
+        story.rehearse()
+        story.go_live()
+        story.leave()
+    finally:
+        print(f"SEED={seed}:", "; ".join(story.log))

@@ -1,4 +1,4 @@
-"""Random rehearsals, counted like the stories.
+"""Random rehearsals, which stories_test.py runs on the applications of its stories.
 
 The customer corrects members and people, who share a few emails. Just before a withdrawal, it may
 act again, another job may run, or the request may fail. People leave only after going live.
@@ -9,12 +9,9 @@ act again, another job may run, or the request may fail. People leave only after
 """
 import random
 
-import pytest
-
-from customer import EACH_LANGUAGE, Customer
+from customer import Customer
 from job import Job
 from server import before, response
-from stories_test import SEEDS
 
 NAMES = ["ann", "bob", "cem", "dan", "eve", "fay", "outgil", "outhal"]
 
@@ -124,17 +121,3 @@ class Rehearsal:
     def leavers(self) -> set[str]:
         keys = {person.key for person in self.c.people.values() if not person.active}
         return self.members() & {self.matches.get(key) for key in keys}
-
-
-@pytest.mark.slow
-@pytest.mark.needs("mirror")
-@pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module")
-def test_a_rehearsal_keeps_the_rules(c: Customer, seed: int) -> None:
-    story = Rehearsal(c, seed)
-    try:
-        story.rehearse()
-        story.go_live()
-        story.leave()
-    finally:
-        print(f"SEED={seed}:", "; ".join(story.log))
