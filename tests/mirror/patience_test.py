@@ -74,9 +74,10 @@ def test_a_locked_table_holds_the_steps_for_one_limit(c: Customer) -> None:
     c.ends_with("owner")
 
 
-def test_an_unreadable_table_ends_the_run(c: Customer) -> None:
+@pytest.mark.parametrize("table", ["memberships", "rollcall_links"])
+def test_an_unreadable_table_ends_the_run(c: Customer, table: str) -> None:
     _leave(c, "ann")
-    with ThreadPoolExecutor() as threads, c.shop.locking_table("memberships", readable=False):
+    with ThreadPoolExecutor() as threads, c.shop.locking_table(table, readable=False):
         with raises(Refused, "timeout"):
             threads.submit(c.jobs[0].call, "catch_up", c.org).result(TOO_LONG_S)
     c.ends_with("owner")
