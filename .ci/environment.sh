@@ -5,6 +5,7 @@ cd "$(dirname "$0")/.." || exit 2
 
 # These would narrow the run, or let it test something other than this tree's usual build.
 unset COMPILER DRIVERS LIBRARIES LINT_ONLY LTO MAKEFLAGS PYTEST_ADDOPTS ROLLCALL_BIN SLOW T VARIANT
+unset COMPANIES EXHAUSTIVE MIRROR_FACTS MIRROR_STORIES NIGHT RACERS STORIES STORY_RUNS
 # With CI=true, a warning stops the build, and a failed installation fails its tests instead of skipping them.
 export CI=true CONSOLE_PICTURES=no
 
