@@ -1,4 +1,4 @@
-// The console in a real browser, story by story, at the stack of tests/e2e/api/console_test.c:
+// The console in a real browser, story by story, at a stack that a test in tests/e2e/api starts:
 //
 //     P=port D=folder node tests/console/stories.js STORY
 //
