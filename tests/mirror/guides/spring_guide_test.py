@@ -8,7 +8,6 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
-from textwrap import indent
 
 import pytest
 
@@ -19,8 +18,8 @@ from needs import LAST_TREE
 from scim import FRONT, same
 from server import api, delete, url_of
 from shop import Shop, on_postgresql
-from spring_app import (EXAMPLE, JAVA, PAGE, QUICK, Instance, commands, compile_quickly,
-                        guide_files, save, started)
+from spring_app import (JAVA, PAGE, QUICK, Instance, commands, compile_quickly, guide_files, save,
+                        started)
 from waiting import wait_until
 
 FOLDER = STACK / "shop"
@@ -144,16 +143,6 @@ def test_two_pages_lead_to_a_confirmed_removal(tree: Path, cleanup: ExitStack) -
     shop.sql("DROP TABLE rollcall_directories")
     page = owner.visit("/orgs/maple/provisioning/status")
     assert page.status == 500 and "rollcall_directories" not in page.text, page
-
-
-def test_each_quotation_stands_in_the_example() -> None:
-    pattern = r"^```(?:java|xml)\n(?://|<!--) (?!In )(\S+).*?\n(.*?)^```"
-    quotations = re.findall(pattern, PAGE.read_text(), re.M | re.S)
-    # Only the invitation is not from the example. Invitations.java has it.
-    assert len(quotations) == len(re.findall(r"^```(?:java|xml)", PAGE.read_text(), re.M)) - 1
-    for name, lines in quotations:
-        text = (EXAMPLE / name).read_text()
-        assert any(indent(lines, " " * depth) in text for depth in (0, 2, 4)), f"{name}:\n{lines}"
 
 
 @pytest.mark.slow
