@@ -1,4 +1,4 @@
-// Stories of declared attributes. tests/e2e/api/console_declared_test.py declares them.
+// Stories of declared attributes. The tests that tell them make the declarations.
 
 import assert from 'node:assert/strict';
 import {writeFileSync} from 'node:fs';

@@ -1,4 +1,4 @@
-// Stories in which a manager must be right or visibly missing. tests/e2e/api/console_managers_test.py declares the attributes.
+// Stories in which a manager must be right or visibly missing. The tests that tell them declare the attributes.
 
 import assert from 'node:assert/strict';
 import {
