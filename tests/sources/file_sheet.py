@@ -158,7 +158,10 @@ class Sheet:
         last_day, meaning = self.last_day(row) or date.max, self.meaning(row)
         if meaning == "inactive" or (meaning == "leaving" and last_day > self.today + YEAR):
             return "status", meaning == "inactive" and self.today <= last_day <= self.today + YEAR
-        return ("last_day", meaning == "active") if self.has_ended(row) else ("start", False)
+        if not self.has_ended(row):
+            return "start", False
+        # An empty status says nothing against the date, even if it is explained as active.
+        return "last_day", meaning == "active" and bool(row.status)
 
     # The rows with one id
 
