@@ -40,6 +40,7 @@ class Person:
     present: bool = False  # Rollcall has accepted the present assignment and address.
     removed: bool = False  # Rollcall has accepted the removal, when the account had the key.
     dismissed: bool = False  # Rollcall has accepted the removal, and no restore has undone it.
+    left_before_loss: bool = False  # The person had left when the directory was lost.
     known: bool = False  # The account has the present subject or key.
     keyed: bool = False  # The account has the present key.
     sessions: list = field(default_factory=list)
@@ -143,7 +144,9 @@ class Story:
                   self.claim: self.key(person, self.kind == "nickname-claim"),
                   "email": person.address}
         [session], [profile] = self.app("signInAndVisit", [claims])
-        if session and not profile:  # A late webhook has just ended the session.
+        # A late webhook may just have ended the session. And after a restore, a lookup alone does
+        # not readmit a leaver, because the backup may be older than the removal.
+        if not profile and (session or person.left_before_loss):
             self.app("awaitWebhooks")
             [session], [profile] = self.app("signInAndVisit", [claims])
         self.log.append(f"  {person.n} of account {person.home} enters {profile}")
@@ -395,6 +398,8 @@ class Story:
             self.run_ahead()
         yield
         self.log.append("the cluster is restored")
+        for person in self.people:
+            person.left_before_loss = is_lost and not person.assigned
         if self.kind == "clock":
             self.connect()
             self.sync()
