@@ -44,11 +44,14 @@ struct waiting_note *note_queue_place(struct note_queue *queue, const struct wai
     return fresh;
 }
 
-struct waiting_note *note_queue_find_cached(const struct note_queue *queue, uint64_t kind)
+struct waiting_note *note_queue_find_cached(const struct note_queue *queue, uint64_t kind,
+                                            bool is_sign_in)
 {
     size_t place = queue->places[kind % NOTE_QUEUE_PLACES];
-    bool is_there = place < queue->count && queue->waiting[place]->kind == kind;
-    return is_there ? queue->waiting[place] : nullptr;
+    if (place >= queue->count)
+        return nullptr;
+    struct waiting_note *note = queue->waiting[place];
+    return note->kind == kind && note->is_sign_in == is_sign_in ? note : nullptr;
 }
 
 /* Notes are taken from the end of the array, so it is sorted by descending turn. Among equal turns,

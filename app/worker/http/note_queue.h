@@ -39,8 +39,10 @@ struct note_queue {
  * note that would be sent last is dropped. */
 struct waiting_note *note_queue_place(struct note_queue *queue, const struct waiting_note *like,
                                       struct bytes packed);
-/* Returns the queued note of this kind if the cache knows it, and otherwise nullptr. */
-struct waiting_note *note_queue_find_cached(const struct note_queue *queue, uint64_t kind);
+/* Returns the queued note of this kind if the cache knows it, and otherwise nullptr. A sign-in and
+ * another note are never equal, although their kinds may be. */
+struct waiting_note *note_queue_find_cached(const struct note_queue *queue, uint64_t kind,
+                                            bool is_sign_in);
 
 /* Call this once before the notes of a batch are taken. */
 void note_queue_begin_batch(struct note_queue *queue);

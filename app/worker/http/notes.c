@@ -190,7 +190,7 @@ void notes_take_sign_in(struct notes *notes, const struct exchange *x,
         note.key = json_utf8_cut(bytes_from(question, 1), NOTE_KEY_BYTES_MAX);
         kind = siphash((struct siphash_key){home, note.user}, note.key);
     }
-    struct waiting_note *waiting = note_queue_find_cached(&notes->queue, kind);
+    struct waiting_note *waiting = note_queue_find_cached(&notes->queue, kind, true);
     if (waiting == nullptr) {
         uint8_t packed[NOTE_BYTES_MAX];
         struct writer out = writer_of(packed, sizeof(packed));
@@ -421,7 +421,7 @@ static void add_use(struct notes *notes, const struct exchange *x, struct note n
         notes->uses[hash % USES].hash = hash;
         notes->uses[hash % USES].wall_ms = wall_ms;
     }
-    struct waiting_note *waiting = note_queue_find_cached(&notes->queue, hash);
+    struct waiting_note *waiting = note_queue_find_cached(&notes->queue, hash, false);
     if (waiting != nullptr)
         count(notes, waiting, node_client_index(notes->node));
     else

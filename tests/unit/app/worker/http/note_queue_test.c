@@ -78,6 +78,17 @@ Test(note_queue, a_flood_drops_its_oldest_refusal_and_no_pass)
         (void)add(1, true);
     (void)add(1, false);
     cr_assert(eq(sz, queue.count, NOTE_REFUSALS_MAX + 2));
-    cr_assert(note_queue_find_cached(&queue, pass) != nullptr);
-    cr_assert(note_queue_find_cached(&queue, oldest) == nullptr);
+    cr_assert(note_queue_find_cached(&queue, pass, false) != nullptr);
+    cr_assert(note_queue_find_cached(&queue, oldest, false) == nullptr);
+}
+
+Test(note_queue, a_sign_in_is_not_counted_as_a_use_of_the_same_kind)
+{
+    uint64_t kind = add(1, false);
+    cr_assert(note_queue_find_cached(&queue, kind, true) == nullptr);
+    struct waiting_note like = {1, kind, .is_sign_in = true};
+    struct waiting_note *sign_in = note_queue_place(&queue, &like, bytes_of_text("sign-in"));
+    cr_assert(eq(sz, queue.count, 2));
+    cr_assert(note_queue_find_cached(&queue, kind, true) == sign_in);
+    cr_assert(note_queue_find_cached(&queue, kind, false) == nullptr);
 }
