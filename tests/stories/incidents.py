@@ -146,7 +146,7 @@ class Story:
         [session], [profile] = self.app("signInAndVisit", [claims])
         # A late webhook may just have ended the session. And after a restore, a lookup alone does
         # not readmit a leaver, because the backup may be older than the removal.
-        if not profile and (session or person.left_before_loss):
+        if not profile and (session or person.left_before_loss and self.is_findable(person)):
             self.app("awaitWebhooks")
             [session], [profile] = self.app("signInAndVisit", [claims])
         self.log.append(f"  {person.n} of account {person.home} enters {profile}")
@@ -399,7 +399,7 @@ class Story:
         yield
         self.log.append("the cluster is restored")
         for person in self.people:
-            person.left_before_loss = is_lost and not person.assigned
+            person.left_before_loss = is_lost and person.dismissed
         if self.kind == "clock":
             self.connect()
             self.sync()
